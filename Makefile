@@ -1,7 +1,10 @@
-# `make demo` and `make test` are each enough on a fresh clone: both call `setup`.
+# `make demo` and `make test` are each enough on a fresh clone: both install what they need.
 PYTHON ?= $(shell command -v python3.11 || command -v python3)
 BIN = .venv/bin
-STAMP = .venv/.installed
+INSTALLED = .venv/.installed
+TOOLS = .venv/.tools
+PIP = $(BIN)/pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
+PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(f["options.extras_require"]["dev"])
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
 COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.pxi')
@@ -9,25 +12,32 @@ COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help setup demo quick test test-sim test-ray test-long lint docs claims release layouts clean
+.PHONY: help install setup demo quick test test-sim test-ray test-long lint docs claims release layouts clean
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 12
 
-setup: $(STAMP) ## .venv with splitbrain and all that its tests need
+install: $(INSTALLED) ## .venv with splitbrain
 
-$(STAMP): setup.cfg setup.py constraints.txt $(COMPILED)
+setup: $(TOOLS) ## the same, and all that its tests need
+
+# Bytecode is written here, by all cores: where Python may write none, each command would compile all that it imports.
+$(INSTALLED): setup.cfg setup.py constraints.txt $(COMPILED)
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
 		{ echo "splitbrain needs Python 3.11 or later; name one with: make PYTHON=/path/to/python3.11 ..."; exit 1; }
-	$(PYTHON) -m venv .venv
-	$(BIN)/pip install --quiet --disable-pip-version-check --editable '.[dev]' --constraint constraints.txt
-	# In a folder of its own: Ray's agent takes any package named opentelemetry for the whole of it, and dies.
-	$(BIN)/pip install --quiet --disable-pip-version-check --no-deps --target .venv/opentelemetry --upgrade \
-		opentelemetry-proto --constraint constraints.txt
-	# Where Python may write no caches, as in many containers, each command would compile all that it imports.
-	@$(BIN)/python -m compileall -q $(PACKAGES) splitbrain/*.py
+	@echo "installing into .venv and compiling the simulator: a minute or two"
+	@test -x $(BIN)/pip || $(PYTHON) -m venv .venv
+	@$(PIP) --editable .
+	@$(BIN)/python -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
 	@touch $@
 
-demo: setup ## leader election on the simulator and on Ray, compared
+# OpenTelemetry's types get a folder of their own: Ray's agent takes any package of that name for the whole of it, and dies.
+$(TOOLS): setup.cfg constraints.txt | $(INSTALLED)
+	@echo "installing what the tests need"
+	@$(PYTHON) -c '$(PRINT_DEV_PACKAGES)' | $(PIP) --requirement /dev/stdin
+	@$(PIP) --no-deps --target .venv/opentelemetry --upgrade opentelemetry-proto
+	@touch $@
+
+demo: install ## leader election on the simulator and on Ray, compared
 	$(BIN)/splitbrain run $(CATALOG)/leader-election.yaml --fabric sim
 	$(BIN)/splitbrain run $(CATALOG)/leader-election.yaml --fabric ray
 	$(BIN)/splitbrain compare @last~1 @last
@@ -59,7 +69,7 @@ test-long: setup ## the long searches, and all properties with new examples
 docs: setup ## write the documents that are made from the code
 	$(BIN)/python -m splitbrain.experiments.reference.documents
 
-claims: setup ## every claim of the texts, run and measured; then a course to read, in course/
+claims: install ## every claim of the texts, run and measured; then a course to read, in course/
 	$(BIN)/splitbrain claims --report course
 
 release: setup ## a wheel and a source distribution, in dist/

@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 
 from setuptools import Extension, setup
+from setuptools.command.build_ext import build_ext
 from setuptools.command.build_py import build_py
 from setuptools.command.sdist import sdist
 
@@ -54,11 +55,28 @@ class StampedSource(sdist):
         Path(base_dir, STAMP).write_text(commit())
 
 
+class ParallelBuild(build_ext):
+    """Compiles the extensions on all cores."""
+
+    def build_extensions(self) -> None:
+        """See `build_ext.build_extensions`."""
+        from Cython.Build import cythonize
+
+        # Cython is not safe in threads, so all C is written before they start.
+        for extension in self.extensions:
+            extension.sources = cythonize(extension, quiet=True)[0].sources
+        self.parallel = os.cpu_count()
+        super().build_extensions()
+
+
+def extension(path: str) -> Extension:
+    """The module of a .pyx file. It has no debug information, which takes long to write."""
+    return Extension(path.replace("/", "."), [f"{path}.pyx"], extra_compile_args=["-g0"], optional=True)
+
+
 PURE = os.environ.get("SPLITBRAIN_PURE")
 
 setup(
-    ext_modules=[]
-    if PURE
-    else [Extension(path.replace("/", "."), [f"{path}.pyx"], optional=True) for path in COMPILED],
-    cmdclass={"build_py": StampedBuild, "sdist": StampedSource},
+    ext_modules=[] if PURE else [extension(path) for path in COMPILED],
+    cmdclass={"build_ext": ParallelBuild, "build_py": StampedBuild, "sdist": StampedSource},
 )
