@@ -149,7 +149,7 @@ class FileModel:
                 wrong.append(Mistake((*path, name), f"the key {name!r} is missing"))
         if len(values) < len(value):
             unknown = (name for name in value if name not in keys.by_name)
-            words = (Mistake((*path, name), unknown_key((*path, name), keys.by_name)) for name in unknown)
+            words = (Mistake((*path, name), unknown_key(str(name), keys.by_name, path)) for name in unknown)
             wrong += islice(words, max(0, MAX_MISTAKES - len(wrong)))
         return cls(**values)
 

@@ -1,6 +1,6 @@
 """What is wrong with a value of a file, in words, with a remedy."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from splitbrain.actors.settings import file_key
@@ -40,9 +40,9 @@ def not_of(kind: type, given: Any) -> str:
     return f"{shown(given)} is not {WANTED[kind]}{_hint(kind, given)}"
 
 
-def unknown_key(path: Path, known: Collection[str]) -> str:
-    """A key that is not among those that may stand there."""
-    *above, key = map(str, path)
+def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
+    """A key that is not among those that may stand under `parent`."""
+    above, known = [*map(str, parent)], [*known]
     if key.isdecimal():  # from a path such as chaos.3.at, whose list is shorter
         return f"there is no entry {key}; entries count from 0"
     meant = "for" if key == "duration" else ELSEWHERE.get(key.lower())

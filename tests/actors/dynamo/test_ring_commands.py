@@ -28,7 +28,6 @@ def test_every_command_ends_or_is_refused_aloud(name: str) -> None:
         ((replace(6000, "n2", "n7"), replace(6000, "n3", "n8")), {"n1", "n4", "n5", "n6", "n7", "n8"}),
         ((remove(6000, "n1"), remove(8000, "n2", "n3")), {"n4", "n5", "n6"}),
     ],
-    ids=str,
 )
 def test_two_dead_nodes_hold_up_neither_each_other_nor_the_living(
     steps: tuple[Line, ...], members_then: set[str]
