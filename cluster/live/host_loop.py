@@ -87,6 +87,7 @@ class HostLoop(DurableLoop):
         self._record_traffic_ns = TELL_TRAFFIC_EVERY_NS
         self._running = self._woken = True
         self._due_ns = 0
+        self._started_ns = 0  # what came while the disk was read is not late: the nodes were still down
         self._quick = None if HostTurn is None else HostTurn()
         self._far = far
         if plan.life and far and not (self.folder / "disk" / f"{plan.name}.log").exists():
@@ -170,6 +171,7 @@ class HostLoop(DurableLoop):
         for node, before in self.starts.items():
             self.start(node, incarnation=before)
         self._flush()
+        self._started_ns = time.monotonic_ns() - origin_ns
 
     def _turn(self) -> None:
         if self._woken:
@@ -225,12 +227,12 @@ class HostLoop(DurableLoop):
         heap, origin_ns, clock = self.heap, self.origin_ns, time.monotonic_ns
         now_ns = self.now_ns = clock() - origin_ns
         late_ns = now_ns - heap[0][0] if heap and BEFORE_ALL_NS < heap[0][0] <= now_ns else 0
-        left = TURN_ENTRIES
+        left, up_ns = TURN_ENTRIES, max(0, now_ns - self._started_ns)
         while heap and heap[0][0] <= now_ns and left:
             left = self._handle_round(now_ns, left)
             now_ns = self.now_ns = clock() - origin_ns
         if left < TURN_ENTRIES:
-            self._lags.append((late_ns, TURN_ENTRIES - left))
+            self._lags.append((min(late_ns, up_ns), TURN_ENTRIES - left))
 
     def _handle_round(self, until_ns: int, left: int) -> int:
         """Handle what is due by now, then carry out the effects: once for each node, its saves as one record.

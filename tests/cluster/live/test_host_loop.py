@@ -34,7 +34,7 @@ SETUP = small_setup([ActorSpec(Beacon, Settings())] * 2, duration_ns=SECOND)
 class Pair:
     """Two hosts with a beacon each, and a socket of somebody who has the run's key."""
 
-    def __init__(self, setup: Setup, folder: Path) -> None:
+    def __init__(self, setup: Setup, folder: Path, began_ago_ns: int = 0) -> None:
         (folder / "journal").mkdir(exist_ok=True)
         self.folder = folder
         self.context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
@@ -46,7 +46,7 @@ class Pair:
         addresses = {loop.host: loop.inbox.address for loop in self.loops}
         for loop in self.loops:
             loop.connect(addresses, {0: "n1", 1: "n2"}, self.observer.address)
-        self.origin_ns = time.monotonic_ns() + 20 * MS
+        self.origin_ns = time.monotonic_ns() + 20 * MS - began_ago_ns
         for loop in self.loops:
             threading.Thread(target=loop.run, args=(self.origin_ns,), daemon=True).start()
 
@@ -190,6 +190,18 @@ def test_a_host_that_got_no_processor_for_a_while_says_so(pair: Pair) -> None:
     pair.stop()
     traffic = [e.item for e in entries_of(SETUP, pair.folder) if isinstance(e.item, Traffic)]
     assert max(one.lag_p99_ns for one in traffic) > fabric.TOO_LATE_NS
+
+
+def test_what_was_due_before_its_nodes_started_makes_no_host_late(tmp_path: Path) -> None:
+    """Others send to a restarted host while it still reads its disk."""
+    hour_ns = 3600 * SECOND
+    pair = Pair(SETUP, tmp_path, began_ago_ns=hour_ns)
+    assert pair.insider().send(msgspec.msgpack.encode([(0, 1, 0, ["Beat", 0, LAST, 0])] * 200))
+    until(lambda: LAST in [beat.number for beat in heard_by(pair, 0)], "what was due an hour ago")
+    pair.stop()
+    pair.observer.close()
+    pair.context.destroy(linger=0)
+    assert pair.loops[0].last_traffic.lag_p99_ns < hour_ns // 2
 
 
 def test_what_a_fault_did_is_known_while_it_lasts(pair: Pair) -> None:
