@@ -199,6 +199,13 @@ class Actor:
     def check(self) -> None:
         """Assert the invariants of this node's state; run after each handler if the run checks them."""
 
+    def check_with_peers(self, peers: Mapping[NodeId, Any]) -> None:
+        """Assert invariants that span servers; run after `check`, on the simulator only.
+
+        Args:
+            peers: the actors of this service that run now, this one included. They are to be read, not changed.
+        """
+
     def grows(self) -> Mapping[Growing, int]:
         """Values that never decrease during an incarnation, by name; checked after each handler if the run does so."""
         return {}

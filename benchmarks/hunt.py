@@ -4,10 +4,12 @@ One general experiment a system serves all its mutants; none has a file, a sched
 split evenly over the mutants: one that is not found in its share counts as not found. What the others leave of theirs
 goes to making the found runs smaller. A mutant is found by a run that breaks the property which it is known to break,
 and that the right code comes through.
+
+With `--runs` each mutant has that many runs and no limit of time, so that the counts are the same on any machine.
+Nothing is made smaller then.
 """
 
 import math
-import os
 import tempfile
 import time
 from collections.abc import Callable, Iterator
@@ -17,6 +19,7 @@ from statistics import median
 from typing import NamedTuple, TypeVar
 
 from splitbrain.chaos.zoo import huntable
+from splitbrain.cluster.available_cores import cores
 from splitbrain.experiments.hunt.found import keep
 from splitbrain.experiments.hunt.hunting import target_in
 from splitbrain.experiments.hunt.mystery import HUNTED
@@ -52,31 +55,33 @@ class MutantTask(NamedTuple):
     share_s: float
     first: int
     found: Progress | None = None
+    runs: int = MOST_RUNS
 
 
 def figures(
-    progress: Callable[[str], None], *, budget_s: float = BUDGET_S, first: int = FIRST_SEED
+    progress: Callable[[str], None], *, budget_s: float = BUDGET_S, first: int = FIRST_SEED, runs: int | None = None
 ) -> dict[str, float]:
     """Hunt every mutant for an equal share of the time; what is left of it goes to making smaller what was found.
 
     Args:
         first: the first seed that each mutant's hunt tries.
+        runs: the most for each mutant, in place of a share of the time.
     """
     mutants = [(system, name) for system in HUNTED for name in huntable(system)]
-    jobs = os.cpu_count() or 1
+    jobs = cores()
     deadline_s = time.monotonic() + budget_s
     for system in HUNTED:
         _swarm(system)  # read once, ahead of the processes, which have it from here
-    share_s = (deadline_s - time.monotonic()) * jobs / len(mutants)
+    share_s = math.inf if runs else (deadline_s - time.monotonic()) * jobs / len(mutants)
 
-    hunts = [MutantTask(system, name, share_s, first) for system, name in mutants]
+    hunts = [MutantTask(system, name, share_s, first, runs=runs or MOST_RUNS) for system, name in mutants]
     hunted: dict[int, Progress] = {}
     took_s: dict[int, float] = {}
     for place, (found, search_s) in _each(_searched, iter(hunts), jobs):
         hunted[place], took_s[place] = found, search_s
         progress(_line(*mutants[place], _caught(found, search_s)))
 
-    shrinking = [place for place in sorted(hunted) if hunted[place].found]
+    shrinking = [place for place in sorted(hunted) if hunted[place].found and not runs]
 
     def to_shrink() -> Iterator[MutantTask]:
         """An even part of the time that is left then: who needs less leaves more to those that follow."""
@@ -109,7 +114,7 @@ def _searched(task: MutantTask) -> tuple[Progress, float]:
     """Hunt one mutant until it is found or its share is over; also how long that took."""
     began_s = time.monotonic()
     target, progress = target_in(_swarm(task.system), task.mutant), Progress(first=task.first)
-    effort = Effort(runs=MOST_RUNS, until_found=True, budget_s=task.share_s, jobs=1)
+    effort = Effort(runs=task.runs, until_found=True, budget_s=task.share_s, jobs=1)
     search(target, progress, effort, lambda _: None)
     return progress, time.monotonic() - began_s
 

@@ -76,7 +76,7 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
 
         ring = {"sim": simulator(load.ring(5)), "bare": heap_loop_slice(load.ring(5))}
         if find_spec("simpy") is None:
-            progress("simpy is not installed (pip install 'splitbrain[bench]'): no ratio to it")
+            progress("simpy is not installed (in a checkout, pip install '.[bench]'): no ratio to it")
         else:
             from splitbrain.benchmarks.simpy_loop import CallbackLoop, SimpyLoop
 

@@ -17,6 +17,7 @@ class Arrivals(msgspec.Struct):
     last_ns: int
     intervals: list[int]
     longest_ns: int = 1 << 62  # a longer silence is no interval
+    period_ns: int = 0  # of the sender: heartbeats that come sooner on average have queued up, or are copies
 
     def heard(self, now_ns: int) -> None:
         """Note a heartbeat."""
@@ -34,5 +35,5 @@ class Arrivals(msgspec.Struct):
 
     def phi(self, now_ns: int) -> float:
         """The suspicion now: 1 means one mistake in ten such silences, 8 one in a hundred million."""
-        mean = sum(self.intervals) / len(self.intervals)
+        mean = max(self.period_ns, sum(self.intervals) / len(self.intervals))
         return LOG10_E * (now_ns - self.last_ns) / mean

@@ -35,12 +35,31 @@ class OutageIsInterval(Dynamo):
             arrivals.longest_ns = FOR_EVER_NS
 
 
+class BurstShortensIntervals(Dynamo):
+    """Expects heartbeats as often as those came that queued up while it was paused (false deaths)."""
+
+    def start_detector(self) -> None:
+        """See `PhiDetector.start_detector`."""
+        super().start_detector()
+        for arrivals in self.arrivals.values():
+            arrivals.period_ns = 0
+
+
 class BlamesOthers(Dynamo):
     """Takes the others for dead when it has stood still itself (false deaths)."""
 
     def stood_still_ns(self) -> int:
         """See `Swim.stood_still_ns`."""
         return 0
+
+
+class MissesEarlyPause(Dynamo):
+    """Does not notice a pause that begins before its first period (false deaths)."""
+
+    def begin_periods(self, timer: str) -> None:
+        """See `Swim.begin_periods`."""
+        super().begin_periods(timer)
+        self.due_ns = 0
 
 
 class DeadByHearsay(Dynamo):
@@ -117,7 +136,9 @@ class HintAgesWithFirst(Dynamo):
 MEMBERS: dict[str, type[Actor]] = {
     "helper-forgets": HelperForgets,
     "outage-is-interval": OutageIsInterval,
+    "burst-shortens-intervals": BurstShortensIntervals,
     "blames-others": BlamesOthers,
+    "misses-early-pause": MissesEarlyPause,
     "dead-by-hearsay": DeadByHearsay,
     "seat-falls-back": SeatFallsBack,
     "old-command-counts": OldCommandCounts,
@@ -134,16 +155,18 @@ PHI = "Hayashibara and others, The phi accrual failure detector, 2004"
 CASSANDRA = "Cassandra's failure detector and token metadata"
 
 MEMBERS_FACTS: dict[str, Fact] = {
-    "helper-forgets": Fact("the living are not taken for dead", f"{SWIM}, §3.1", hunted=False),
-    "outage-is-interval": Fact("the living are not taken for dead", CASSANDRA, hunted=False),
-    "blames-others": Fact("the living are not taken for dead", f"{CASSANDRA}; Lifeguard, 2018", hunted=False),
-    "dead-by-hearsay": Fact("the living are not taken for dead", PHI, hunted=False),
+    "helper-forgets": Fact("the living are not taken for dead", f"{SWIM}, §3.1"),
+    "outage-is-interval": Fact("crashes are noticed", CASSANDRA),
+    "burst-shortens-intervals": Fact("the living are not taken for dead", "this store, until a hunt found it"),
+    "blames-others": Fact("the living are not taken for dead", f"{CASSANDRA}; Lifeguard, 2018"),
+    "misses-early-pause": Fact("the living are not taken for dead", "this store, until a hunt found it"),
+    "dead-by-hearsay": Fact("the living are not taken for dead", PHI),
     "seat-falls-back": Fact("operators are obeyed", CASSANDRA),
     "old-command-counts": Fact("operators are obeyed", "general knowledge"),
-    "waits-for-the-dead": Fact("operators are obeyed", "this store, until it was noticed", hunted=False),
-    "late-batch-counts": Fact("acknowledged writes are kept", "general knowledge", hunted=False),
+    "waits-for-the-dead": Fact("operators are obeyed", "this store, until it was noticed"),
+    "late-batch-counts": Fact("acknowledged writes are kept", "general knowledge"),
     "trusts-old-ring": Fact("deletes are final", "this store, until it was noticed"),
-    "answers-by-old-ring": Fact("deletes are final", "this store, until it was noticed", hunted=False),
-    "hint-ages-with-first": Fact("acknowledged writes are kept", "this store, until it was noticed", hunted=False),
-    "hint-waits-in-mail": Fact("deletes are final", "this store, until it was noticed", hunted=False),
+    "answers-by-old-ring": Fact("deletes are final", "this store, until it was noticed"),
+    "hint-ages-with-first": Fact("replicas converge", "this store, until it was noticed"),
+    "hint-waits-in-mail": Fact("deletes are final", "this store, until it was noticed"),
 }

@@ -61,6 +61,9 @@ FORCED = Need("a fault `force_quorum` in chaos", lambda _, use: "force_quorum" i
 UPGRADE = Need("a fault `upgrade` in chaos", lambda _, use: "upgrade" in use.faults)
 STALE = Need("reads: stale", lambda settings, _: settings.reads == "stale")
 COMPACTED = Need("snapshot_every: 20", lambda settings, _: settings.snapshot_every is not None)
+FORCED_COMPACTED = Need(
+    f"{FORCED.text}, and {COMPACTED.text}", lambda *run: FORCED.is_met(*run) and COMPACTED.is_met(*run)
+)
 SPLITS = Need("split_keys: 8", lambda settings, _: settings.split_keys is not None or settings.split_rate is not None)
 MERGERS = Need("merge_keys: 4", lambda settings, _: settings.merge_keys is not None)
 SIBLINGS = Need("conflicts: dvv", lambda settings, _: settings.conflicts != "lww")
@@ -126,9 +129,9 @@ NEEDS: dict[str, dict[str, Need]] = {
         "forced-term-comes-again": FORCED,
         "forced-quorums-share-terms": FORCED,
         "keeps-what-was-given-up": FORCED,
-        "old-members-return": FORCED,
-        "starts-over-for-late-message": FORCED,
-        "takes-state-for-snapshot": FORCED,
+        "old-members-return": FORCED_COMPACTED,
+        "starts-over-for-late-message": FORCED_COMPACTED,
+        "takes-state-for-snapshot": FORCED_COMPACTED,
         "passes-on-for-ever": MEMBERS,
         "refuses-unasked": Need("forward: true", lambda settings, _: settings.forward),
         "same-term-unseats-leader": Need("reads: lease", lambda settings, _: settings.reads == "lease"),
@@ -143,6 +146,7 @@ NEEDS: dict[str, dict[str, Need]] = {
     "dynamo": {
         "helper-forgets": Need("detector: swim", lambda settings, _: settings.detector == "swim"),
         "outage-is-interval": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
+        "burst-shortens-intervals": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
         "blames-others": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
         "dead-by-hearsay": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
         "overlap-without-one": Need("n: 2 or n: 4, where half is no majority", _even),

@@ -100,12 +100,10 @@ RAFT_FACTS: dict[str, Fact] = {
     "voter-at-once": Fact("availability", f"{THESIS}, §4.2.1", 25),
     "fixed-timeout": Fact("liveness", f"{PAPER}, §5.2", 26),
     "votes-with-rotten-log": Fact("leader completeness", KNOWN),
-    # An answer to an earlier request for votes must come in the moment after its receiver renewed the leader's lease.
-    "same-term-unseats-leader": Fact("linearizability", SPLITBRAIN, hunted=False),
+    "same-term-unseats-leader": Fact("one leader under a lease", SPLITBRAIN),
     "leaves-joint-to-others": Fact("liveness", SPLITBRAIN),
     "witness-too-soon": Fact("liveness", SPLITBRAIN),
-    # The cluster must grow between few changes of members after many that a single survivor has seen.
-    "forced-quorum-returns": Fact("state machine safety", SPLITBRAIN, hunted=False),
+    "forced-quorum-returns": Fact("forced members stay in order", SPLITBRAIN),
     "forced-term-comes-again": Fact("election safety", SPLITBRAIN),
     "forced-quorums-share-terms": Fact("election safety", SPLITBRAIN),
     "keeps-what-was-given-up": Fact("state machine safety", SPLITBRAIN),
@@ -115,12 +113,10 @@ RAFT_FACTS: dict[str, Fact] = {
     "takes-over-with-rotten-log": Fact("leader completeness", SPLITBRAIN),
     "forgets-what-rotted": Fact("monotonic reads", SPLITBRAIN),
     "waits-for-who-left": Fact("liveness", SPLITBRAIN),
-    # Of these three each needs several mishaps in one order, after a quorum was forced; their stories tell it.
-    "old-members-return": Fact("liveness", SPLITBRAIN, hunted=False),
-    "starts-over-for-late-message": Fact("leader completeness", SPLITBRAIN, hunted=False),
-    "takes-state-for-snapshot": Fact("leader completeness", SPLITBRAIN, hunted=False),
-    # No judge sees it: a server may refuse a command that another one carries out.
-    "passes-on-for-ever": Fact("every command ends once", SPLITBRAIN, hunted=False),
+    "old-members-return": Fact("forced members stay in order", SPLITBRAIN),
+    "starts-over-for-late-message": Fact("acknowledged entries are held", SPLITBRAIN),
+    "takes-state-for-snapshot": Fact("acknowledged entries are held", SPLITBRAIN),
+    "passes-on-for-ever": Fact("every command ends once", SPLITBRAIN),
     "refuses-unasked": Fact("liveness", SPLITBRAIN),
     "forgets-who-reads": Fact("liveness", SPLITBRAIN),
     "waits-for-no-leader": Fact("liveness", SPLITBRAIN),

@@ -1,7 +1,7 @@
 """Checks the invariants of a node's actor after each handler.
 
-`Actor.check` asserts them, and `Actor.grows` returns the values that must not decrease. The checks change nothing: a
-simulated run has the same digest with and without them, unless an invariant is broken.
+`Actor.check` and `Actor.check_with_peers` assert them, and `Actor.grows` returns the values that must not decrease. The
+checks change nothing: a simulated run has the same digest with and without them, unless an invariant is broken.
 """
 
 import traceback
@@ -29,12 +29,16 @@ class InvariantChecker:
         self._publish = publish
         self._reported: set[tuple[NodeId, str]] = set()
 
-    def attend(self, node: DrivenNode) -> None:
-        """Check a node that has just started, now and after each of its handlers."""
+    def attend(self, node: DrivenNode, peers: Mapping[NodeId, Actor] | None = None) -> None:
+        """Check a node that has just started, now and after each of its handlers.
+
+        Args:
+            peers: the running actors of its service, kept up to date by the caller; None: they are out of reach.
+        """
         kind = type(node.actor)
         if _promises(kind):
             has_parts = kind.changed_parts is not Actor.changed_parts
-            look = self._looking_inside(node) if has_parts else self._looking(node, node.actor)
+            look = self._looking_inside(node) if has_parts else self._looking(node, node.actor, peers=peers)
             look()
             node.look = look  # for compiled handlers, which are in no table
             node.handlers = {kind: _then(handler, look) for kind, handler in node.handlers.items()}
@@ -52,7 +56,9 @@ class InvariantChecker:
 
         return look
 
-    def _looking(self, node: DrivenNode, actor: Actor, of_whom: str = "") -> Callable[..., None]:
+    def _looking(
+        self, node: DrivenNode, actor: Actor, of_whom: str = "", peers: Mapping[NodeId, Actor] | None = None
+    ) -> Callable[..., None]:
         """The check of one incarnation of an actor; it keeps the values of the last time."""
         check, grows = hook_of(actor, "check"), hook_of(actor, "grows")
         before: Mapping[Growing, int] = {}  # values that must only grow
@@ -61,6 +67,8 @@ class InvariantChecker:
             nonlocal before
             try:
                 check()
+                if peers is not None:
+                    actor.check_with_peers(peers)
                 now = grows()
             except Exception as error:  # a wrong state may break the checks themselves
                 self._report(node.id, _invariant(error), given)
@@ -96,7 +104,7 @@ class InvariantChecker:
 
 def _promises(kind: type[Actor]) -> bool:
     """Whether a class of actors has any invariants."""
-    return kind.check is not Actor.check or kind.grows is not Actor.grows
+    return any(getattr(kind, hook) is not getattr(Actor, hook) for hook in ("check", "check_with_peers", "grows"))
 
 
 def _then(handler: Callable[..., Any], look: Callable[..., None]) -> Callable[..., None]:

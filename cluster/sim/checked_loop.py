@@ -4,7 +4,7 @@ The handler's effects are carried out after the check.
 """
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.node import Stored
+from splitbrain.actors.node import Actor, Stored
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.invariant_checker import InvariantChecker
 from splitbrain.cluster.fabric import Setup
@@ -18,10 +18,21 @@ class CheckedLoop(FastLoop):
     def __init__(self, setup: Setup, journal: Journal, director: Director, *, watched: bool = True) -> None:
         super().__init__(setup, journal, director, watched=watched)
         self._inspector = InvariantChecker(setup.topology, self.publish)
+        self._peers: dict[NodeId, dict[NodeId, Actor]] = {}  # server -> the running actors of its service
+        for servers in setup.topology.services.values():
+            running: dict[NodeId, Actor] = {}
+            self._peers |= dict.fromkeys(servers, running)
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
         """See `Loop.start`."""
         super().start(node_id, image, incarnation)
         node = self.nodes.get(node_id)
         if node is not None:
-            self._inspector.attend(node)
+            peers = self._peers.get(node_id, {})
+            peers[node_id] = node.actor
+            self._inspector.attend(node, peers)
+
+    def crash(self, node_id: NodeId) -> None:
+        """See `Loop.crash`."""
+        super().crash(node_id)
+        self._peers.get(node_id, {}).pop(node_id, None)

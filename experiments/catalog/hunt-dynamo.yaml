@@ -53,6 +53,90 @@ variants:
     chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
     check: [{commands: {within: 2s}}]
     hunt: {vary: {cluster.nodes: [5, 6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3]}}
+  ring-with-dead: # a change waits for a member that is dead, until that is removed
+    system.dynamo.ring_delay: 100ms
+    system.dynamo.spares: 1
+    chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
+    check: [{commands: {within: 5s}}]
+    duration: 8s
+    hunt:
+      calm: 6s
+      themes: [remove_dead]
+      vary: {cluster.nodes: [6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [3], workload.siblings.rate: [10/s]}
+  newcomer: # each key has one replica, in memory: a key that is skipped while it moves is lost
+    system.dynamo: {storage: memory, spares: 1, anti_entropy: none, timeout: 2s, detector: phi, probe_every: 50ms, ring_delay: 60ms}
+    chaos:
+      beyond_fault_model: true # only the newcomer restarts, and before it owns anything
+      mixes: []
+      steps:
+        - {at: 1s, add_node: {nodes: n2}, for: 5s}
+        - {at: 1s, delay: {nodes: n2, time: 50ms}, for: 1s}
+        - {every: 1100ms, count: 1, restart: {nodes: n2, down: 1ms}, max_affected: all}
+    check: [writes-visible]
+    hunt:
+      themes: [restart_newcomer]
+      answers: [each Background]
+      vary:
+        cluster.nodes: [2]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [1]
+        system.dynamo.batch: [1, 2]
+        system.dynamo.hinted_handoff: [false]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [24]
+        workload.siblings.keys: [60, 120]
+        workload.siblings.rate: [80/s]
+        workload.siblings.mix: [{get: 20%, put: 80%}]
+  hints-only: # each key is written so often that its last hint is young when the owner is back
+    system.dynamo: {anti_entropy: none, hint_lifetime: 2s}
+    chaos: [{at: 1s, crash: {nodes: random}, for: 2s}]
+    check: [{replicas-agree: {within: 2500ms}}]
+    hunt:
+      themes: [keep_away]
+      vary:
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [3]
+        system.dynamo.conflicts: [lww]
+        system.dynamo.clock_error: [0ms]
+        system.dynamo.hinted_handoff: [true]
+        system.dynamo.read_repair: [none]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [12]
+        workload.siblings.keys: [2, 3]
+        workload.siblings.rate: [80/s]
+        workload.siblings.mix: [{get: 10%, put: 90%}]
+  stand-ins: # who kept hints for another comes back when the deletes since are forgotten
+    system.dynamo: {quorum: sloppy, ring_delay: 300ms}
+    duration: 9s
+    chaos: [{at: 1s, pause: {nodes: random}, for: 1s}]
+    check: [deletes-final]
+    hunt:
+      themes: [overlap_outages]
+      vary:
+        system.dynamo.n: [2, 3]
+        system.dynamo.hinted_handoff: [true]
+        system.dynamo.tombstone_grace: [450ms]
+        workload.siblings.clients: [24]
+        workload.siblings.rate: [80/s]
+        workload.siblings.keys: [24, 40]
+        workload.siblings.mix: [{get: 20%, put: 40%, delete: 40%}]
+  detectors: # one fault at a time, so that it is known who has a cause to suspect whom
+    system.dynamo: {anti_entropy: none, phi_threshold: 4}
+    chaos:
+      - {at: 1s, crash: {nodes: random}, for: 1s}
+      - {at: 3s, pause: {nodes: random}, for: 1s}
+      - {at: 5s, partition: {between: [n1, n2]}, for: 1s}
+    check: [{failure-detector: {within: 2s}}] # 20 periods: SWIM needs up to 15 among five servers, phi about 10
+    duration: 9s
+    hunt:
+      calm: 1s
+      themes: [repeat_fault]
+      vary:
+        cluster.nodes: [3, 3, 4, 5]
+        cluster.inside_region: [0.3ms, 5ms, 10ms] # a probe by way of a helper fits into a period
+        system.dynamo.n: [3]
+        system.dynamo.detector: [swim, phi]
+        workload.siblings.rate: [2/s]
   retired: # who was removed while it was away comes back when the deletes since are forgotten
     system.dynamo.ring_delay: 300ms
     duration: 9s
@@ -60,8 +144,10 @@ variants:
       - {random: {between: 8s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, pause: {nodes: random}}
+      - {random: {between: 8s, heal: 300ms}, loss: {nodes: random, share: 30%}}
     check: [deletes-final]
     hunt:
+      themes: [retire]
       vary:
         system.dynamo.tombstone_grace: [450ms]
         workload.siblings.clients: [6, 12]

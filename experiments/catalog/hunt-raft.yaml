@@ -96,6 +96,16 @@ variants:
         workload.register.timeout: [20s]
         workload.register.retry.attempts: [1] # or they would avoid a server that was slow once, for as long
       outside: []
+  late: # the smallest cluster with a third party, and messages that arrive a term late
+    check: [linearizable, invariants, {commands: {within: 2500ms}}]
+    hunt:
+      themes: [overtake, overtake + rush, stall_commands]
+      vary:
+        cluster.nodes: [3]
+        system.raft.reads: [lease]
+        system.raft.pre_vote: [false, false, true]
+        system.raft.heartbeat: [20ms, null]
+      outside: []
   forced: # a majority is lost for good now and then, and what it alone held with it
     chaos:
       - {random: {between: 9s}, force_quorum: {nodes: random}}
@@ -107,16 +117,22 @@ variants:
       - {random: {between: 6s, heal: 3s}, partition: {halves: random}}
       - {random: {between: 6s}, restart: {nodes: random, down: 10ms}}
       - {random: {between: 6s, heal: 3s}, reorder: {nodes: random, share: 30%, time: 60ms}}
-    check: [raft-safety]
+    check: [raft-safety, invariants]
     duration: 8s
     hunt:
       vary:
         cluster.nodes: [3, 5, 6, 6, 7, 7]
         cluster.inside_region: [0.3ms, 5ms, 20ms]
-        system.raft.snapshot_every: [null, 2, 4, 20] # whoever comes back late gets a snapshot, which tells less than a log
-        system.raft.trailing: [0, 0, 2]
+        system.raft.snapshot_every: [null, 1, 2, 4, 20] # whoever comes back late gets a snapshot, which tells less than a log
+        system.raft.trailing: [0, 0, 2, 64]
         system.raft.in_flight: [1, 1, 8]
-        workload.register.rate: [20/s, 60/s, 200/s]
+        workload.register.rate: [20/s, 20/s, 60/s, 200/s]
+      themes:
+        - force + reorganise
+        - force + topple
+        - force + reorganise + betray
+        - force + reorganise + betray
+        - force + hold_back
       outside: []
 hunt:
   calm: 3s

@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused
@@ -16,6 +18,8 @@ WITHIN_NS = 30_000_000_000  # after the command, and after the last fault
 
 HEARD_NS = 1_000_000_000  # a server that runs for so long after a command has passed it on or refused it
 
+SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a later copy may well be carried out
+
 
 class Undone(NamedTuple):
     """An operator's command that no server reported as done."""
@@ -27,14 +31,18 @@ class Undone(NamedTuple):
 
 
 def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
-    """Every command of an operator is done, refused or taken back.
+    """Every command of an operator is done, refused or taken back; one that all servers refused is not done later.
 
-    Returns: invalid if one isn't, though all servers have run without a fault for longer than the bound; unknown if
-        not for so long, if there is no leader at the end, or if no command went to a system that reports their ends.
+    Returns: invalid if one has no end, though all servers have run without a fault for longer than the bound (but for
+        a dead one that the last command removed); unknown if not for so long, if there is no leader at the end, or if
+        no command went to a system that reports their ends.
     """
     given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if tells_of_commands(recording) else 0
     if not given:
         return Verdict(valid="unknown", checked=0, reason="no command that a server would tell of was given")
+    if (revived := next(_revived(recording), None)) is not None:
+        return Verdict(valid=False, checked=given, reason=revived)
+    recording = _without_the_removed(recording)
     ignored = [one for one in undone_commands(recording) if one.ignored]
     calm_ns = _calm_since_ns(recording)
     late = [one for one in ignored if recording.end_ns - max(one.given_ns, calm_ns) >= within_ns]
@@ -49,6 +57,22 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
         reason=first.text if first is not None else "",
         evidence={"ignored": len(ignored)},
     )
+
+
+def _revived(recording: Recording) -> Iterator[str]:
+    """The commands that were sent once, refused by every server and then done, in words."""
+    given: dict[int, str] = {}
+    refused: dict[int, set[NodeId]] = defaultdict(set)
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+        match seen.event:
+            case CommandGiven(command, fault, detail) if fault in SENT_ONCE:
+                given[command] = f"{fault} at {seen.time_ns / 1e9:.3g} s ({detail})"
+            case CommandRefused(command):
+                refused[command].add(seen.node)
+            case CommandDone(command) if command in given:
+                text, server = given.pop(command), recording.topology.name(seen.node)
+                if refused[command].issuperset(recording.topology.fellows((seen.node,))):
+                    yield f"{text} was refused by all servers, and done by {server} at {seen.time_ns / 1e9:.3g} s"
 
 
 def _was_heard(recording: Recording, given_ns: int) -> bool:
@@ -83,6 +107,27 @@ def _calm_since_ns(recording: Recording) -> int:
     for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
         (down.add if isinstance(seen.event, NodeStopped) else down.discard)(seen.node)
     return recording.end_ns if down else since_ns
+
+
+def _without_the_removed(recording: Recording) -> Recording:
+    """A run whose last step removes a server that crashed for good, as if that step had healed the crash.
+
+    It ends before the last heal, which brings that server back. Not so where servers elect a leader: they may lack the
+    quorum to remove anybody.
+    """
+    end_ns = recording.asked_until_ns
+    lasting = [one for one in recording.faults if one.healed_ns is None or one.healed_ns >= end_ns]
+    if not lasting or lasting[-1] != recording.faults[-1] or any(of_kinds(recording.events, RoleChanged)):
+        return recording
+    removal = lasting[-1]
+    crashes = [one for one in lasting if one.fault == "crash" and one.nodes == removal.nodes]
+    if removal.fault != "remove_node" or len(removal.nodes) > 1 or not crashes:
+        return recording
+    judged = of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused, NodeStopped, NodeStarted)
+    events = [one for one in judged if one.time_ns < end_ns]
+    events = [one for one in events if one.node not in removal.nodes or not isinstance(one.event, NodeStopped)]
+    faults = [replace(one, healed_ns=removal.injected_ns) if one in crashes else one for one in recording.faults]
+    return replace(recording, end_ns=end_ns, events=events, faults=faults)
 
 
 def tells_of_commands(recording: Recording) -> bool:
@@ -131,6 +176,6 @@ COMMANDS = Checker(
     lambda run: commands(run, within_ns=run.within_ns["commands"]),
     events=(CommandDone,),
     within_ns=WITHIN_NS,
-    properties=("liveness", "operators are obeyed"),
+    properties=("liveness", "operators are obeyed", "every command ends once"),
     bytes_an_operation=0,
 )

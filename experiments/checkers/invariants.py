@@ -2,11 +2,12 @@
 
 from collections.abc import Sequence
 
-from splitbrain.cluster.journal import InvariantBroken
+from splitbrain.actors.events.logs import QuorumForced
+from splitbrain.cluster.journal import InvariantBroken, NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Observed, of_kinds
+from splitbrain.experiments.recording import Observed, Recording, of_kinds
 
 
 def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool = True) -> Verdict:
@@ -43,10 +44,26 @@ def _after(broken: InvariantBroken) -> str:
     return f", after {broken.after}" if broken.after else ""
 
 
+def _while_promised(run: Recording) -> Sequence[Observed]:
+    """A run's events; after a forced quorum only until the last heal brings back servers that must stay away."""
+    if not all(any(of_kinds(run.events, kind)) for kind in (InvariantBroken, QuorumForced)):
+        return run.events
+    starts_ns = (one.time_ns for one in of_kinds(run.events, NodeStarted) if one.time_ns >= run.duration_ns)
+    back_ns = next(starts_ns, None)
+    return run.events if back_ns is None else [one for one in run.events if one.time_ns < back_ns]
+
+
 INVARIANTS = Checker(
     "invariants",
     invariants,
-    lambda run: invariants(run.events, run.topology, looked=run.looked),
-    properties=("commit safety", "terms only grow", "bound on resends"),
+    lambda run: invariants(_while_promised(run), run.topology, looked=run.looked),
+    properties=(
+        "commit safety",
+        "terms only grow",
+        "bound on resends",
+        "one leader under a lease",
+        "forced members stay in order",
+        "acknowledged entries are held",
+    ),
     bytes_an_operation=0,
 )

@@ -19,6 +19,7 @@ CHECKERS = Checkers(
         "deletes-visible": "siblings:DELETES_VISIBLE",
         "election-safety": "election_safety:ELECTION_SAFETY",
         "events-told": "events_told:EVENTS_TOLD",
+        "failure-detector": "failure_detector:FAILURE_DETECTOR",
         "invariants": "invariants:INVARIANTS",
         "kafka": "messages.kafka:KAFKA",
         "ledger": "ledger:LEDGER",

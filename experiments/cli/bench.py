@@ -20,8 +20,10 @@ from splitbrain.experiments.store.origin import machine
 @click.option("--scale", is_flag=True, help="Measure how the cost grows with size instead.")
 @click.option("--peers", is_flag=True, help="Measure other implementations in the same run (raft, ray: PySyncObj).")
 @click.option("--budget", metavar="TIME", help="How long it may take, such as 9m (hunt: its mutants share it).")
+@click.option("--runs", type=click.IntRange(min=1), help="hunt: the most runs for each mutant, without a time limit.")
+@click.option("--seed", type=click.IntRange(min=0), help="hunt: the first seed; 0 if not given.")
 @answering
-def bench(name: str, *, scale: bool, peers: bool, budget: str | None) -> Answer:
+def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int | None, seed: int | None) -> Answer:
     """Measure splitbrain itself on this machine; ratios are to a bare counterpart measured in the same run."""
     if name not in BENCHES:
         raise BadRequest(f"no benchmark {name!r}; there are {', '.join(BENCHES)}")
@@ -31,11 +33,16 @@ def bench(name: str, *, scale: bool, peers: bool, budget: str | None) -> Answer:
     if peers and name not in WITH_PEERS:
         raise BadRequest(f"nothing is measured beside {name!r}; --peers goes with {', '.join(WITH_PEERS)}")
     if peers and find_spec(WITH_PEERS[name]) is None:
-        raise BadRequest(f"{WITH_PEERS[name]} is not installed: pip install 'splitbrain[bench]'")
+        raise BadRequest(f"{WITH_PEERS[name]} is not installed: in a checkout, pip install '.[bench]'")
     if budget is not None and name not in WITH_BUDGET:
         raise BadRequest(f"bench {name} takes as long as it takes; --budget goes with {', '.join(WITH_BUDGET)}")
+    of_hunt = {key: value for key, value in (("runs", runs), ("first", seed)) if value is not None}
+    if of_hunt and name != "hunt":
+        raise BadRequest(f"--runs and --seed go with bench hunt, not with bench {name}")
+    if runs is not None and budget is not None:
+        raise BadRequest("--runs is a limit in place of --budget; leave one out")
     module, _, function = (SCALES if scale else BENCHES)[name].partition(":")
-    options: dict[str, Any] = {"peers": True} if peers else {}
+    options: dict[str, Any] = {"peers": True} if peers else {**of_hunt}
     if budget is not None:
         options["budget_s"] = seconds(budget)
     figures = getattr(import_module(module), function)(lambda line: stderr.print(str(line), soft_wrap=True), **options)

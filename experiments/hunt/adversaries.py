@@ -24,9 +24,11 @@ from splitbrain.chaos.operator_step import OperatorStep
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.hunt import strength
 from splitbrain.experiments.hunt.emergencies import force
-from splitbrain.experiments.hunt.incarnations import outrun
+from splitbrain.experiments.hunt.incarnations import outrun, restart_newcomer
+from splitbrain.experiments.hunt.late_messages import overtake, stall_commands
 from splitbrain.experiments.hunt.noise import ADD_UP
-from splitbrain.experiments.hunt.operators import OUTAGES, entrust, resettle, retire
+from splitbrain.experiments.hunt.operators import OUTAGES, entrust, remove_dead, resettle, retire
+from splitbrain.experiments.hunt.outages import keep_away, overlap_outages, repeat_fault
 from splitbrain.experiments.hunt.scene import (
     AT_WORK_NS,
     CHANGED,
@@ -184,6 +186,20 @@ CHANGES_ITS_MIND = 0.5
 """How often an operator asks for something else each time."""
 
 
+ADVERSARIES: dict[str, Adversary] = {
+    adversary.__name__: adversary
+    for group in (
+        (unseat, topple, interrupt, cut_power, betray, react),
+        (rush, keep_behind, hold_back, part_clocks),
+        (outrun, restart_newcomer),
+        (overtake, stall_commands),
+        (reorganise, entrust, resettle, retire, remove_dead, force),
+        (repeat_fault, keep_away, overlap_outages),
+    )
+    for adversary in group
+}
+"""All adversaries, by the names that `hunt: themes` takes."""
+
 Theme: TypeAlias = tuple[Adversary, ...]
 
 THEMES: dict[Theme, float] = {
@@ -243,6 +259,8 @@ def is_of_outages(space: SearchSpace) -> bool:
 
 
 def _themes_of(space: SearchSpace) -> dict[Theme, float]:
+    if space.themes:
+        return {tuple(ADVERSARIES[name] for name in names): space.themes.count(names) for names in space.themes}
     if not space.elects:
         if "commands" in space.checkers:
             return COMMANDED
@@ -258,7 +276,7 @@ def adversaries_of(
     shares = _themes_of(space)
     theme: Theme = rng.choices([*shares], [*shares.values()])[0] if is_quiet else ()
     chosen = [*theme]
-    if len(theme) < 2:
+    if len(theme) < 2 and not space.themes:
         beside = [one for one, chance in (HARDSHIPS if is_quiet else AMID_NOISE).items() if rng.random() < chance]
         chosen += [one for one in beside if one is not rush or outrun not in theme]  # which brings its own clients
     for adversary in chosen:

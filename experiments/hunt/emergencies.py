@@ -18,7 +18,7 @@ GAPS_NS = (MS, 100 * MS)  # between one's return and the next one's end
 IN_TURN = 0.7  # how often they are away in turn
 RESTARTED = 0.4  # how often one of them restarts again and again: then it forgets what it had worked out
 PARTED = 0.6  # how often they fall into two halves later: neither may decide by an old list of members
-AGAIN = 0.3  # how often many of these are lost, too
+AGAIN = 0.5  # how often one or many of these are lost, too
 
 
 class Cast(NamedTuple):
@@ -61,7 +61,7 @@ def next_emergency(scene: Scene, cast: Cast, comes_ns: int) -> Iterator[Step]:
     """Some of those that went on are lost, too, but never the one that may be restarting."""
     first, *others = cast.left
     others = scene.rng.sample([*others, *cast.new], len(others) + len(cast.new))
-    stay = scene.rng.randrange(len(others) + 1)
+    stay = scene.rng.choice((scene.rng.randrange(len(others) + 1), max(0, len(others) - 1)))
     at_ns = comes_ns + scene.time_ns(*TERM_NS)
     forced_ns = at_ns + scene.time_ns(*NOTICES_NS)
     if forced_ns < scene.safety_ns:

@@ -4,12 +4,13 @@ from collections.abc import Iterator
 
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.faults.add_node import AddNode
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.delay import Delay
 from splitbrain.chaos.faults.duplicate import Duplicate
 from splitbrain.chaos.faults.reorder import Reorder
 from splitbrain.chaos.faults.restart import Restart
-from splitbrain.experiments.hunt.scene import Scene, Step, crowd
+from splitbrain.experiments.hunt.scene import OFTEN, Scene, Step, crowd
 from splitbrain.experiments.hunt.search_space import Kind
 from splitbrain.experiments.spec.written import duration_text
 
@@ -18,6 +19,9 @@ RETURNS_NS = (30 * MS, 500 * MS)
 
 SERVES_NS = (100 * MS, 400 * MS)
 """The same where everything comes twice: an incarnation must live until some of what it was asked is done."""
+
+DATA_LATE_NS = (40 * MS, 300 * MS)
+"""How late the data of a newcomer is: not so late that it asks again."""
 
 DOUBLED = 0.5
 """How often everything comes twice: then an incarnation gets what an earlier one has had, requests of clients too."""
@@ -43,6 +47,21 @@ def outrun(scene: Scene) -> Iterator[Step]:
     else:
         yield delayed(scene, scene.choice(late), name, scene.time_ns(every_ns // 2, 3 * every_ns))
     yield from crowd(scene, "node recovers", (20, 80))
+
+
+def restart_newcomer(scene: Scene) -> Iterator[Step]:
+    """The last server joins, and restarts while a part of its data is under way to it.
+
+    The file's `answers` name the event by which another server reports such a part.
+    """
+    if not (late := scene.kinds(Delay)) or not scene.kinds(Restart, Crash) or not scene.kinds(AddNode):
+        return
+    name, late_ns = scene.servers[-1], scene.time_ns(*DATA_LATE_NS)
+    yield delayed(scene, late[0], name, late_ns)
+    yield {"at": duration_text(scene.time_ns(scene.safety_ns // 8, scene.safety_ns // 2)), "add_node": {"nodes": name}}
+    times = {"when": scene.promised(), "count": OFTEN, "timeout": scene.until(MS)}
+    restart = {"restart": {"nodes": name, "down": "1ms"}, "max_affected": "all"}
+    yield {**times, "sequence": [{**restart, "probability": f"{scene.rng.randrange(10, 50)}%"}]}
 
 
 def delayed(scene: Scene, kind: Kind, name: str, time_ns: int) -> Step:

@@ -7,6 +7,7 @@ from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.faults.bit_rot import BitRot
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.delay import Delay
+from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.restart import Restart
@@ -18,6 +19,7 @@ STEPS_NS = (100 * MS, 1500 * MS)  # between two steps
 FAILS_NS = (MS, 50 * MS)  # too short for anybody to miss it
 LATE_NS = (10 * MS, 300 * MS)
 ENTRUSTS_NS = (80 * MS, 400 * MS)
+AILS_NS = (50 * MS, 400 * MS)
 AGAIN = 0.6  # how often the next step is about who came by the last one
 FEWEST = 3  # servers that stay
 OUTAGES = (Crash, Pause, Partition)
@@ -44,15 +46,41 @@ def entrust(scene: Scene) -> Iterator[Step]:
 
 
 def retire(scene: Scene) -> Iterator[Step]:
-    """Who is away for long is removed, and comes back when that is over: it knows nothing of what happened since."""
+    """Who is away for long is removed, and comes back when that is over: it knows nothing of what happened since.
+
+    If the file has losses, it has missed some messages before it went.
+    """
     outages = scene.aimable(*OUTAGES)
     if not outages or not scene.kinds(ClusterFault):
         return
     name, kind = scene.rng.choice(scene.servers), scene.choice(outages)
     at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 3)
     back_ns = scene.rng.randrange((at_ns + scene.safety_ns) // 2, scene.safety_ns)
+    for loss in scene.aimable(Loss)[:1]:
+        ails_ns = min(at_ns, scene.time_ns(*AILS_NS))
+        yield {"at": duration_text(at_ns - ails_ns), **lasting(aimed(loss, name), ails_ns)}
     yield {"at": duration_text(at_ns), **aimed(kind, name), "for": duration_text(back_ns - at_ns)}
     yield {"at": duration_text(at_ns + scene.time_ns(*STEPS_NS) // 2), "remove_node": {"nodes": name}}
+
+
+def remove_dead(scene: Scene) -> Iterator[Step]:
+    """A server dies for good. The operator first asks for another change, which may wait for it, then removes it."""
+    if not scene.kinds(ClusterFault) or len(scene.servers) < FEWEST + 3 or scene.safety_ns < 3 * MS:
+        return
+    *members, spare = scene.servers
+    dead, other = scene.rng.sample(members, 2)
+    change = scene.rng.choice(
+        (
+            {"remove_node": {"nodes": other}, "max_affected": "all"},
+            {"add_node": {"nodes": spare}},
+            {"replace_node": {"nodes": other, "by": spare}},
+        )
+    )
+    *times_ms, removed_ms = sorted(scene.rng.sample(range(scene.safety_ns // MS), 3))
+    died_ms, changed_ms = scene.rng.sample(times_ms, 2)
+    yield {"at": f"{died_ms}ms", "crash": {"nodes": dead}, "max_affected": "all"}
+    yield {"at": f"{changed_ms}ms", **change, "allow_empty": True}
+    yield {"at": f"{removed_ms}ms", "remove_node": {"nodes": dead}, "max_affected": "all", "allow_empty": True}
 
 
 def resettle(scene: Scene) -> Iterator[Step]:

@@ -49,8 +49,9 @@ class Scene(NamedTuple):
         return self.rng.choices(kinds, [kind.weight for kind in kinds])[0]
 
     def time_ns(self, least_ns: int, most_ns: int) -> int:
-        """A time whose magnitude is drawn evenly."""
-        return max(MS // 10, strength.rounded(round(log_uniform(self.rng, least_ns, most_ns))))
+        """A time whose magnitude is drawn evenly; it fits into the run."""
+        drawn_ns = min(round(log_uniform(self.rng, least_ns, most_ns)), self.safety_ns)
+        return max(MS // 10, strength.rounded(drawn_ns))
 
     def until(self, taken_ns: int) -> str:
         """How long something may begin that takes so long."""

@@ -37,6 +37,7 @@ class SearchSpace(NamedTuple):
     answers: tuple[str, ...] = ()  # conditions that faults may answer to
     own: tuple[dict[str, Any], ...] = ()  # steps with faults of the user's own, without their times
     is_bounded: bool = True  # whether faults are no stronger than the system claims to survive
+    themes: tuple[tuple[str, ...], ...] = ()  # names of adversaries, if the file chooses them
 
     @property
     def safe(self) -> tuple[Kind, ...]:

@@ -25,6 +25,7 @@ from splitbrain.experiments.hunt.parties import parties, server_names
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.hunt.shrink.paths import Path as Place
 from splitbrain.experiments.hunt.shrink.paths import at, replaced
+from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of
 from splitbrain.experiments.spec.fitted import bearing, fit
@@ -56,6 +57,9 @@ TIMES = ("at", "every", "random", "jitter", "count", "for")
 """Keys of a step that say when it is."""
 ONCE = "10s"
 """How often a fault comes that the file has at one time only."""
+
+LOOKED_AT = 20
+"""Seeds that are drawn before an adversary is said to do nothing in a file."""
 
 OUTSIDE = 0.8
 """How often something ails a minority in the calm; half of these begin before it."""
@@ -123,6 +127,7 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
             raise InvalidFile(problems)
         spaces.append(_ground(place.tree, file, mutant))
         _check_values(place.tree, spaces[-1])
+        _check_themes(place.tree, spaces[-1])
     return Swarm(spaces[0].base["name"], tuple(spaces))
 
 
@@ -154,6 +159,7 @@ def _ground(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
         own=tuple(_own_steps(tree)),
         is_bounded=not _chaos(tree).get("beyond_fault_model"),
         answers=tuple(file.hunt.answers) or (ANSWERS if elects else ANSWERS[:1]),
+        themes=tuple(map(names_in, file.hunt.themes)),
     )
 
 
@@ -184,6 +190,15 @@ def _check_values(tree: Tree, space: SearchSpace) -> None:
                 problems.append(tree.problem(("hunt", "vary", path, place), f"{value!r}: {first.message}"))
     if problems:
         raise InvalidFile(problems)
+
+
+def _check_themes(tree: Tree, space: SearchSpace) -> None:
+    """Each adversary that the file names must have something to do in it."""
+    clusters = [server_names(_varied(space, seed)) for seed in range(LOOKED_AT if space.themes else 0)]
+    for place, names in enumerate(space.themes):
+        for name in names:
+            if (problem := problem_of(name, space, clusters)) is not None:
+                raise InvalidFile([tree.problem(("hunt", "themes", place), problem)])
 
 
 def _kinds(tree: Tree, file: Any) -> Iterator[Kind]:
@@ -238,10 +253,7 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     rng = stream(seed, "hunt", "ground")  # a name that keeps the draws of earlier versions
     shares = [SELDOM if space.safe != space.kinds else 1.0 for space in swarm.spaces]
     (space,) = rng.choices(swarm.spaces, shares)
-    document = copy.deepcopy(space.base)
-    document["seed"] = seed
-    for path, values in space.vary.items():
-        put(document, path, copy.deepcopy(stream(seed, "hunt", "vary", path).choice(values)))
+    document = _varied(space, seed)
     if not calm and space.calm_ns:
         space = space._replace(duration_ns=space.duration_ns - space.calm_ns, calm_ns=0)
         document["duration"] = duration_text(space.duration_ns)
@@ -252,16 +264,25 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     return document
 
 
+def _varied(space: SearchSpace, seed: int) -> dict[str, Any]:
+    """The document of a seed without its chaos."""
+    document = copy.deepcopy(space.base)
+    document["seed"] = seed
+    for path, values in space.vary.items():
+        put(document, path, copy.deepcopy(stream(seed, "hunt", "vary", path).choice(values)))
+    return document
+
+
 def draw_chaos(space: SearchSpace, seed: int, *, servers: tuple[str, ...]) -> Iterator[dict[str, Any]]:
     """Faults at drawn times, or adversaries; then what ails in the calm."""
     safety_ns = space.duration_ns - space.calm_ns
     rng = stream(seed, "hunt", "faults")
     is_quiet = rng.random() < (QUIET if space.elects else QUIET_ANYWAY)
     is_quiet = is_quiet or space.safe != space.kinds  # only an adversary takes the steps that are unsafe
-    is_quiet = is_quiet or is_of_outages(space)
+    is_quiet = is_quiet or is_of_outages(space) or bool(space.themes)
     yield from own_faults_of(space, seed, safety_ns)
     steps = [*adversaries_of(space, seed, safety_ns, servers, is_quiet=True)] if is_quiet else []
-    if not steps:  # or the file has no faults for such a theme
+    if not steps and not space.themes:  # or the file has no faults for such a theme
         yield from noise_of(space, rng, safety_ns, servers)
         steps = [*adversaries_of(space, seed, safety_ns, servers, is_quiet=False)]
     yield from steps

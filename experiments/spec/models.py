@@ -192,6 +192,11 @@ class HuntFile(FileModel):
     answers: list[str] = key(
         default=[], max_length=MAX_VARIED, description="conditions such as leader changes, to which drawn faults answer"
     )
+    themes: list[str] = key(
+        default=[],
+        max_length=MAX_VARIED,
+        description="adversaries, such as topple + reorganise; each run has one of these lines and no other faults",
+    )
     sometimes: list[str] = key(
         default=[], description="such as elections >= 2: lines that must hold in some run, or the hunt names them"
     )

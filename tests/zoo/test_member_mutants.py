@@ -95,6 +95,19 @@ def test_who_stood_still_takes_nobody_for_dead(kind: type[Actor], fails: bool) -
     assert (suspected(events, by=0) > 0) is fails
 
 
+@pytest.mark.parametrize(("kind", "fails"), [(Dynamo, False), (ZOO["burst-shortens-intervals"], True)])
+def test_heartbeats_that_queued_up_make_the_next_one_no_more_urgent(kind: type[Actor], fails: bool) -> None:
+    """After a pause of 100 periods all intervals in the window would be 0."""
+    events = told(kind, (5, Pause(nodes=("n1",)), 110), seconds=125, detector="phi")
+    assert (suspected(events, by=0) > 0) is fails
+
+
+@pytest.mark.parametrize(("kind", "fails"), [(Dynamo, False), (ZOO["misses-early-pause"], True)])
+def test_a_pause_right_after_the_start_is_noticed_too(kind: type[Actor], fails: bool) -> None:
+    runs = (told(kind, (0.001, Pause(nodes=("n1",)), 25), detector="phi", seed=seed) for seed in range(6))
+    assert any(suspected(events, by=0) for events in runs) is fails
+
+
 @pytest.mark.parametrize("servers", [3, 5])
 @pytest.mark.parametrize(("kind", "believes"), [(Dynamo, False), (ZOO["dead-by-hearsay"], True)])
 def test_with_phi_one_cut_link_makes_only_its_ends_doubt_each_other(

@@ -51,8 +51,8 @@ class PhiDetector(Swim):
         elif detector == "phi" and self.others:
             now = self.node.monotonic_ns()
             every_ns = self.settings.probe_every_ns
-            self.arrivals = {peer: Arrivals(now, [every_ns], LONGEST * every_ns) for peer in self.others}
-            self.node.set_timer("heartbeat", self.choices.randrange(self.settings.probe_every_ns))
+            self.arrivals = {peer: Arrivals(now, [every_ns], LONGEST * every_ns, every_ns) for peer in self.others}
+            self.begin_periods("heartbeat")
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
         """See `Gossip.hear`; with phi-accrual nobody takes another's word for a death: its link alone may be cut."""

@@ -134,6 +134,8 @@ class RingCommands(RingChanges):
 
     def obey(self, change: ChangeMembers) -> str | None:
         """Begin this node's part, or that of a dead node, if possible now. Returns the reason if it never is."""
+        if self.settings.detector == "none":
+            return "with detector: none no server hears of a change of the ring"
         me, successors, reason = self.node.id, successors_in(change), None
         if me in change.coming:
             reason = self.come(next((node for node in successors if successors[node] == me), None))

@@ -102,7 +102,7 @@ class Swim(Gossip):
         self.periods = 0
         self.relays: dict[int, Relay] = {}
         self.suspected_ns: dict[NodeId, int] = {}  # since when, by this node's clock
-        self.due_ns = 0  # when the next period was to begin; 0: none has begun
+        self.due_ns = 0  # when the next period was to begin; 0: there are no periods
 
     def start(self) -> None:
         """Begin somewhere within a period, so that not all nodes probe at once."""
@@ -112,7 +112,13 @@ class Swim(Gossip):
 
     def start_detector(self) -> None:
         if self.others:
-            self.node.set_timer("probe", self.choices.randrange(self.settings.probe_every_ns))
+            self.begin_periods("probe")
+
+    def begin_periods(self, timer: str) -> None:
+        """Set the timer of the first period. It is due like any other: a pause may begin before it."""
+        after_ns = self.choices.randrange(self.settings.probe_every_ns)
+        self.due_ns = self.node.monotonic_ns() + after_ns
+        self.node.set_timer(timer, after_ns)
 
     # probing (§3.1)
 

@@ -2,7 +2,7 @@
 
 Each part has its own file, one for each section of the papers: `elections` (§5.2, §5.4.1), `replication`
 (§5.3, §5.4.2), `snapshots` (§7), `reads` (thesis §6.4), `membership` (thesis, chapter 4), `transfer` (thesis §3.10),
-`clients` (§8), `commands` (operators' commands). `raft` puts them together.
+`clients` (§8), `commands` (operators' commands), `invariants`. `raft` puts them together.
 """
 
 from collections.abc import Iterable

@@ -23,12 +23,12 @@ from splitbrain.actors.events.logs import (
     StateSummed,
 )
 from splitbrain.actors.layout import compiled
-from splitbrain.actors.node import Growing
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
 from splitbrain.actors.protocols.raft.base import names
 from splitbrain.actors.protocols.raft.clients import Clients
 from splitbrain.actors.protocols.raft.commands import Commands
 from splitbrain.actors.protocols.raft.elections import Elections
+from splitbrain.actors.protocols.raft.invariants import Invariants
 from splitbrain.actors.protocols.raft.membership import Membership
 from splitbrain.actors.protocols.raft.messages import (
     Appended,
@@ -62,57 +62,8 @@ from splitbrain.actors.protocols.raft.transfer import Transfer
 __all__ = ["Raft", "names"]
 
 
-class Raft(Elections, Replication, Snapshots, Reads, Membership, Transfer, Clients):
+class Raft(Invariants, Elections, Replication, Snapshots, Reads, Membership, Transfer, Clients):
     """One Raft server."""
-
-    def check(self) -> None:
-        """The invariants of one server."""
-        log, commit, configuration = self.log, self.commit, self.configuration
-        assert self.applied == commit, "committed entries are applied at once"
-        assert log.start <= commit <= log.last_index, "what is committed is here or in the snapshot"
-        assert log.start == 0 or self.snapshot is not None, "what was dropped is in a snapshot"
-        latest = self.in_force()
-        assert configuration is latest or configuration == latest, "the latest configuration is in force"
-        if self.role == "leader":
-            self.check_leader()
-            return
-        assert not self.waiting, "only a leader has clients that wait"
-        assert not self.progress, "only a leader has followers"
-        if self.role == "candidate":
-            assert self.voted_for == self.node.id, "who runs has voted for itself"
-            assert self.is_needed(), "only who votes runs, or did until a change that may not be committed"
-
-    def check_leader(self) -> None:
-        """The invariants of a leader and of its record of followers."""
-        assert self.leader == self.node.id, "a leader knows that it leads"
-        assert self.voted_for == self.node.id, "who runs has voted for itself"
-        now = self.configuration
-        others = {*now.voters, *now.outgoing, *now.learners} - {self.node.id}
-        assert self.progress.keys() == others, "a leader follows the progress of all other members"
-        last = self.log.last_index
-        for follower in self.progress.values():
-            assert follower.match < follower.next, "a follower is not sent what it is known to hold"
-            assert follower.match <= last, "a follower holds no more than its leader"
-
-    def grows(self) -> dict[Growing, int]:
-        """See `Actor.grows`: the term, the commit index, and what a leader knows its followers to hold in its term.
-
-        A vote in a term is never taken back: a server that forgets it could vote twice.
-        """
-        term = self.term
-        life = ("since it started over, for the time", self.lives) if self.lives else ()
-        found: dict[Growing, int] = {
-            "term": term,
-            ("commit index", *life): self.commit,
-            ("number of votes given in term", term): 0 if self.voted_for is None else 1,
-        }
-        for peer, follower in self.progress.items():
-            if follower.losses:
-                lost = "since its disk lost some, for the time", follower.losses
-                found["match of node", peer, "in term", term, *lost] = follower.match
-            else:
-                found["match of node", peer, "in term", term] = follower.match
-        return found
 
     handlers: ClassVar = {
         AppendEntries: Replication.on_append_entries,

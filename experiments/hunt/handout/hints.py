@@ -22,7 +22,7 @@ def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[s
     violation = min(trial.violated)
     for term in glossary.find(violation):
         if term.kind == "checker":
-            yield f"{violation} checks this, and here it does not hold: {term.line}"
+            yield f"{violation} failed. Its rule is: {term.line}"
     if not document.get("chaos"):
         yield "It takes no fault at all."
     elif names := needed(document):

@@ -13,7 +13,7 @@ from support.plans.swarms import HUNTED, SWARMS
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.hunt.adversaries import ASKING, themes_for
+from splitbrain.experiments.hunt.adversaries import ADVERSARIES, ASKING, themes_for
 from splitbrain.experiments.hunt.noise import ADD_UP
 from splitbrain.experiments.hunt.parties import server_names
 from splitbrain.experiments.hunt.strength import drawn
@@ -69,7 +69,7 @@ def test_every_drawn_document_is_one_run(name: str, seed: int) -> None:
 def test_nothing_but_what_is_outside_the_core_lasts_into_the_calm(name: str, seed: int) -> None:
     swarm: Swarm = SWARMS[name]
     document = draw_document(swarm, seed)
-    calm_ns = duration_ns(document["duration"]) - swarm.spaces[0].calm_ns
+    calm_ns = duration_ns(draw_document(swarm, seed, calm=False)["duration"])
     lasting, waited_ns = [], 0
     for step in document["chaos"]:
         fault = next((key for key in step if key in FAULTS), None)
@@ -146,7 +146,7 @@ def test_only_variants_that_are_judged_for_it_are_drawn() -> None:
     swarm = SWARMS["hunt-raft"]
     live = [space._replace(checkers=("liveness",)) for space in swarm.spaces if "liveness" in space.checkers]
     assert list(judged_by(swarm, {"liveness"}).spaces) == live
-    every = {"raft-safety", "staleness", "monotonic-reads", "liveness"}
+    every = {"raft-safety", "staleness", "monotonic-reads", "liveness", "commands"}
     assert len(judged_by(swarm, every).spaces) == len(swarm.spaces)
     assert judged_by(swarm, {"nobody"}) == swarm
 
@@ -268,3 +268,21 @@ def test_a_mutants_documents_are_the_right_ones_but_for_its_name(name: str, muta
     wrong = with_mutant(SWARMS[name], mutant)
     assert wrong == swarm_of(CATALOG / f"{name}.yaml", mutant=mutant)
     assert draw_document(wrong, 5)["chaos"] == draw_document(SWARMS[name], 5)["chaos"]
+
+
+def test_a_file_that_chooses_its_adversaries_has_no_other_faults() -> None:
+    swarm = swarm_of_mapping({**BASE, "hunt": {"calm": "2s", "themes": ["keep_away"]}})
+    for seed in range(20):
+        (step,) = draw_document(swarm, seed)["chaos"]
+        assert duration_ns(step["at"]) + duration_ns(step["for"]) == 2 * SECOND
+
+
+@pytest.mark.parametrize(("theme", "said"), [("betray + tople", "did you mean topple"), ("overtake", "does nothing")])
+def test_an_adversary_that_cannot_act_is_refused(theme: str, said: str) -> None:
+    with pytest.raises(InvalidFile, match=said):
+        swarm_of_mapping({**BASE, "hunt": {"themes": [theme]}})
+
+
+def test_the_documents_name_every_adversary() -> None:
+    page = (Path(__file__).parents[3] / "docs" / "hunt.md").read_text()
+    assert [name for name in ADVERSARIES if f"| `{name}` |" not in page] == []

@@ -10,8 +10,10 @@ from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.commands import commands, undone_commands
+from splitbrain.experiments.hunt.trial import plan_of, run_in_memory
 from splitbrain.experiments.judge.schedule import schedule_verdict
 from splitbrain.experiments.recording import Observed, Recording
+from splitbrain.experiments.run.runner import controller_of
 
 GIVEN = (5, -1, CommandGiven(0, "add_node", "n3 joins"))
 BACK = (9, -1, CommandGiven(1, "add_node", "n3 joins", takes_back=0))
@@ -66,3 +68,35 @@ def test_a_command_that_no_server_could_hear_is_held_against_nobody(down: tuple[
     stopped = [(4, node, NodeStopped()) for node in down]
     started = [(6, node, NodeStarted(1, "sim")) for node in down]
     assert commands(recording(*stopped, GIVEN, *started), within_ns=10**9).valid == valid
+
+
+@pytest.mark.parametrize(
+    ("step", "refusing", "valid"), [("members", 3, False), ("members", 2, True), ("add_node", 3, True)]
+)
+def test_what_all_servers_refused_is_not_done_unless_it_is_sent_again(step: str, refusing: int, valid: bool) -> None:
+    refused = [(6, node, BUSY) for node in range(refusing)]
+    assert commands(recording((5, -1, CommandGiven(0, step, "")), *refused, (7, 0, CommandDone(0)))).valid is valid
+
+
+@pytest.mark.parametrize(
+    ("settings", "valid", "reason"),
+    [({}, True, ""), ({"mutant": "waits-for-the-dead"}, False, "not done"), ({"detector": "none"}, True, "refused")],
+)
+def test_a_dead_server_that_is_removed_holds_up_no_command(settings: Any, valid: bool, reason: str) -> None:
+    """The last heal brings it back, and then anything gets done."""
+    steps = [("1s", "crash", "n2"), ("1500ms", "remove_node", "n3"), ("2s", "remove_node", "n2")]
+    quick = {"probe_every": "100ms", "probe_timeout": "40ms", "ring_delay": "100ms"}
+    plan = plan_of(
+        {
+            "name": "dead",
+            "cluster": {"nodes": 6},
+            "system": {"dynamo": quick | settings},
+            "workload": {"siblings": {"rate": "2/s"}},
+            "duration": "8s",
+            "chaos": [{"at": at, step: {"nodes": node}, "max_affected": "all"} for at, step, node in steps],
+        }
+    )
+    run = run_in_memory(plan, controller_of(plan)).recording
+    verdict = commands(run, within_ns=5 * 10**9)
+    assert verdict.valid is valid
+    assert reason in " ".join((verdict.reason, *(one.text for one in undone_commands(run))))

@@ -1,0 +1,93 @@
+"""Raft's invariants, which the checker `invariants` asserts after each handler.
+
+They are the steps of the safety argument (§5.4.3; thesis §6.4.1). A mistake breaks one of them at once, whereas it may
+take several more faults, in the right order, until a client gets a wrong answer.
+"""
+
+from collections.abc import Mapping
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.node import Growing
+from splitbrain.actors.protocols.raft.base import FORCED_TERMS
+from splitbrain.actors.protocols.raft.elections import Elections
+from splitbrain.actors.protocols.raft.membership import Membership
+from splitbrain.actors.protocols.raft.reads import Reads
+
+
+class Invariants(Elections, Reads, Membership):
+    """What holds of one server, and between a leader and the others."""
+
+    def check(self) -> None:
+        """The invariants of one server."""
+        log, commit, configuration = self.log, self.commit, self.configuration
+        assert self.applied == commit, "committed entries are applied at once"
+        assert log.start <= commit <= log.last_index, "what is committed is here or in the snapshot"
+        assert log.start == 0 or self.snapshot is not None, "what was dropped is in a snapshot"
+        latest = self.in_force()
+        assert configuration is latest or configuration == latest, "the latest configuration is in force"
+        if self.forced is not None:
+            last_forced = max(self.forced.forced, self.configurations[-1][1].forced)
+            assert configuration.forced == last_forced, "members never go back behind a forced quorum"
+        if self.role == "leader":
+            self.check_leader()
+            return
+        assert not self.waiting, "only a leader has clients that wait"
+        assert not self.progress, "only a leader has followers"
+        if self.role == "candidate":
+            assert self.voted_for == self.node.id, "who runs has voted for itself"
+            assert self.is_needed(), "only who votes runs, or did until a change that may not be committed"
+
+    def check_leader(self) -> None:
+        """The invariants of a leader and of its record of followers."""
+        assert self.leader == self.node.id, "a leader knows that it leads"
+        assert self.voted_for == self.node.id, "who runs has voted for itself"
+        now = self.configuration
+        others = {*now.voters, *now.outgoing, *now.learners} - {self.node.id}
+        assert self.progress.keys() == others, "a leader follows the progress of all other members"
+        last = self.log.last_index
+        for follower in self.progress.values():
+            assert follower.match < follower.next, "a follower is not sent what it is known to hold"
+            assert follower.match <= last, "a follower holds no more than its leader"
+
+    def check_with_peers(self, peers: Mapping[NodeId, "Invariants"]) -> None:
+        """See `Actor.check_with_peers`: what a leader takes for granted about the others."""
+        if self.role != "leader":
+            return
+        for node, peer in peers.items():
+            if peer.term == self.term:
+                if peer.leader == self.leader and node in self.progress:
+                    self.check_match(peer, self.progress[node].match)
+            elif peer.role == "leader" and peer.term < self.term and peer.era() == self.era():
+                assert not peer.holds_lease(), "no server leads while an earlier leader holds its lease"
+
+    def era(self) -> int:
+        """The forced quorum that its members come from; 0: none. Quorums of different ones need not overlap."""
+        return self.configuration.forced // FORCED_TERMS
+
+    def check_match(self, peer: "Invariants", match: int) -> None:
+        """A follower's disk may lose an entry, but it never has another one in its place."""
+        mine, its = self.log, peer.log
+        if mine.start <= match and its.start <= match <= its.last_index:
+            assert mine.term_at(match) == its.term_at(match), "a follower acknowledges only entries of its leader"
+
+    def grows(self) -> dict[Growing, int]:
+        """See `Actor.grows`: the term, the commit index, and what a leader knows its followers to hold in its term.
+
+        A vote in a term is never taken back: a server that forgets it could vote twice. Nor are entries of the
+        present term: their leader may have counted them.
+        """
+        term, last = self.term, self.log.last_id
+        life = ("since it started over, for the time", self.lives) if self.lives else ()
+        found: dict[Growing, int] = {
+            "term": term,
+            ("commit index", *life): self.commit,
+            ("number of votes given in term", term): 0 if self.voted_for is None else 1,
+            ("last entry of term", term): last.index if last.term == term else 0,
+        }
+        for peer, follower in self.progress.items():
+            if follower.losses:
+                lost = "since its disk lost some, for the time", follower.losses
+                found["match of node", peer, "in term", term, *lost] = follower.match
+            else:
+                found["match of node", peer, "in term", term] = follower.match
+        return found

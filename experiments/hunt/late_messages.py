@@ -1,0 +1,61 @@
+"""Adversaries that let messages of one term arrive in a later one."""
+
+from collections.abc import Iterator
+
+from splitbrain.actors.settings import MS
+from splitbrain.chaos.faults.members import Members
+from splitbrain.chaos.faults.partition import Partition
+from splitbrain.chaos.faults.reorder import Reorder
+from splitbrain.chaos.faults.transfer import Transfer
+from splitbrain.experiments.hunt.scene import AT_WORK_NS, TERM_NS, TIMEOUT_NS, Scene, Step, lasting
+from splitbrain.experiments.spec.written import duration_text
+
+LEADS_NS = (60 * MS, 200 * MS)  # until the lead is handed on
+
+
+def overtake(scene: Scene) -> Iterator[Step]:
+    """A server stands for election while what a former leader sent it is still under way.
+
+    The lead is handed from a first server to a second, which then loses its link to a third. Messages between the first
+    and the third overtake each other: answers to old ones may bring news of a term before the request for a vote does.
+    From then on the second one is cut off, and takes itself for the leader.
+    """
+    if len(scene.servers) < 3 or not all(map(scene.kinds, (Transfer, Reorder, Partition))):
+        return
+    leads_ns, late_ns, cut_ns = scene.time_ns(*LEADS_NS), scene.time_ns(*TERM_NS), scene.time_ns(*TIMEOUT_NS)
+    settles_ns, behind_ns = scene.time_ns(*AT_WORK_NS), scene.time_ns(*LEADS_NS)
+    every_ns = leads_ns + settles_ns + cut_ns + behind_ns
+    for at_ns in range(cut_ns, scene.safety_ns - every_ns, every_ns):
+        former, leader, rival = scene.rng.sample(scene.servers, 3)
+        start, handed, cut = (duration_text(at_ns + after_ns) for after_ns in (0, leads_ns, leads_ns + settles_ns))
+        yield {"at": start, **handed_to(former)}
+        yield {"at": start, **lasting(late(former, rival, late_ns, share="70%"), leads_ns)}
+        yield {"at": handed, **handed_to(leader)}
+        yield {"at": cut, **lasting({"partition": {"between": [leader, rival]}}, cut_ns)}
+        asks_late = {**lasting(late(rival, former, behind_ns), cut_ns), "until": "node stands"}
+        yield {"at": cut, "sequence": [asks_late, lasting({"partition": {"isolate": leader}}, behind_ns)]}
+
+
+def stall_commands(scene: Scene) -> Iterator[Step]:
+    """An operator asks for other members just when all that comes to the leader is late, so that it loses the lead."""
+    kinds = scene.kinds(Members)
+    if not kinds or not scene.kinds(Reorder) or not scene.kinds(Partition):
+        return
+    cut_ns = scene.time_ns(*TERM_NS)
+    every_ns = cut_ns + scene.time_ns(*TERM_NS)
+    unheard = {"partition": {"isolate": "leader", "direction": "out"}}
+    for at_ns in range(every_ns, scene.safety_ns - cut_ns, every_ns):
+        yield {"at": duration_text(at_ns), **lasting(late("not leader", "leader", every_ns), cut_ns // 2)}
+        yield {"at": duration_text(at_ns), **lasting(unheard, cut_ns)}
+        yield {"at": duration_text(at_ns + MS), **scene.choice(kinds).step, "allow_empty": True}
+
+
+def handed_to(name: str) -> Step:
+    """An operator hands the lead to this server, if there is a leader."""
+    return {"transfer": {"to": name}, "allow_empty": True}
+
+
+def late(sender: str, receiver: str, time_ns: int, *, share: str = "100%") -> Step:
+    """Messages in one direction are late by up to this time, and overtaken."""
+    link = {"nodes": sender, "peers": receiver, "direction": "out"}
+    return {"reorder": {**link, "share": share, "time": duration_text(time_ns)}}

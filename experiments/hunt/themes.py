@@ -1,0 +1,34 @@
+"""The adversaries that a file chooses under `hunt: themes`, and whether they can act in it."""
+
+from collections.abc import Sequence
+
+from splitbrain.cluster.streams import stream
+from splitbrain.experiments.hunt.adversaries import ADVERSARIES
+from splitbrain.experiments.hunt.scene import Scene
+from splitbrain.experiments.hunt.search_space import SearchSpace
+from splitbrain.experiments.near_words import did_you_mean
+
+OF_ONE_SYSTEM = ("overtake", "entrust", "resettle", "retire", "remove_dead", "restart_newcomer", "force")
+"""Adversaries whose commands may name any server of the cluster."""
+
+
+def names_in(line: str) -> tuple[str, ...]:
+    """The adversaries of a line such as `topple + reorganise`, each once."""
+    return tuple(dict.fromkeys(name.strip() for name in line.split("+")))
+
+
+def problem_of(name: str, space: SearchSpace, clusters: Sequence[tuple[str, ...]]) -> str | None:
+    """Why a file can't have this adversary; None if it can.
+
+    Args:
+        clusters: the names of the servers in some drawn documents.
+    """
+    if name not in ADVERSARIES:
+        return f"there is no adversary {name!r}; {did_you_mean(name, ADVERSARIES)}"
+    if name in OF_ONE_SYSTEM and not space.system:
+        return f"{name} is for a file with one system, not for services"
+    safety_ns = space.duration_ns - space.calm_ns
+    scenes = (Scene(space, stream(seed, "hunt", name), safety_ns, servers) for seed, servers in enumerate(clusters))
+    if any(step for scene in scenes for step in ADVERSARIES[name](scene)):
+        return None
+    return f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; see docs/hunt.md"
