@@ -99,7 +99,8 @@ def _statements(row: JudgedRow) -> Markup:
     for same in zip(*row.statements.values(), strict=False):
         one = same[0]
         verdict = word(one.as_declared, yes=one.verdict, no=f"{one.verdict}, not {one.declared}")
-        lines.append([one.says, one.figure, *map(value_of, same), [verdict, h("span", one.because, cls="more")]])
+        asked = one.shown_by if one.values else one.figure
+        lines.append([one.says, asked, *map(value_of, same), [verdict, h("span", one.because, cls="more")]])
     return table(["says", "figure", *row.statements, "verdict"], lines, stack=True)
 
 
@@ -137,7 +138,7 @@ def _file(experiment: str) -> Markup:
 def _questions(chapter: Chapter) -> Markup:
     """What a reader can find out by running something."""
     about = (
-        "Guess first, then run it, and compare with the figures above. A line that is violated is an answer too: the "
+        "Guess first, then run it, and compare with the figures above. An expectation may fail, and that is fine: the "
         "file expects what happens without the change. All figures of the run: "
     )
     items = [

@@ -27,6 +27,7 @@ from splitbrain.experiments.cli.output import (
 from splitbrain.experiments.cli.run_view import measured_text
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.report.claim_words import values_text
 from splitbrain.experiments.store.summary import Summary
 
 COURSE = "Write a course there, as pages to read: a chapter for each claim, with pictures of its runs."
@@ -155,11 +156,13 @@ def _show(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
         if row.because:
             out.print(f"{row.id}: {row.because}", soft_wrap=True)
     judged = sum(row.verdict != "unjudged" for row in rows)
-    out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} as their files say")
+    out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} with the expected verdict")
 
 
 def _figure(claim: JudgedClaim) -> str:
     """What a fabric has measured: the median, and the least and the most of several runs."""
+    if claim.values:
+        return values_text(claim)
     if claim.shown_by and claim.measured is not None:
         return claim.shown_by
     if claim.shown_by:

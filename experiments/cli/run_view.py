@@ -21,6 +21,7 @@ from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.report import caveats
+from splitbrain.experiments.report.claim_words import values_text
 from splitbrain.experiments.report.words import judged_by, recovery_text, seconds, what_broke
 from splitbrain.experiments.store import Expected, Summary
 from splitbrain.experiments.store.summary import Effects
@@ -85,9 +86,9 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
 
 
 def measured_text(claim: JudgedClaim) -> str:
-    """The median in the metric's own unit, or the line that shows it."""
+    """The median in the metric's own unit, or what the line that shows it was judged by."""
     if claim.shown_by:
-        return claim.shown_by
+        return values_text(claim) or claim.shown_by
     if claim.measured is None:
         return "no value"
     unit = METRICS[expect.reference(claim.metric).name].unit

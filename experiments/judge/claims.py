@@ -1,6 +1,6 @@
 """Claims: what a text says, held against the median of what was measured."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from statistics import median
 from typing import Literal
 
@@ -13,6 +13,15 @@ from splitbrain.experiments.plan import ClaimPlan, Plan
 from splitbrain.experiments.store.summary import Summary
 
 Word = Literal["holds", "disagrees", "unjudged"]
+
+
+class Measured(msgspec.Struct, frozen=True):
+    """A metric over the runs that have it, in its own unit."""
+
+    metric: str  # with its labels
+    median: float
+    low: float
+    high: float
 
 
 class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
@@ -30,6 +39,7 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
     verdict: Word  # computed
     declared: Word
     because: str
+    values: tuple[Measured, ...] = ()  # of the metrics in `shown_by`, from left to right
 
     @property
     def as_declared(self) -> bool:
@@ -68,7 +78,16 @@ def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClai
         verdict=_shown(claim.shown_by, runs) if claim.shown_by else _compared(claim, measured),
         declared=claim.verdict,
         because=claim.because,
+        values=tuple(_measured_in(expect.parse(claim.shown_by), runs)) if claim.shown_by else (),
     )
+
+
+def _measured_in(line: expect.Expectation, runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Measured]:
+    """The metrics that an expectation names, in the runs that it is about."""
+    meant = [(plan, summary) for plan, summary in runs if not line.variants or plan.variant in line.variants]
+    for reference in dict.fromkeys(line.references):
+        if values := _values(reference, meant):
+            yield Measured(reference.name + reference.labels, median(values), min(values), max(values))
 
 
 def _shown(line: str, runs: Sequence[tuple[Plan, Summary]]) -> Word:

@@ -13,6 +13,7 @@ from splitbrain.experiments.metrics import KEY_METRICS, METRICS
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.report import figures, verdicts
+from splitbrain.experiments.report.claim_words import values_text
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.models_map import models_map
 from splitbrain.experiments.report.page import Page, Section
@@ -145,7 +146,7 @@ def _together(expected: Sequence[GroupExpected], claims: Sequence[JudgedClaim]) 
 def value_of(claim: JudgedClaim) -> str:
     """What a claim was judged by."""
     if claim.shown_by:
-        return claim.shown_by
+        return values_text(claim) or claim.shown_by
     metric = expect.reference(claim.metric)
     return "no value" if claim.measured is None else str(figure(metric.name + metric.labels, claim.measured))
 

@@ -9,8 +9,8 @@ look_at: slower
 questions:
   - ask: Which of the two changes is more than noise?
     run: compare debug-and-compare
-  - ask: A message costs one percent more than at first. Can eight runs still show that?
-    run: run debug-and-compare --variant slower --set cluster.cpu.message=1720us
+  - ask: Let the two differ by only one percent for each message. Is slower still slower than before with each of the eight seeds?
+    run: run debug-and-compare --set cluster.cpu.message=1832us
     look: latency_p50_ms
   - ask: Is one run, made twice with the same seed, the same?
     run: run debug-and-compare --variant before --repeat 1 --twice

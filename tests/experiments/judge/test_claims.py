@@ -12,6 +12,7 @@ from support.plans.small import plans_of
 
 from splitbrain.experiments.judge.claims import judge_claims
 from splitbrain.experiments.plan import ClaimPlan, Plan
+from splitbrain.experiments.report.claim_words import values_text
 from splitbrain.experiments.store import Summary
 
 
@@ -74,3 +75,10 @@ def test_a_rate_and_a_share_are_held_against_their_units() -> None:
     assert [one.verdict for one in judge_claims([ran(both, throughput_ops_s=1001.0, availability=0.57)])] == [
         "holds"
     ] * 2
+
+
+def test_a_claim_that_an_expectation_shows_has_the_values_of_its_variant() -> None:
+    one = claim("", "", shown_by="b: elections >= 2")
+    runs = [ran([one], variant, elections=count) for variant, count in (("a", 0), ("b", 2), ("b", 3), ("b", 7))]
+    (judged,) = judge_claims(runs)
+    assert values_text(judged) == "3 (2 to 7)"

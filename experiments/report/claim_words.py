@@ -1,0 +1,14 @@
+"""What was measured of a claim that an expectation shows, in words."""
+
+from splitbrain.experiments.judge.claims import JudgedClaim, Measured
+from splitbrain.experiments.report.words import figure
+
+
+def values_text(claim: JudgedClaim) -> str:
+    """The metrics of its expectation, as `18` or `9.1 ms (8 ms to 11 ms) against 7 ms`; empty if it names none."""
+    return (" against " if len(claim.values) == 2 else ", ").join(map(_with_range, claim.values))
+
+
+def _with_range(one: Measured) -> str:
+    middle, low, high = (str(figure(one.metric, value)) for value in (one.median, one.low, one.high))
+    return middle if low == high else f"{middle} ({low} to {high})"
