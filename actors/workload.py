@@ -69,7 +69,7 @@ class Workload(Settings, frozen=True):
     retry_pause_ns: DurationNs = 50 * MS  # before the next attempt when no leader is known
     read_at: Literal["leader", "near"] = "leader"  # the receiver of reads; near: a server of the client's region
     retry: Retry = Retry()
-    phases: tuple[Phase, ...] = ()  # one after another, the last one to the end; in place of rate
+    phases: tuple[Phase, ...] = ()  # rates over time, in place of rate; the last one stays
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """The next operation. `unique` is a new number in this run; `seen`: the last value by key."""

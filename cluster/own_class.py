@@ -20,6 +20,7 @@ from splitbrain.actors.service import Service
 from splitbrain.actors.service_engine import Misuse
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.unchanging import changing, changing_value
+from splitbrain.actors.workload import Workload
 from splitbrain.cluster.own_mistakes import mistakes
 
 Kind = TypeVar("Kind")
@@ -85,6 +86,7 @@ def load_subclass(place: str, base: type[Kind]) -> type[Kind]:
 def _changing(kind: type, module: ModuleType) -> Iterator[str]:
     """The fields that can change, of all messages and log entries of a class or its file."""
     passed = [one for one in vars(module).values() if isinstance(one, type) and issubclass(one, PASSED_ON)]
+    passed = [one for one in passed if not issubclass(one, Workload)]  # no server gets one, and its mix is a dict
     if issubclass(kind, Actor):
         passed += [*kind.handlers, *kind.events, kind.settings_type]
     for one in dict.fromkeys(passed):

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 
 PARTLY = 3  # names that have the word as a part
+SHORTEST_BEGINNING = 4  # letters of a word that may stand for a longer name, as avail does
 LISTED = 9  # names in a message, where none comes near
 
 
@@ -13,6 +14,8 @@ def comes_near(word: str, names: Collection[str]) -> list[str]:
     lower = [name.lower() for name in names]
     near = [name for name in names if word.lower() in re.split(r"[-_ ]", name.lower())][:PARTLY]
     near += [name for low in get_close_matches(word.lower(), lower, n=2) for name in names if name.lower() == low]
+    if not near and len(word) >= SHORTEST_BEGINNING:
+        near = [name for name in names if name.lower().startswith(word.lower())][:PARTLY]
     return list(dict.fromkeys(near))
 
 

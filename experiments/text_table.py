@@ -1,17 +1,22 @@
 """A table without lines, in which no word and no figure is ever cut, however narrow the terminal is."""
 
 from collections.abc import Sequence
+from copy import copy
+from dataclasses import replace
 
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.measure import Measurement
-from rich.table import Table
+from rich.table import Column, Table
 
 GAP, SMALL_GAP = 2, 1  # blanks between columns, and where they don't fit otherwise
 ANY_WIDTH = 10_000
 
 
 class TextTable(Table):
-    """Columns as wide as their texts. Where they don't fit, sentences get several lines, figures never."""
+    """Columns as wide as their texts. Where they don't fit, sentences get several lines, figures never.
+
+    Where even single words don't fit, the right half of the columns comes below the left half.
+    """
 
     def __init__(self, *columns: str, right: int | None = None) -> None:
         """See the class.
@@ -27,12 +32,21 @@ class TextTable(Table):
         """See rich."""
         ranges = _ranges(console, self)
         gaps = len(self.columns) - 1
+        if gaps > 1 and sum(one.minimum for one in ranges) + SMALL_GAP * gaps > options.max_width:
+            middle = 1 + gaps // 2
+            return [self._part(self.columns[1:middle]), "", self._part(self.columns[middle:])]
         gap = _gap(ranges, options.max_width)
         widths = fitted(ranges, options.max_width - gap * gaps)
         self.padding = (0, gap, 0, 0)
         for column, width in zip(self.columns, widths, strict=True):
             column.width = width
         return super().__rich_console__(console, options.update(width=max(options.max_width, sum(widths) + gap * gaps)))
+
+    def _part(self, columns: Sequence[Column]) -> "TextTable":
+        """A table of the first column and these."""
+        part = copy(self)
+        part.columns = [replace(column, _index=place) for place, column in enumerate((self.columns[0], *columns))]
+        return part
 
 
 def natural_width(console: Console, table: TextTable) -> int:

@@ -155,6 +155,7 @@ def cli() -> None:
 def main() -> None:
     """The console script. Exits 0 if all that was asked for holds, 1 if not, 2, 3 or 130 as `output` says."""
     gc.set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and throws none of them away
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # else NumPy starts threads that spin, and no matrix needs them
     atexit.register(gc.freeze)  # else the interpreter looks through all of them for cycles once more before it ends
     if isinstance(sys.stdout, io.TextIOWrapper):  # where the locale has no sign for a user's text, its number is shown
         sys.stdout.reconfigure(errors="backslashreplace")

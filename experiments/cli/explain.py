@@ -29,7 +29,7 @@ def explain(term: str) -> Answer:
     splitbrain explain linearizable
     splitbrain explain unanswered
     """
-    found = explained(term) or glossary.find(term)
+    found = explained(term) or glossary.find(term.rpartition(".")[2] or term)  # also a path, as --set takes it
     if not found:
         raise BadRequest(f"nothing is called {term!r}; {did_you_mean(term, glossary.names())}")
 

@@ -148,6 +148,7 @@ def _runs(done: Sequence[Finished]) -> TextTable:
     doubts = [_not_valid(one) for one in done]
     last = ("not valid",) if any(doubts) else ()
     table = plain_table("run", "variant", "fabric", "seed", "", "available", "uptime", "p50 ms", "p99 ms", *last)
+    table.columns[4].no_wrap = True
     for column in table.columns[5:9]:
         column.justify, column.no_wrap = "right", True
     for one, doubt in list(zip(done, doubts, strict=True))[:RUNS_SHOWN]:

@@ -38,7 +38,7 @@ SHOWN = 5  # of a kind
 @click.command("hunt")
 @experiment_argument
 @click.option("--runs", type=click.IntRange(min=1), default=1000, show_default=True, help="Runs at most, a seed each.")
-@click.option("--until-found", is_flag=True, help="Stop at the first run that is condemned.")
+@click.option("--until-found", is_flag=True, help="Stop at the first run that fails.")
 @click.option("--seed", type=click.IntRange(min=0, max=1 << 62), default=0, show_default=True, help="The first seed.")
 @click.option(
     "--mutant",
@@ -50,11 +50,11 @@ SHOWN = 5  # of a kind
     type=click.IntRange(min=0),
     default=BUDGET_RUNS,
     show_default=True,
-    help="Runs that making a found one smaller may take.",
+    help="The most runs to spend on shrinking a failure.",
 )
 @click.option("--budget", metavar="TIME", help="Stop searching after this time, such as 60s.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
-@click.option("--jobs", type=click.IntRange(min=1), help="Processes at work; one a core if not said.")
+@click.option("--jobs", type=click.IntRange(min=1), help="Number of processes; by default one per core.")
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--resume", is_flag=True, help="Go on where the same hunt was interrupted.")
 @store_option
@@ -66,7 +66,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     splitbrain hunt experiments/catalog/hunt-raft.yaml --runs 500
     splitbrain hunt experiments/catalog/hunt-raft.yaml --mutant local-read --until-found
 
-    Each seed draws most of what the file leaves open anew: faults, their times, strengths and targets, and what stands
+    Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and what stands
     under `hunt: vary`. What is found is kept as a file that fails again by itself. Exits 1 if something was found,
     3 if nothing was and runs were lost.
     """

@@ -1,5 +1,6 @@
 """`splitbrain list`: the runs of the store, read from its index, or what splitbrain knows by name."""
 
+import os
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -235,7 +236,7 @@ def _print(out: Console, found: Sequence[Entry]) -> None:
     rows = [tuple(map(one_line, _cells(entry))) for entry in found]
     head = ("run", "when", "experiment", "on", "seed", "", "avail", "p99 ms", "tags")
     widths = [max(len(head[place]), *(len(cells[place]) for cells in rows)) for place in range(len(head))]
-    if out.is_terminal:
+    if out.is_terminal or os.environ.get("COLUMNS"):
         rest = sum(widths[:2]) + sum(widths[3:]) + 2 * (len(head) - 1)
         widths[2] = max(NARROWEST, min(widths[2], out.width - rest))
     lines = [_line(head, widths)]

@@ -12,7 +12,7 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, console, store_option
 from splitbrain.experiments.hunt.handout import answer as answers
 from splitbrain.experiments.hunt.handout.evidence import failing_run_of
-from splitbrain.experiments.hunt.handout.folder import README, hand_out, read_sheet, refuse_taken
+from splitbrain.experiments.hunt.handout.folder import FACTS, README, hand_out, read_sheet, refuse_taken
 from splitbrain.experiments.hunt.handout.sheet import EXPERIMENT, Sheet
 from splitbrain.experiments.hunt.mystery import LEVELS, failing_run
 from splitbrain.experiments.near_words import did_you_mean
@@ -63,7 +63,10 @@ def mystery_command(
     def report(line: str) -> None:
         stderr.print(line, soft_wrap=True)
 
-    if what is not None and what.is_dir():
+    asks = hint is not None or answer is not None or reveal
+    if what is None and asks and Path(FACTS).is_file():  # called inside a folder that was handed out
+        folder = Path()
+    elif what is not None and what.is_dir():
         folder = what
     elif what is not None or mutant is not None:
         folder = out or Path("mystery")

@@ -44,7 +44,7 @@ LONG = 400  # characters
 @click.argument("target")
 @click.option("--until", metavar="TIME", help="Stop at this time of the run, such as 12.3s, and show its nodes.")
 @click.option("--node", metavar="NODE", help="Show this node alone, and all there is of it: n2, c1.")
-@click.option("--around", metavar="EVENT", help="Show what happened about an event (its number) or a time.")
+@click.option("--around", metavar="EVENT", help="Show what happened around an event (its number) or a time.")
 @click.option("--watch", metavar="NODE.NAME", help="Show every change of a part of a node's state: n2.term.")
 @steer_options
 @store_option
@@ -204,8 +204,10 @@ def _glimpses(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: bool) 
         for one, state in zip(seen, states, strict=True):
             for line in _in_full(one, state) if whole else [_in_a_line(one, state)]:
                 out.print(line, soft_wrap=True)
+        if any(one.state == {} for one in seen):
+            out.print("a server shows the attributes that its class lists in `volatile`; see docs/own.md")
         if not whole:
-            out.print(f"what is 0, no or empty is left out; all of a node: --node {seen[0].node}")
+            out.print(f"zero, false and empty values are hidden; for a node's full state: --node {seen[0].node}")
 
     document = {
         "time_ms": at_ns / 1e6,

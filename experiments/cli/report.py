@@ -87,7 +87,7 @@ def _page(sides: Sequence[Runs], path: Path) -> Page:
         command = {"The same in a terminal": shlex.join(["splitbrain", "compare", *(side.name for side in sides)])}
         return comparison_page(compare_sides(sides), command)
     if len(first.runs) > 1:
-        command = {"Hold its variants against each other": shlex.join(["splitbrain", "compare", first.name])}
+        command = {"Compare its variants": shlex.join(["splitbrain", "compare", first.name])}
         return group_page(first.runs, command, _run_pages(first.runs, path))
     return _run_page(first.runs[0])
 
@@ -116,7 +116,8 @@ def _commands(stored: StoredRun) -> Commands:
     folder, plan = near(stored.path), stored.plan
     shown = {"Run it again, exactly": shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
     if plan.fabric == "sim":
-        shown["Look into its nodes at a moment"] = shlex.join(["splitbrain", "replay", folder])
+        middle = f"{plan.duration_ns // 2_000_000}ms"
+        shown["Look into its nodes at a moment"] = shlex.join(["splitbrain", "replay", folder, "--until", middle])
         if plan.chaos:
             shown["Show what each fault caused"] = shlex.join(["splitbrain", "why", folder])
     return Commands(shown, _recording(stored, folder))

@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 @click.option("--repeat", type=click.IntRange(min=1), help="How many runs, with seeds that count up.")
 @click.option("--duration", metavar="TIME", help="How long a run takes, such as 30s.")
 @click.option("--variant", help="Run this variant only.")
-@click.option("--address", help="A running Ray cluster's address; `local` starts Ray, and makes simulations its tasks.")
+@click.option("--address", help="A running Ray cluster's address; `local` starts Ray, and runs simulations as tasks.")
 @click.option("--quiet", is_flag=True, help="Print no progress.")
 @click.option("--metrics-port", type=click.IntRange(0, 65535), help="On Ray: serve metrics to Prometheus; 0: any port.")
 @click.option("--twice", is_flag=True, help="Run each again in two new processes, and show the first difference.")

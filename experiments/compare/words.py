@@ -147,4 +147,4 @@ def footnote(comparison: Comparison, of: str) -> str:
     unit = f"{pairs} pairs by seed" if pairs else f"{rows[0].runs_a} runs against {rows[0].runs_b}"
     family = len([row for row in comparison.shown if row.p is not None])
     among = f"; Holm over {family} tests" if family > 1 else ""
-    return f"{unit}; 95% intervals{among}; docs/compare.md explains it"
+    return f"{unit}; 95% intervals{among}; means, geometric where there is a ratio; docs/compare.md explains it"

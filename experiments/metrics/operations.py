@@ -185,7 +185,7 @@ OPERATIONS = (
         "uptime",
         "share",
         "time in which operations were answered / time; a second or more in which clients wait and none is answered "
-        "is not such a time",
+        "counts as downtime",
         _uptime,
         "higher",
         0.005,

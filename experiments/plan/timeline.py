@@ -17,7 +17,7 @@ from splitbrain.experiments.plan.parameters import system_names
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.written import duration_text, value_text
 
-WIDTH = 48
+WIDTH = 24  # of the bars: most steps fit beside them in 80 columns
 AT_RUN_TIME = (*LEADER_WORDS, TELLER, "follower", "hottest", "random")
 """Words, or how they begin, whose nodes are known only when they are hit."""
 
@@ -158,10 +158,12 @@ def lines(plan: Plan) -> Iterator[str]:
         start = min(WIDTH - 1, int(bar.start_ns / scale))
         length = max(1, round(bar.end_ns / scale) - start)
         drawn = (" " * start + "=" * length)[:WIDTH]
-        later = "  (who: when it is injected)" if bar.resolved_later else ""
+        later = " *" if bar.resolved_later else ""
         yield f"{duration_text(bar.start_ns):>10}  |{drawn:<{WIDTH}}|  {bar.what}{later}"
     for text in waiting(plan):
         yield f"{'?':>10}  {text}"
+    if any(bar.resolved_later for bar in bars(plan)):
+        yield "* its servers are chosen when it is injected"
 
 
 def _later(step: Step) -> bool:

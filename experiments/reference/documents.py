@@ -323,7 +323,8 @@ valid. An expectation without data is unknown, which is not ok.
 
 Mappings merge, lists and scalars replace; `system` is replaced whole when its name changes, and `nodes` and `regions`
 take each other's place. A variant or a matrix can't
-change {fixed}, which are the whole file's. `--set path=value` does the same from the command line, before all others;
+change {fixed}, which are the whole file's. `--set path=value` does the same from the command line, before all others
+(but after a variant that `--variant` chooses);
 `splitbrain sweep --over path=a,b,c` spans a grid over a file from outside."""
 
 

@@ -28,7 +28,7 @@ KEYS_OF: Mapping[str, Callable[[], type[FileModel]]] = {
 """Where keys stand in a file -> the model that has them."""
 
 BESIDE_THE_MODEL = {
-    "variants": "ways to run the experiment beside one another, by name: each sets some values apart from the rest",
+    "variants": "named versions of the experiment; each changes some settings",
     "matrix": "paths with lists of values; every combination is run",
     "extends": "another file, over which this one is laid",
 }

@@ -4,7 +4,7 @@ TERMS: dict[str, str] = {
     # what systems do
     "quorum": (
         "The number of servers that must agree before something counts. Any two quorums share a server, so that "
-        "no decision is forgotten; of five servers, three are one."
+        "no decision is forgotten; any three of five servers, say."
     ),
     "leader": (
         "The server that decides for all at present. In Raft every write goes through it; when it falls silent, "

@@ -153,7 +153,7 @@ def _meaning(text: str) -> str:
 
 @cache
 def _checker_lines() -> dict[str, str]:
-    return {term.name: term.line for term in glossary.checkers()}
+    return {term.name: f"The rule: {term.line}" for term in glossary.checkers()}
 
 
 def command_list(commands: dict[str, str]) -> Markup:

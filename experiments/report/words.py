@@ -1,7 +1,7 @@
 """Figures and verdicts as a reader of a page sees them."""
 
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
 from splitbrain.experiments import expect
@@ -200,12 +200,24 @@ def references(text: str) -> list[Any]:
         return []
 
 
+NOTICED_OUTAGE_MS = 2_000
+
+
 def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]:
     """The metrics that the files of these runs name, then the usual ones, as far as a run has them."""
     every = list(runs)
     lines = dict.fromkeys(text for plan, _ in every for text in (*plan.expect, *plan.group_expect))
     asked = [one.name + one.labels for text in lines for one in references(text)]
-    return [name for name in dict.fromkeys((*asked, *KEY_METRICS)) if any(name in metrics for _, metrics in every)]
+    names = dict.fromkeys((*asked, *KEY_METRICS, *_regional_outages(metrics for _, metrics in every)))
+    return [name for name in names if any(name in metrics for _, metrics in every)]
+
+
+def _regional_outages(runs: Iterable[Mapping[str, float]]) -> Iterator[str]:
+    """The outages of single regions that a run's own figure hides, since other regions were answered meanwhile."""
+    for metrics in runs:
+        hidden_ms = metrics.get("longest_outage_ms", 0) + NOTICED_OUTAGE_MS
+        regional = (name for name in metrics if name.startswith("longest_outage_ms[region=") and "," not in name)
+        yield from (name for name in regional if metrics[name] > hidden_ms)
 
 
 def checker_of(text: str) -> str | None:

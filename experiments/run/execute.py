@@ -16,7 +16,7 @@ from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.collecting import seldom_collected
 from splitbrain.experiments.run.crash_points import with_crash_points
 from splitbrain.experiments.run.effects import effects_of
-from splitbrain.experiments.run.witness import Witness
+from splitbrain.experiments.run.recorder import RunRecorder
 from splitbrain.experiments.spec.systems import mistake_of_the_user
 from splitbrain.experiments.store import Origin, StoreError, Summary, create, drop_journals
 from splitbrain.experiments.store.errors import is_out_of_memory
@@ -64,13 +64,13 @@ def execute(
     Raises: StoreError if the store can't be written to; InvalidFile for an error in a file of the user's own.
     """
     with seldom_collected(), create(store, plan, group=group, source=source) as folder, _written(folder):
-        result, failed, witness = NOTHING, None, Witness(folder.path, plan)
+        result, failed, recorder = NOTHING, None, RunRecorder(folder.path, plan)
         try:
             known = about(plan, folder.origin) if metered else None
             result = runner.run_plan(
-                plan, folder.path, watch=watch, address=address, about=known, follow=witness.follow
+                plan, folder.path, watch=watch, address=address, about=known, follow=recorder.follow
             )
-            result = msgspec.structs.replace(result, wall_s=result.wall_s - witness.took_s)
+            result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
         except FabricError as error:
             failed = str(error)
         except KeyboardInterrupt:
@@ -83,7 +83,7 @@ def execute(
         except Exception as error:
             _raise_mistake(error, plan)
             raise
-        return _close(folder, plan, result, witness, failed=failed, watch=watch)
+        return _close(folder, plan, result, recorder, failed=failed, watch=watch)
 
 
 def _raise_mistake(error: BaseException | None, plan: Plan) -> None:
@@ -115,7 +115,7 @@ def _close(
     folder: OpenRun,
     plan: Plan,
     result: FabricResult,
-    witness: Witness,
+    recorder: RunRecorder,
     *,
     failed: str | None,
     watch: Callable[[Progress], None],
@@ -123,7 +123,7 @@ def _close(
     """Seal and judge what was recorded, and write the summary. A second interrupt leaves the judging out."""
     recording, judged, interrupted = None, UNJUDGED, result.interrupted and failed is None
     try:
-        recording, known = witness.told()
+        recording, known = recorder.finish()
         if not failed:
             judged = judge_run(plan, recording, too_small=result.too_small, known=known)
         if plan.crash_points and plan.fabric == "sim" and not failed and not interrupted:

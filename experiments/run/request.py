@@ -64,7 +64,7 @@ def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
 def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> Wanted:
     """The plans of an experiment that a Python program gives as a mapping, in the words of a file. Raises as above."""
     tree = tree_of(experiment, "<mapping>")
-    spec = spec_of(tree, Path("<mapping>"), overrides(changes))
+    spec = spec_of(tree, Path("<mapping>"), overrides(changes), chosen=changes.variant)
     return Wanted(_of_variant(unfold(spec, fabric=changes.fabric or "sim"), changes, "the mapping"), None)
 
 
@@ -104,7 +104,7 @@ def _is_experiment(path: Path) -> bool:
 
 def _from_experiment(path: Path, changes: Changes) -> Wanted:
     """Validate a file and unfold it."""
-    spec = load_spec(path, overrides(changes))
+    spec = load_spec(path, overrides(changes), chosen=changes.variant)
     unfolded = unfold(spec, fabric=changes.fabric or "sim")
     return Wanted(_of_variant(unfolded, changes, str(path)), path.read_bytes(), spec.warnings)
 

@@ -15,7 +15,7 @@ from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.spec.mended import found_without
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.spec.oddities import oddities
-from splitbrain.experiments.spec.points import places, variant_names
+from splitbrain.experiments.spec.points import Place, places, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
 MAX_EXTENDED = 8  # files on top of one another
@@ -40,18 +40,19 @@ class Spec(msgspec.Struct, frozen=True, kw_only=True):
     warnings: tuple[Problem, ...] = ()  # what is legal but odd
 
 
-def load_spec(path: Path, sets: Mapping[str, str] | None = None) -> Spec:
+def load_spec(path: Path, sets: Mapping[str, str] | None = None, *, chosen: str | None = None) -> Spec:
     """Read and validate a file.
 
     Args:
         sets: dotted path -> value as the file would write it, laid over the file.
+        chosen: the one variant that is to run; `sets` are laid over that too.
 
     Raises: InvalidFile with all that is wrong, line by line.
     """
-    return spec_of(read_extended(path), path, sets or {})
+    return spec_of(read_extended(path), path, sets or {}, chosen=chosen)
 
 
-def spec_of(tree: Tree, path: Path, sets: Mapping[str, str]) -> Spec:
+def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None) -> Spec:
     """Validate a tree that stands for a file. Raises InvalidFile."""
     for where, text in sets.items():
         tree = overrides.merged(tree, overrides.assigned(where, text))
@@ -59,7 +60,8 @@ def spec_of(tree: Tree, path: Path, sets: Mapping[str, str]) -> Spec:
     points: list[Point] = []
     problems: list[Problem] = []
     warnings: list[Problem] = []
-    for place in places(tree):
+    for written in places(tree):
+        place = _set_again(written, sets) if chosen is not None and written.variant == chosen else written
         file, found = validate(place.tree, variants)
         problems += found
         if file is not None:
@@ -111,6 +113,16 @@ def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
         way = " -> ".join(file.name for file in (*chain, base))
         raise InvalidFile([tree.problem(("extends",), f"files extend one another without an end: {way}")])
     return overrides.merged(read_extended(base, chain), overrides.without(tree, ("extends",)))
+
+
+def _set_again(place: Place, sets: Mapping[str, str]) -> Place:
+    """A place with those of these values that its variant has replaced."""
+    own = [f"{path}." for path in place.params if path not in place.matrix]
+    for path, text in sets.items():
+        if any(one.startswith(f"{path}.") or f"{path}.".startswith(one) for one in own):
+            tree = overrides.merged(place.tree, overrides.assigned(path, text))
+            place = place._replace(tree=tree, params=place.params | {path: text})
+    return place
 
 
 def _without_effect(sets: Mapping[str, str], points: list[Point]) -> Iterator[Problem]:

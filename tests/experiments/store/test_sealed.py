@@ -6,7 +6,7 @@ import pytest
 from splitbrain.experiments.hunt.trial import plan_of
 from splitbrain.experiments.recording import Recorder
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.run.witness import Witness
+from splitbrain.experiments.run.recorder import RunRecorder
 from splitbrain.experiments.store import tables
 from splitbrain.experiments.store.recorded import JOURNALS
 
@@ -25,16 +25,16 @@ def record(folder, document, *, watched):
     """What is known of a run in the end, and its tables."""
     plan = plan_of(document, 1)
     (folder / JOURNALS).mkdir(parents=True)
-    witness = Witness(folder, plan)
-    result = runner.run_plan(plan, folder, watch=lambda _: None, follow=witness.follow if watched else None)
-    recording, verdicts = witness.told()
+    recorder = RunRecorder(folder, plan)
+    result = runner.run_plan(plan, folder, watch=lambda _: None, follow=recorder.follow if watched else None)
+    recording, verdicts = recorder.finish()
     rows = [duckdb.sql(f"SELECT * FROM '{folder / name}'").fetchall() for name in (tables.HISTORY, tables.EVENTS)]
     assert all(rows)
     return result.digest, recording, verdicts, rows
 
 
 @pytest.mark.parametrize("level", ["events", "messages"])
-def test_a_witness_records_what_the_journals_say(tmp_path, level):
+def test_a_recorder_records_what_the_journals_say(tmp_path, level):
     document = DOCUMENT | {"record": level}
     seen = record(tmp_path / "seen", document, watched=True)
     assert seen == record(tmp_path / "read", document, watched=False)
@@ -42,7 +42,7 @@ def test_a_witness_records_what_the_journals_say(tmp_path, level):
 
 
 @pytest.mark.parametrize("fails", [Recorder, tables.EventParts])
-def test_a_witness_that_fails_ends_no_run_and_reads_the_journals(tmp_path, monkeypatch, fails):
+def test_a_recorder_that_fails_ends_no_run_and_reads_the_journals(tmp_path, monkeypatch, fails):
     whole = record(tmp_path / "whole", DOCUMENT, watched=False)
     take = fails.take
     times = iter(range(10**9))

@@ -13,7 +13,7 @@ from splitbrain.experiments.store import seal
 from splitbrain.experiments.store.recorded import Sealing
 
 
-class Witness:
+class RunRecorder:
     """Sees what a run journals. What it has missed, as on Ray, or failed to take, it reads in the journals."""
 
     def __init__(self, folder: Path, plan: Plan) -> None:
@@ -39,7 +39,7 @@ class Witness:
         self._sealing, self._failed = sealing, False
         self.took_s += time.monotonic() - began_s
 
-    def told(self) -> tuple[Recording, dict[str, Verdict]]:
+    def finish(self) -> tuple[Recording, dict[str, Verdict]]:
         """The recording, whose files are on disk when this returns, and the verdicts of those who judged on the way.
 
         Raises: StoreError if the journals must be read and can't be.
