@@ -179,7 +179,7 @@ class Flows:
         self.let_go(before)
 
     def hold(self) -> bool:
-        """Let no flow go on until `let_go` is told what this returns."""
+        """Hold all flows until `let_go` is called with the result."""
         before, self.running = self.running, True
         return before
 

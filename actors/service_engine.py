@@ -35,7 +35,7 @@ class FlowFailed(Event, frozen=True):
 
 
 class Worked(Event, frozen=True):
-    """A worker is through with a request; told by services that have a number of workers."""
+    """A worker has finished a request; emitted by services with a fixed number of workers."""
 
     process: int
     serial: int
@@ -215,7 +215,7 @@ class ServiceEngine(ServiceCaller):
 
 
 def flows_of(node: Node, ended: Callable[[Flow], None]) -> Flows:
-    """What runs the flows of a node; if its messages are recorded, it tells what they wait for."""
+    """The runner of a node's flows; if messages are recorded, it reports what the flows wait for."""
     told = getattr(node, "waited", None)
     return Flows(ended) if told is None else WatchedFlows(ended, told, node.monotonic_ns)
 

@@ -8,6 +8,7 @@ It uses the file as it was sent, whatever is at the same path on its own machine
 import linecache
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from traceback import FrameSummary, extract_tb
 from types import ModuleType
@@ -40,7 +41,6 @@ class Source(NamedTuple):
     text: str
 
 
-_read: set[str] = set()  # modules of services without mistakes; a module's name stands for its text
 _sent: dict[str, str] = {}  # files that another process sent to this one: path -> text
 _copies: dict[str, str] = {}  # files that runs have kept: path -> text, for when there is no file any more
 
@@ -66,13 +66,18 @@ def load_class(place: str) -> type:
     if not isinstance(found, type):
         there = [key for key, value in vars(module).items() if getattr(value, "__module__", None) == module.__name__]
         raise NoSuchClass(f"{path} has no class {name}; it has {', '.join(there) or 'none'}")
-    if problem := next(_changing(found, module), None):
-        raise NoSuchClass(f"{path}: {problem}")
-    if issubclass(found, Service) and module.__name__ not in _read:
-        for line, problem in mistakes(text, module):
-            raise NoSuchClass(f"{path}:{line}: {problem}")
-        _read.add(module.__name__)
+    _check(found, module)
     return found
+
+
+@cache
+def _check(kind: type, module: ModuleType) -> None:
+    """Raise NoSuchClass for a mistake in a class or its file. Once is enough: another text is another module."""
+    path, text = module.__source__
+    if problem := next(_changing(kind, module), None):
+        raise NoSuchClass(f"{path}: {problem}")
+    for line, problem in mistakes(text, module) if issubclass(kind, Service) else ():
+        raise NoSuchClass(f"{path}:{line}: {problem}")
 
 
 def load_subclass(place: str, base: type[Kind]) -> type[Kind]:

@@ -1,5 +1,6 @@
 """Modules that a file of the user's own has imported from its folder, for processes that can't read that folder."""
 
+import os
 import sys
 from collections.abc import Sequence
 from importlib.abc import InspectLoader, MetaPathFinder
@@ -15,14 +16,16 @@ PACKAGE = "__init__.py"
 
 def imported_beside() -> dict[str, Source]:
     """Name -> file, for all modules that were imported from the folders of the user's own files."""
-    folders = {Path(source.path).parent for source in loaded_sources()}
+    folders = {os.path.dirname(source.path) for source in loaded_sources()}
     found = {}
     for name, module in list(sys.modules.items()):
-        file = Path(getattr(module, "__file__", None) or "")
-        places = [folder.joinpath(*name.split(".")) for folder in folders if name.partition(".")[0] != "splitbrain"]
-        is_beside = any(file in (place.with_name(f"{place.name}.py"), place / PACKAGE) for place in places)
-        if is_beside and file.exists():  # a program may have removed the folder of an earlier run's system
-            found[name] = Source(str(file), file.read_text("utf-8"))
+        file, way = getattr(module, "__file__", None), os.sep + name.replace(".", os.sep)
+        if not isinstance(file, str) or name.partition(".")[0] == "splitbrain":
+            continue
+        ends = (end for end in (f"{way}.py", f"{way}{os.sep}{PACKAGE}") if file.endswith(end))
+        is_beside = any(os.path.normpath(file.removesuffix(end) or os.sep) in folders for end in ends)
+        if is_beside and os.path.exists(file):  # a program may have removed the folder of an earlier run's system
+            found[name] = Source(file, Path(file).read_text("utf-8"))
     return found
 
 

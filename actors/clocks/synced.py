@@ -38,7 +38,7 @@ class Answer(NamedTuple):
     asked_ns: int  # when, by that clock
 
     def most_off_ns(self, now_ns: int, drift_ppm: int) -> int:
-        """How far the time may be off that is told by this answer."""
+        """The largest error of the time by this answer."""
         passed_ns = now_ns - self.asked_ns  # a clock that is slow has seen less than that
         return self.trip_ns // 2 + passed_ns * drift_ppm // (MILLION - drift_ppm) + 2  # and fractions of a ns
 
@@ -73,7 +73,7 @@ class SyncedClock(IntervalClock):
             await service.sleep(every_ns)
 
     def best(self, now_ns: int) -> Answer:
-        """The answer that tells the time best. Raises Busy before there is one."""
+        """The answer with the smallest error. Raises Busy before there is one."""
         if not self.answers:
             raise Busy("not-synchronised")
         return min(self.answers, key=lambda answer: answer.most_off_ns(now_ns, self.drift_ppm))

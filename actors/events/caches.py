@@ -1,4 +1,4 @@
-"""What readers of a cache tell: whom they ask when a value is not fresh."""
+"""Events of a cache's readers: whom they ask when a value is not fresh."""
 
 from splitbrain.actors.message import Event
 

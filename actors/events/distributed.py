@@ -1,4 +1,4 @@
-"""What services tell of transactions over several of them."""
+"""Events of transactions over several services."""
 
 from splitbrain.actors.message import Event
 

@@ -1,4 +1,4 @@
-"""What servers tell that look for keys which most requests are for."""
+"""Events of servers that look for hot keys."""
 
 from splitbrain.actors.message import Event
 

@@ -1,4 +1,4 @@
-"""What a database tells of its queries."""
+"""Events of a database's queries."""
 
 from splitbrain.actors.message import Event
 

@@ -1,4 +1,4 @@
-"""What a store in several regions tells: where changes are by now, who has missed some, and where users are sent."""
+"""Events of a store in several regions: replicated and missed changes, and where users are sent."""
 
 from splitbrain.actors.message import Event, NodeId
 

@@ -1,4 +1,4 @@
-"""What databases with standbys tell."""
+"""Events of databases with standbys."""
 
 from splitbrain.actors.message import Event
 

@@ -1,4 +1,4 @@
-"""What a store tells of its disk."""
+"""Events of a store's disk."""
 
 from splitbrain.actors.message import Event
 

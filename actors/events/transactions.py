@@ -1,4 +1,4 @@
-"""What clients of a transactional store tell besides their operations."""
+"""Events of a transactional store's clients, besides their operations."""
 
 from splitbrain.actors.message import Event
 

@@ -7,6 +7,7 @@ log2(n) + ln(n) rounds at most. The first node starts the rumour; a client's wri
 returns the node's rumour.
 """
 
+from collections.abc import Mapping
 from typing import ClassVar, Literal
 
 from splitbrain.actors.client import Reply, Request
@@ -119,6 +120,11 @@ class Gossip(Actor):
     def check(self) -> None:
         """A node that knows no rumour has no value."""
         assert self.version != NOTHING or self.value is None
+
+    def check_with_peers(self, peers: Mapping[NodeId, "Gossip"]) -> None:
+        """See `Actor.check_with_peers`: of two rumours with one version neither would replace the other."""
+        same = (peer for peer in peers.values() if peer.version == self.version)
+        assert all(peer.value == self.value for peer in same), "a version names one rumour"
 
     handlers: ClassVar = {Push: on_push, Pull: on_pull, Request: on_request}
     timers: ClassVar = {"round": on_round}

@@ -1,4 +1,4 @@
-"""The base of services that others tell again and again that they are alive, and that decide who leads."""
+"""The base of services that get heartbeats from others, and decide which of them leads."""
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.services.rows import RowsService, RowsSettings

@@ -93,7 +93,7 @@ class Queue(RowsService):
         return await self.once(lambda name: self.add(name, key, value[1], identity=value[0]))
 
     async def add(self, name: Name, key: str, value: Value, identity: str = "") -> Value:
-        """Write a message, and what its sender is told."""
+        """Write a message, and the answer to its sender."""
         known: Any = self.rows.get(KNOWN + identity) if identity else None
         now_ns = self.time_ns("ids")
         if known is not None and now_ns - known[1] < self.settings.same_for_ns:

@@ -1,5 +1,5 @@
 # What `splitbrain hunt` searches for wrong gossip. There is one rumour, whatever the key, and each write begins a later one.
-# Writes are few: once the last one is over, everybody must soon read the same.
+# Writes are mostly few: once the last one is over, everybody must soon read the same.
 name: hunt-gossip
 description: A rumour goes round while servers fail, and news may begin anywhere.
 cluster: {nodes: 3, latency: lan}
@@ -19,11 +19,11 @@ chaos: # once each, and early; a hunt draws when and how often
   - {at: 1s, slow_fsync: {nodes: random, time: 20ms}, for: 1s}
   - {at: 1s, pause: {nodes: random}, for: 200ms}
   - {at: 1s, surge: {factor: 3}, for: 500ms}
-check: [{convergence: {within: 1500ms}}]
+check: [{convergence: {within: 1500ms}}, invariants]
 hunt:
   calm: 3s
   vary:
     cluster.nodes: [2, 3, 5]
     system.gossip.interval: [50ms, 100ms] # 15 rounds or more before all must know: with 5 a server may be left out by chance
     system.gossip.style: [push, pull, push-pull]
-    workload.register.mix: [{read: 99%, write: 1%}, {read: 97%, write: 3%}]
+    workload.register.mix: [{read: 99%, write: 1%}, {read: 97%, write: 3%}, {read: 70%, write: 30%}]

@@ -99,13 +99,23 @@ variants:
   late: # the smallest cluster with a third party, and messages that arrive a term late
     check: [linearizable, invariants, {commands: {within: 2500ms}}]
     hunt:
-      themes: [overtake, overtake + rush, stall_commands]
+      themes: [overtake, overtake + rush, stall_commands, unseat + part_clocks + rush]
       vary:
         cluster.nodes: [3]
         system.raft.reads: [lease]
         system.raft.pre_vote: [false, false, true]
         system.raft.heartbeat: [20ms, null]
       outside: []
+  moving: # the cluster moves to other servers while one hears nothing of it, and then it needs that one
+    chaos:
+      - {random: {between: 1s}, members: {voters: random 3}}
+      - {random: {between: 2s}, members: {voters: random 2}}
+      - {random: {between: 4s, heal: 2s}, partition: {isolate: random}}
+    check: [{liveness: {within: 2700ms}}]
+    hunt:
+      themes: [reorganise + keep_away, reorganise + keep_away, reorganise + keep_away, recruit_dead]
+      vary: {cluster.nodes: [4, 5], system.raft.voters: [3]}
+      outside: [{crash: {nodes: leader}}, {crash: {nodes: random}}]
   forced: # a majority is lost for good now and then, and what it alone held with it
     chaos:
       - {random: {between: 9s}, force_quorum: {nodes: random}}

@@ -64,6 +64,7 @@ INVARIANTS = Checker(
         "one leader under a lease",
         "forced members stay in order",
         "acknowledged entries are held",
+        "everybody hears the latest",
     ),
     bytes_an_operation=0,
 )

@@ -1,4 +1,4 @@
-"""Accounts that are what their movements come to: whoever tells of one, by whatever way, tells the same."""
+"""A balance is the sum of its account's movements, whichever way it is read."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

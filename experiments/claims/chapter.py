@@ -1,4 +1,4 @@
-"""The chapters of the course: what is told of each claim, and questions whose answers are runs."""
+"""The chapters of the course: a text on each claim, and questions whose answers are runs."""
 
 import shlex
 from functools import cache

@@ -123,7 +123,7 @@ def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]
         if not pairs.paired and max(len(pairs.a), len(pairs.b)) > 1:
             yield f"a and {letter} share no seed, so runs can't be paired; with the same seeds fewer would do"
         if pairs.alone:
-            yield f"{pairs.alone} run(s) of a and {letter} are left out: no partner has their seed and variant"
+            yield f"{pairs.alone} run(s) of a and {letter} have no partner of their seed and variant: left out"
     commits = {run.origin.commit for one in sides for run in one.runs}
     if any(commit and commit.endswith("-dirty") for commit in commits):
         yield "a run's code had changes that no commit holds: an equal commit need not be equal code"

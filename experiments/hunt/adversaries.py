@@ -27,7 +27,7 @@ from splitbrain.experiments.hunt.emergencies import force
 from splitbrain.experiments.hunt.incarnations import outrun, restart_newcomer
 from splitbrain.experiments.hunt.late_messages import overtake, stall_commands
 from splitbrain.experiments.hunt.noise import ADD_UP
-from splitbrain.experiments.hunt.operators import OUTAGES, entrust, remove_dead, resettle, retire
+from splitbrain.experiments.hunt.operators import OUTAGES, entrust, recruit_dead, remove_dead, resettle, retire
 from splitbrain.experiments.hunt.outages import keep_away, overlap_outages, repeat_fault
 from splitbrain.experiments.hunt.scene import (
     AT_WORK_NS,
@@ -193,7 +193,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (rush, keep_behind, hold_back, part_clocks),
         (outrun, restart_newcomer),
         (overtake, stall_commands),
-        (reorganise, entrust, resettle, retire, remove_dead, force),
+        (reorganise, entrust, resettle, retire, recruit_dead, remove_dead, force),
         (repeat_fault, keep_away, overlap_outages),
     )
     for adversary in group

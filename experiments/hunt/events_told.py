@@ -1,4 +1,4 @@
-"""What a node tells of itself, in words that somebody understands who looks for its mistake."""
+"""A node's events in words, for a reader who looks for its mistake."""
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
@@ -18,7 +18,7 @@ from splitbrain.experiments.hunt.overhearing import Overheard, voters
 from splitbrain.experiments.recording import Observed
 
 NAMED, FIRST, SECOND, LAST = range(4)
-"""What the reason speaks of; what is told at any rate; if there is room; only if there is much."""
+"""Priorities: named by the reason; always shown; shown if there is room; only if there is much room."""
 
 
 class Teller:
@@ -100,7 +100,7 @@ class Teller:
         return SECOND, f"{who} holds version {version} of {event.key}: {what}"
 
     def _version(self, what: str, fingerprint: int) -> int:
-        """Fingerprints of one thing, numbered as they were first told: the same version is the same content."""
+        """Fingerprints of one thing, numbered in order of appearance: the same version is the same content."""
         versions = self._versions[what]
         return versions.setdefault(fingerprint, len(versions) + 1)
 

@@ -8,6 +8,7 @@ from splitbrain.chaos.faults.bit_rot import BitRot
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.delay import Delay
 from splitbrain.chaos.faults.loss import Loss
+from splitbrain.chaos.faults.members import Members
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.restart import Restart
@@ -81,6 +82,17 @@ def remove_dead(scene: Scene) -> Iterator[Step]:
     yield {"at": f"{died_ms}ms", "crash": {"nodes": dead}, "max_affected": "all"}
     yield {"at": f"{changed_ms}ms", **change, "allow_empty": True}
     yield {"at": f"{removed_ms}ms", "remove_node": {"nodes": dead}, "max_affected": "all", "allow_empty": True}
+
+
+def recruit_dead(scene: Scene) -> Iterator[Step]:
+    """The last server is dead for good. The operator does not know that, and asks for it as a voter."""
+    if not scene.kinds(Members) or len(scene.servers) < 2:
+        return
+    *others, dead = scene.servers
+    voters = sorted([*scene.rng.sample(others, scene.rng.randint(1, len(others))), dead])
+    yield {"at": "0s", "crash": {"nodes": dead}, "max_affected": "all"}
+    at_ns = scene.time_ns(scene.safety_ns // 4, scene.safety_ns * 3 // 4)
+    yield {"at": duration_text(at_ns), "members": {"voters": voters}, "allow_empty": True}
 
 
 def resettle(scene: Scene) -> Iterator[Step]:

@@ -236,7 +236,7 @@ def _outcomes(tasks: Iterator[SeedBatch], effort: Effort) -> Iterator[tuple[int,
 
 
 def _in_this_process(tasks: Iterator[SeedBatch]) -> Iterator[tuple[int, Any]]:
-    """One after another; the collector is told once, for it looks at everything when it begins."""
+    """One after another. The garbage collector is set up once, since that takes a full collection."""
     with seldom_collected():
         for place, batch in enumerate(tasks):
             yield place, try_seeds(batch)

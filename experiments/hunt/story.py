@@ -50,7 +50,7 @@ def story_of(plan: Plan, reason: str, *, most: int = MOST) -> list[Line]:
 
 
 def everything_of(plan: Plan, reason: str) -> list[Line]:
-    """Simulate a plan and tell all that there is to tell."""
+    """Simulate a plan, and put all its events into words."""
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False)
     lines = everything(ran.recording, reason, overhear(plan))
     if ran.failure is not None:
@@ -105,7 +105,7 @@ def _faults(recording: Recording) -> Iterator[Line]:
 
 
 def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard]) -> Iterator[Line]:
-    """What nodes told and what clients asked, in one order: an answer is told with what its server knew just then."""
+    """Events and operations in one order; an answer comes with its server's state at that time."""
     teller = Teller(recording.topology.name, named, heard)
     felled = {(fault.injected_ns, node) for fault in recording.faults for node in fault.nodes}
     asked = sorted(_asked(recording, named, heard), key=lambda one: one.time_ns)

@@ -8,7 +8,16 @@ from splitbrain.experiments.hunt.scene import Scene
 from splitbrain.experiments.hunt.search_space import SearchSpace
 from splitbrain.experiments.near_words import did_you_mean
 
-OF_ONE_SYSTEM = ("overtake", "entrust", "resettle", "retire", "remove_dead", "restart_newcomer", "force")
+OF_ONE_SYSTEM = (
+    "overtake",
+    "entrust",
+    "resettle",
+    "retire",
+    "recruit_dead",
+    "remove_dead",
+    "restart_newcomer",
+    "force",
+)
 """Adversaries whose commands may name any server of the cluster."""
 
 

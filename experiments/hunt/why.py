@@ -137,7 +137,7 @@ def _removed(step: Step, name: str, whole: Summary, rest: Summary) -> Removed:
 
 
 def _worse(name: str, value: float | None, without: float | None) -> bool:
-    """Whether a metric is worse with the fault, by enough to be told."""
+    """Whether a metric is worse with the fault, by enough to be reported."""
     if value is None or without is None:  # such as the recovery from faults where there are none
         return False
     way, least, factor = TOLD[name]

@@ -30,7 +30,12 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def judge_run(
-    plan: Plan, recording: Recording, *, too_small: bool = False, known: Mapping[str, Verdict] = MappingProxyType({})
+    plan: Plan,
+    recording: Recording,
+    *,
+    too_small: bool = False,
+    known: Mapping[str, Verdict] = MappingProxyType({}),
+    with_metrics: bool = True,
 ) -> Judged:
     """Judge a recording by its plan. On a machine that was too small, expectations of performance are unknown.
 
@@ -40,6 +45,7 @@ def judge_run(
 
     Args:
         known: verdicts of checkers that have judged already.
+        with_metrics: False: measure only if an expectation names a metric. That takes longer than a short run.
     """
     from splitbrain.experiments.judge.verdicts import verdicts_of  # here: to show what was judged takes no checker
 
@@ -50,7 +56,8 @@ def judge_run(
     verdicts = {name: known[name] if name in known else found[name] for name in names}
     if (unmet := schedule_verdict(recording)) is not None:
         verdicts[SCHEDULE] = unmet
-    measured = measure(recording, views)
+    with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
+    measured = measure(recording, views) if with_metrics else {}
     told = trusted(measured, too_small=too_small)
     expected = tuple(_expected(line, told, verdicts) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]

@@ -49,7 +49,7 @@ def verdicts_of(
 
 
 def _reads_services(name: str) -> bool:
-    """Whether a checker judges a service by itself: it is told of which, or it reads events and not operations."""
+    """Whether a checker judges each service alone: the file names one, or it reads events and not operations."""
     checker, service = parted(name)
     return service is not None or not CHECKERS[checker].models
 

@@ -21,7 +21,7 @@ def _of_effects(count: Callable[[Effects], int]) -> Callable[[Sample], float | N
 
 
 def _number_of(kind: type[Event]) -> Callable[[Sample], float | None]:
-    """How often something happened after the warm-up; None if it may be that nobody tells of it."""
+    """The number of such events after the warm-up; None if the system may not emit them."""
 
     def measure(sample: Sample) -> float | None:
         if sample.recording.system_events is None:

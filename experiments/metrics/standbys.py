@@ -28,7 +28,7 @@ class Loss(NamedTuple):
 
 
 class Database(NamedTuple):
-    """The servers of a service, one of which was promoted, and what they told."""
+    """The servers of a service, one of which was promoted, and their events."""
 
     servers: tuple[NodeId, ...]
     told: list[Observed]

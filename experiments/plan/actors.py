@@ -36,7 +36,7 @@ def class_of(system: PartPlan) -> type[Actor]:
 
 
 PARTS_TELL = (Evicted, Lagged, Missed, Replayed, EventsShown, ModelReplaced)
-"""What `Consumer`, `States` and `Projection` tell; a service of the user's own that has one need not know it."""
+"""Events of `Consumer`, `States` and `Projection`; a service of the user's own need not list them."""
 
 
 def event_types(plan: Plan) -> tuple[type[Event], ...]:

@@ -126,7 +126,7 @@ def point_name(plan: Plan) -> str:
 
 
 def last_word(path: str) -> str:
-    """What is told of a setting's path where there is little room; of one of several services its name too."""
+    """The short form of a setting's path; with the service's name if there are several."""
     parts = path.split(".")
     return f"{parts[1]}.{parts[-1]}" if parts[0] == "services" and len(parts) > 2 else parts[-1]
 

@@ -151,7 +151,7 @@ def _asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequen
 
 
 def _events_by_service(run: Recording, called: Mapping[str, Called]) -> dict[str, Sequence[Observed]]:
-    """Service -> what its nodes told. That a server asked once more is told of whom it asked."""
+    """Service -> the events of its nodes. A repeated request counts for the service that was asked."""
     topology, events = run.topology, run.events
     service_of = services_of_nodes(topology)
 

@@ -94,7 +94,7 @@ def _reason(plan: Plan, point: CrashPoint) -> str | None:
         _, recording = _run(plan, point)
     except AssertionError as broken:
         return f"an invariant broke: {broken or 'see the actor'}"
-    judged = judge_run(plan, recording)
+    judged = judge_run(plan, plan_actors.with_plan(recording, plan), with_metrics=False)
     wrong = [f"{name}: {verdict.reason}" for name, verdict in judged.verdicts.items() if verdict.valid is False]
     wrong += [f"{line.text} does not hold" for line in judged.expect if line.holds is False]
     return "; ".join(wrong) or None

@@ -1,4 +1,4 @@
-"""What a search for tipping points came to, and how it is told in a line of text."""
+"""The outcome of a search for tipping points, and its line of text."""
 
 import re
 from statistics import median_low

@@ -1,4 +1,4 @@
-"""The trigger: a step of a file's `chaos:` whose size is varied; and the part of a run that tells what came of it."""
+"""The trigger: a step of a file's `chaos:` whose size is varied; and the part of a run that shows its effect."""
 
 from collections.abc import Iterator
 from typing import Any, NamedTuple

@@ -28,7 +28,7 @@ OWN = -3
 """In place of a client's process, in the commands of groups themselves."""
 
 HELD = "\0held"
-"""The key of a snapshot's item that tells of the range."""
+"""The key of the snapshot item that describes the range."""
 
 
 class Part(msgspec.Struct, frozen=True):
@@ -40,7 +40,7 @@ class Part(msgspec.Struct, frozen=True):
 
 
 class Held(msgspec.Struct, frozen=True):
-    """What a group holds, as its snapshot tells it."""
+    """The content of a group, by its snapshot."""
 
     first: int
     end: int
@@ -111,7 +111,7 @@ class RangeMachine(KeyValue):
         return (*values, *self.sessions_from_now())
 
     def sessions_from_now(self) -> tuple[Item, ...]:
-        """What clients were told, as if the first entry of a log had told them."""
+        """The answers to clients, as if the first entry of a log had given them."""
         told = (item for item in super().items() if not isinstance(item, KeptValue))
         return tuple(msgspec.structs.replace(item, used=1) if isinstance(item, KeptSession) else item for item in told)
 

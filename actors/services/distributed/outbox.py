@@ -73,7 +73,7 @@ class Outbox(RowsService):
         return tuple(order for _, (_, order) in self.under(ORDER)), arrived  # type: ignore[return-value]
 
     async def add(self, name: Name, order: Value) -> None:
-        """Keep an order, and see to it that it is told."""
+        """Store an order, and have its event published."""
         event = f"{name.process}.{name.serial}", order
         if self.settings.publish == "before":
             await self.call(self.settings.to, "take", *event)

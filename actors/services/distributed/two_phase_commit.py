@@ -65,7 +65,7 @@ class TwoPhaseCommit(RowsService):
         return transaction
 
     async def transfer(self, name: Name, changes: Changes) -> None:
-        """Have promises, decide, and tell."""
+        """Collect the promises, decide, and send the decision."""
         transaction, places = self.begin(name), by_place(changes)
         await self.promises(transaction, places)
         self.decide(transaction, tuple(places), name)

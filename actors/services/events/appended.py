@@ -42,7 +42,7 @@ class Append(NamedTuple):
 
 
 class Outcome(NamedTuple):
-    """What a request to append came to; copies of it are told the same."""
+    """The result of a request to append; its copies get the same."""
 
     version: int  # of the stream, behind the events
     at_ns: int  # of the stream's last event

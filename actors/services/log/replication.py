@@ -1,4 +1,4 @@
-"""What brokers tell one another, and what they write to their disks."""
+"""Messages between brokers, and the records on their disks."""
 
 from collections.abc import Iterable, Mapping
 

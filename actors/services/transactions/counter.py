@@ -52,7 +52,7 @@ class Counter(Service):
         self.spawn(self.work())
 
     async def work(self) -> None:
-        """Find out what was sold, then sell and tell."""
+        """Read what was sold, then sell and report to the store."""
         logged = self.node.load().logs.get("sales", [])
         found = await self.ask((("range", all_of(SOLD), None),))
         self.told = {key.removeprefix(SOLD): count for key, count in found}

@@ -19,7 +19,7 @@ ENDED, ANSWER, VALUE = "ended", "answer", "value/"  # the keys of a snapshot's i
 
 
 class Commits(Records):
-    """The latest value of each key, and what those are told that ask once more."""
+    """The latest value of each key, and the answers to repeated requests."""
 
     kinds: ClassVar = {"commits": Commit}
 

@@ -29,7 +29,7 @@ NAMED = {
 
 
 def checker_of(history: Sequence[Operation]) -> Callable[..., Verdict]:
-    """The checker that knows a history's transactions: the first `append`, `range` or list that was read tells."""
+    """The checker for a history's transactions, chosen by the first `append`, `range` or list that was read."""
     for one in history:
         told: tuple[Any, ...] = (one.value, one.result)
         steps = [step for value in told if _is_list(value) for step in value if _is_list(step) and step]

@@ -91,7 +91,8 @@ def test_nothing_but_what_is_outside_the_core_lasts_into_the_calm(name: str, see
         elif not (FAULTS[fault].is_momentary or FAULTS[fault].stays):
             lasting.append(step)
     emergencies = sum("force_quorum" in step for step in document["chaos"])
-    assert len(lasting) <= max(1, emergencies)
+    never_ran = sum(step["at"] == "0s" and "crash" in step for step in lasting)
+    assert len(lasting) <= max(1, emergencies) + min(1, never_ran)
 
 
 @settings(deadline=None, max_examples=60)
