@@ -50,6 +50,7 @@ class BlamesOthers(Dynamo):
 
     def stood_still_ns(self) -> int:
         """See `Swim.stood_still_ns`."""
+        self.due_ns = 0
         return 0
 
 

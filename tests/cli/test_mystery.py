@@ -100,7 +100,7 @@ def test_a_sheet_works_where_only_its_folder_is_and_does_not_tell_the_answer(tea
 def test_hints_come_one_at_a_time_and_the_answer_lies_beside_the_folder(teacher: Path) -> None:
     sheet = teacher / "sheet"
     count = splitbrain("mystery", teacher / "forgetful.yaml", "--out", sheet, "--json").document["hints"]
-    assert "here it does not hold" in splitbrain("mystery", sheet, "--hint", 1).out
+    assert "failed. Its rule is" in splitbrain("mystery", sheet, "--hint", 1).out
     left = [splitbrain("mystery", sheet, "--hint", place, "--json").document["left"] for place in range(1, count + 1)]
     assert left == [*reversed(range(count))]
     assert splitbrain("mystery", sheet, "--hint", count + 1).code == 2

@@ -277,7 +277,7 @@ CAUGHT_BY = {
     "same-term-unseats-leader": (a_voter_learns_of_a_term_and_is_then_asked_for_its_vote_in_it, "stale read"),
     "leaves-joint-to-others": (members.a_new_leader_knows_that_a_joint_configuration_is_committed, "for ever"),
     "witness-too-soon": (members.a_server_joins_as_a_witness, "knows by name alone"),
-    "forced-quorum-returns": (members.a_survivor_of_a_forced_quorum_restarts_when_that_is_long_over, "two leaders"),
+    "forced-quorum-returns": (members.a_survivor_of_a_forced_quorum_restarts_when_that_is_long_over, "never go back"),
     "forced-term-comes-again": (members.a_lost_server_had_led_in_a_term_that_no_survivor_knows, "election safety"),
     "forced-quorums-share-terms": (members.a_quorum_is_forced_that_never_heard_of_another_one, "election safety"),
     "keeps-what-was-given-up": (members.a_survivor_had_committed_more_than_the_next_leader_holds, "lost write"),
