@@ -20,7 +20,7 @@ def overtake(scene: Scene) -> Iterator[Step]:
     and the third overtake each other: answers to old ones may bring news of a term before the request for a vote does.
     From then on the second one is cut off, and takes itself for the leader.
     """
-    if len(scene.servers) < 3 or not all(map(scene.kinds, (Transfer, Reorder, Partition))):
+    if len(scene.servers) < 3 or not (scene.kinds(Transfer) and scene.kinds(Reorder) and scene.kinds(Partition)):
         return
     leads_ns, late_ns, cut_ns = scene.time_ns(*LEADS_NS), scene.time_ns(*TERM_NS), scene.time_ns(*TIMEOUT_NS)
     settles_ns, behind_ns = scene.time_ns(*AT_WORK_NS), scene.time_ns(*LEADS_NS)
