@@ -25,9 +25,7 @@ ATOMS = frozenset((int, str, type(None), float, bool))
 class ServiceSettings(Settings, frozen=True):
     """What a file may say of any service."""
 
-    timeout_ns: DurationNs = (
-        SECOND  # how long its calls wait for an answer, unless a call says otherwise
-    )
+    timeout_ns: DurationNs = SECOND  # how long its calls wait for an answer, unless a call says otherwise
     retry: Retry = Retry()  # how often, and when, it repeats a call that gets no answer
     retry_pause_ns: DurationNs = 50 * MS  # before a call asks again when nobody knew the leader
     connections: int | None = None  # calls that a server may have open at each service; others wait for one to end

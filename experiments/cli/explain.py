@@ -29,7 +29,9 @@ def explain(term: str) -> Answer:
     splitbrain explain linearizable
     splitbrain explain unanswered
     """
-    found = explained(term) or glossary.find(term.rpartition(".")[2] or term)  # also a path, as --set takes it
+    found = explained(term) or glossary.find(term)
+    if not found and "." in term:  # a path, as --set takes it
+        found = glossary.find(term.rpartition(".")[2])
     if not found:
         raise BadRequest(f"nothing is called {term!r}; {did_you_mean(term, glossary.names())}")
 

@@ -22,3 +22,10 @@ def test_the_right_code_comes_through(story):
 def test_every_mutant_says_what_it_breaks():
     for name, kind in RAFT.items():
         assert "(" in (kind.__doc__ or ""), name
+
+
+def test_a_forced_quorum_that_returns_makes_two_leaders_if_no_invariant_stops_the_story(monkeypatch):
+    story, _ = CAUGHT_BY["forced-quorum-returns"]
+    monkeypatch.setattr(RAFT["forced-quorum-returns"], "check", lambda _: None)
+    with pytest.raises(AssertionError, match="two leaders"):
+        story(RAFT["forced-quorum-returns"])
