@@ -67,6 +67,7 @@ FORCED_COMPACTED = Need(
 SPLITS = Need("split_keys: 8", lambda settings, _: settings.split_keys is not None or settings.split_rate is not None)
 MERGERS = Need("merge_keys: 4", lambda settings, _: settings.merge_keys is not None)
 SIBLINGS = Need("conflicts: dvv", lambda settings, _: settings.conflicts != "lww")
+PHI = Need("detector: phi", lambda settings, _: settings.detector == "phi")
 ADD_WINS = Need("conflicts: add-wins-set", lambda settings, _: settings.conflicts == "add-wins-set")
 SNAPSHOTS = _level("snapshot", "serializable")
 BREAKER = Need("breaker: true", lambda settings, _: settings.breaker)
@@ -145,10 +146,10 @@ NEEDS: dict[str, dict[str, Need]] = {
     },
     "dynamo": {
         "helper-forgets": Need("detector: swim", lambda settings, _: settings.detector == "swim"),
-        "outage-is-interval": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
-        "burst-shortens-intervals": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
-        "blames-others": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
-        "dead-by-hearsay": Need("detector: phi", lambda settings, _: settings.detector == "phi"),
+        "outage-is-interval": PHI,
+        "burst-shortens-intervals": PHI,
+        "blames-others": PHI,
+        "dead-by-hearsay": PHI,
         "overlap-without-one": Need("n: 2 or n: 4, where half is no majority", _even),
         "context-dropped": SIBLINGS,
         "reply-covers-unseen": SIBLINGS,

@@ -102,7 +102,7 @@ def _calm_since_ns(recording: Recording) -> int:
     """Since when all servers run without faults, operators' commands aside; the run's end if they don't."""
     asked = {one.event.fault for one in of_kinds(recording.events, CommandGiven) if isinstance(one.event, CommandGiven)}
     faults = (fault for fault in recording.faults if fault.fault not in asked)
-    since_ns = max((recording.end_ns if one.healed_ns is None else one.healed_ns for one in faults), default=0)
+    since_ns = max(map(recording.fault_end_ns, faults), default=0)
     down: set[NodeId] = set()
     for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
         (down.add if isinstance(seen.event, NodeStopped) else down.discard)(seen.node)

@@ -74,10 +74,6 @@ def _beliefs(recording: Recording) -> Iterator[Belief]:
             yield from (Belief(seen.time_ns, seen.node, node, "alive") for node in servers)
 
 
-def _end_ns(fault: FaultRecord, recording: Recording) -> int:
-    return recording.end_ns if fault.healed_ns is None else fault.healed_ns
-
-
 # accuracy
 
 
@@ -96,8 +92,10 @@ def _faults_since_calm(time_ns: int, recording: Recording, within_ns: int) -> li
     calm_ns = 0
     for fault in recording.faults:
         if min(fault.planned_ns, fault.injected_ns) <= time_ns:
-            found = [*found, fault] if fault.injected_ns <= calm_ns else [fault]
-            calm_ns = max(calm_ns, _end_ns(fault, recording) + within_ns)
+            if fault.injected_ns > calm_ns:
+                found.clear()
+            found.append(fault)
+            calm_ns = max(calm_ns, recording.fault_end_ns(fault) + within_ns)
     return found if time_ns <= calm_ns else []
 
 
@@ -132,9 +130,11 @@ def _duties(recording: Recording, within_ns: int) -> Iterator[Duty]:
     """From the bound after each crash until it is healed, or another fault is at work."""
     servers = recording.topology.servers
     for crash in (fault for fault in recording.faults if fault.fault == "crash"):
-        others = (one for one in recording.faults if one is not crash and _end_ns(one, recording) >= crash.injected_ns)
+        others = (
+            one for one in recording.faults if one is not crash and recording.fault_end_ns(one) >= crash.injected_ns
+        )
         begin_ns = crash.injected_ns + within_ns
-        end_ns = min([_end_ns(crash, recording), *(other.planned_ns for other in others)])
+        end_ns = min([recording.fault_end_ns(crash), *(other.planned_ns for other in others)])
         for observer, node in product(servers, crash.nodes):
             if begin_ns < end_ns and observer not in crash.nodes and node in servers:
                 yield Duty(begin_ns, end_ns, observer, node)

@@ -7,6 +7,7 @@ from splitbrain.chaos.faults.members import Members
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.reorder import Reorder
 from splitbrain.chaos.faults.transfer import Transfer
+from splitbrain.experiments.hunt.operators import handed_to
 from splitbrain.experiments.hunt.scene import AT_WORK_NS, TERM_NS, TIMEOUT_NS, Scene, Step, lasting
 from splitbrain.experiments.spec.written import duration_text
 
@@ -48,11 +49,6 @@ def stall_commands(scene: Scene) -> Iterator[Step]:
         yield {"at": duration_text(at_ns), **lasting(late("not leader", "leader", every_ns), cut_ns // 2)}
         yield {"at": duration_text(at_ns), **lasting(unheard, cut_ns)}
         yield {"at": duration_text(at_ns + MS), **scene.choice(kinds).step, "allow_empty": True}
-
-
-def handed_to(name: str) -> Step:
-    """An operator hands the lead to this server, if there is a leader."""
-    return {"transfer": {"to": name}, "allow_empty": True}
 
 
 def late(sender: str, receiver: str, time_ns: int, *, share: str = "100%") -> Step:

@@ -41,9 +41,14 @@ def entrust(scene: Scene) -> Iterator[Step]:
         yield {"at": "0s", kind.fault: late, "for": duration_text(scene.safety_ns)}
     every_ns, lasts_ns, wait_ns = scene.time_ns(*ENTRUSTS_NS), scene.time_ns(*FAILS_NS), scene.time_ns(*SOON_NS)
     fails = lasting(aimed(scene.choice(failures), name), lasts_ns)
-    handed_over = [{"wait": duration_text(wait_ns)}, {"transfer": {"to": name}, "allow_empty": True}]
+    handed_over = [{"wait": duration_text(wait_ns)}, handed_to(name)]
     for at_ns in range(every_ns, scene.safety_ns - lasts_ns - wait_ns, every_ns):
         yield {"at": duration_text(at_ns), "sequence": [fails, *handed_over]}
+
+
+def handed_to(name: str) -> Step:
+    """An operator hands the lead to this server, if there is a leader."""
+    return {"transfer": {"to": name}, "allow_empty": True}
 
 
 def retire(scene: Scene) -> Iterator[Step]:

@@ -196,7 +196,7 @@ def _svg(frame: Frame, parts: Sequence[Markup]) -> str:
 def _bands(frame: Frame, run: Recording) -> Iterator[Markup]:
     """The faults, behind all else."""
     for fault in run.faults:
-        end_ns = run.end_ns if fault.healed_ns is None else fault.healed_ns
+        end_ns = run.fault_end_ns(fault)
         left, right = frame.x(fault.injected_ns), frame.x(end_ns)
         about = h("title", f"{fault.fault} {fault.detail}")
         height = frame.height - TOP - BOTTOM

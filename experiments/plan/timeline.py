@@ -154,7 +154,8 @@ def lines(plan: Plan) -> Iterator[str]:
     """The timeline as text, one line an injection, to scale."""
     scale = plan.duration_ns / WIDTH
     yield f"{'':>10}  |0s{duration_text(plan.duration_ns):>{WIDTH - 2}}|"
-    for bar in bars(plan):
+    planned = bars(plan)
+    for bar in planned:
         start = min(WIDTH - 1, int(bar.start_ns / scale))
         length = max(1, round(bar.end_ns / scale) - start)
         drawn = (" " * start + "=" * length)[:WIDTH]
@@ -162,7 +163,7 @@ def lines(plan: Plan) -> Iterator[str]:
         yield f"{duration_text(bar.start_ns):>10}  |{drawn:<{WIDTH}}|  {bar.what}{later}"
     for text in waiting(plan):
         yield f"{'?':>10}  {text}"
-    if any(bar.resolved_later for bar in bars(plan)):
+    if any(bar.resolved_later for bar in planned):
         yield "* its servers are chosen when it is injected"
 
 

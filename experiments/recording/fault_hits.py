@@ -35,7 +35,7 @@ def hits(recording: Recording) -> Iterator[Hit]:
     for fault in recording.faults:
         # A crash is carried out before its injection is recorded, a moment later.
         begin_ns = fault.planned_ns
-        end_ns = recording.end_ns if fault.healed_ns is None else fault.healed_ns
+        end_ns = recording.fault_end_ns(fault)
         cut = _cut(unanswered, begin_ns, end_ns, last_ns=recording.end_ns)
         cut += sum(begin_ns <= one.intended_ns <= end_ns for one in recording.abandoned)
         down = {node for time_ns, node in felled if begin_ns <= time_ns <= end_ns and node in fault.nodes}

@@ -103,6 +103,10 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         """When clients stopped asking: as planned, or earlier with the run."""
         return min(self.duration_ns, self.end_ns)
 
+    def fault_end_ns(self, fault: FaultRecord) -> int:
+        """When a fault was healed; the end of the recording if it never was."""
+        return self.end_ns if fault.healed_ns is None else fault.healed_ns
+
 
 TRACED: frozenset[type[Event]] = frozenset((ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed))
 """Events for traces alone, which read them from the journal: see `splitbrain.experiments.exporters.spans`."""
