@@ -1,18 +1,22 @@
-title: Three promises that sound alike
+title: Three guarantees that sound alike
 text:
-  - Linearizability is a promise about single objects. Each operation seems to happen at one moment between its call and its answer, so that whoever
-    reads after a write has ended sees it. Serializability is a promise about transactions on many objects. They seem to run one after another, in some
-    order, and that order need not be the one in which clients saw them end.
-  - So a store may keep either promise and break the other. Reads from a copy that lags behind still fit into a serial order, one that lies in the past.
-    And a store can answer each single read with the latest value while the steps of two transactions mix. Strict serializability is both promises at once.
+  - Linearizability is a guarantee about single objects. Each operation appears to happen at one moment between its call and its
+    reply, so a read that starts after a write has finished sees that write or a newer one. Serializability is a guarantee about
+    transactions on many objects. They appear to run one after another, but not necessarily in the order in which clients saw them
+    finish.
+  - A store can give either guarantee without the other. In the variant stale-reads, read-only transactions use a replica that
+    lags behind. They still fit into a serial order, but miss finished writes. In separate-steps, every single read returns the
+    latest committed value, but the steps of different transactions interleave. Strict serializability, the variant strict, is
+    both guarantees at once.
 picture: latency_p50_ms
 look_at: stale-reads
 questions:
-  - ask: What does a store lose if its transactions read from one moment, but two that cross may both commit?
+  - ask: Under snapshot isolation each transaction reads from one moment, and two transactions may both commit although each
+      changed what the other read. Is that still serializable?
     run: run consistency-models --variant strict --set services.db.transactions.level=snapshot
     look: serializable
-  - ask: Which promise is left if transactions see what others have not committed yet?
+  - ask: If transactions can read uncommitted writes, is each key still linearizable?
     run: run consistency-models --variant separate-steps --set services.db.transactions.level=read-uncommitted
     look: linearizable
-  - ask: One small thing is wrong in this system. Which?
+  - ask: This command gives you a system with one small bug. Can you find it?
     run: mystery --level easy --seed 2

@@ -1,17 +1,20 @@
 title: What transactions see of each other
 text:
-  - A database that runs one transaction after another is slow, so most run them side by side and let a little through. The standard names three such
-    anomalies. A dirty read sees what is taken back later. A non-repeatable read asks twice and gets two answers. A phantom is a row that appears in
-    a range between two looks at it.
-  - Their absence does not make a level safe. With snapshots nobody meets any of the three, and yet two doctors can each see the other one on call, and
-    both go home. That is write skew, and only serializable transactions are free of it.
+  - Running transactions one at a time is slow, so most databases run them concurrently and allow some anomalies. The isolation
+    level says which. The SQL standard names three. A dirty read sees a write that is not committed and may be rolled back. A
+    non-repeatable read reads a row twice and gets two different values. A phantom is a row that appears in a range between two
+    queries of that range.
+  - A level without these three is not necessarily safe. Under snapshot isolation each transaction reads the database as it was at
+    one moment, so none of the three occurs. Yet two doctors can each see that the other is on call, and both go home. This
+    anomaly is called write skew. Serializable transactions prevent it.
 picture: write_skews
 look_at: snapshot
 questions:
-  - ask: Do more keys make the anomalies of read committed go away, or just rarer?
+  - ask: With 40 keys instead of 4, do the anomalies of read committed disappear, or only become rarer?
     run: run isolation-levels --variant read-committed --set workload.predicate.keys=40
     look: nonrepeatable_reads
-  - ask: What do locks on ranges cost, beside snapshots that abort what is dangerous?
+  - ask: Two-phase locking locks ranges of keys, while the variant serializable uses snapshots and aborts risky transactions. What
+      do the locks cost in latency?
     run: run isolation-levels --variant two-phase-locking
     look: latency_p99_ms
   - ask: Is write skew rarer with two clients than with ten?

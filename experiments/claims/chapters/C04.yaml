@@ -1,18 +1,20 @@
 title: Why a bigger cluster is no faster
 text:
-  - In Raft every command goes through the leader, and the leader sends it to every follower. A third server brings safety, a ninth brings work. The
-    leader's processor and its network card are busy with messages long before the others are.
-  - Stores that grow beyond this keep groups small and have many of them. Each group has a range of the keys and a leader of its own, and the leaders are
-    spread over all servers.
+  - In Raft every command goes through one server, the leader, which sends it to all the others, the followers. More servers
+    tolerate more failures, but each one adds work for the leader. The leader's CPU and network card saturate long before those of
+    the followers, so throughput falls as the cluster grows.
+  - Large stores therefore run many small Raft groups instead of one big one. Each group holds a range of the keys and has its own
+    leader, and the leaders are spread over all servers.
 picture: throughput_ops_s
 look_at: nodes-15
 questions:
-  - ask: Batching hides a part of the cost. What is left without it?
+  - ask: Batching puts several commands into one message, which hides part of the cost. What throughput do 15 servers reach
+      without it?
     run: run raft-scaling --variant unbatched-15
     look: throughput_ops_s
-  - ask: What do 32 groups make of the same nine servers?
+  - ask: What throughput do nine servers reach with 32 groups instead of one?
     run: run multi-raft --variant groups-32
     look: throughput_ops_s
-  - ask: Is it the processor or the network card that is full first?
+  - ask: Which saturates first, the CPU or the network card? Try ten times the bandwidth.
     run: run raft-scaling --variant nodes-9 --set cluster.bandwidth=100MB/s
     look: throughput_ops_s

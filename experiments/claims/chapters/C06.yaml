@@ -1,17 +1,20 @@
-title: Who wrote without knowing of whom
+title: Detecting concurrent writes
 text:
-  - Two clients change the same cart at once, at two servers. Neither has seen the other's change, so neither is the later one. A vector clock counts the
-    writes of each client, and two vectors of which none covers the other name a conflict. Its price is an entry for everybody who ever wrote.
-  - Dynamo cut old entries off, and found conflicts where there were none. Dotted version vectors count by server instead, and mark the one write that is
-    meant with a dot. So they stay as small as there are replicas, and still miss no conflict.
+  - Two clients change the same shopping cart at the same time, on two servers. Neither has seen the other's change, so neither
+    write should replace the other. A vector clock detects this by storing, with each value, a write counter for each client. If
+    each of two vectors is ahead of the other in some counter, the writes conflict. The price is one entry for every client that
+    ever wrote.
+  - Amazon's Dynamo pruned old entries, which produces false conflicts (the variant vv-pruned). Dotted version vectors (dvv and
+    dvvset) count per server instead, and identify each write by a dot, which is a server and a counter. They need only one entry
+    per replica and still detect every conflict.
 picture: clock_entries_mean
 look_at: dvvset
 questions:
-  - ask: Does a vector by client grow with 80 clients in place of 40?
+  - ask: Do per-client vectors grow with 80 clients instead of 40?
     run: run conflict-detection --variant vv-client --set workload.siblings.clients=80
     look: vector_entries_mean
-  - ask: Last writer wins keeps no vectors at all. What is lost for that?
+  - ask: Last-writer-wins keeps only the value with the latest timestamp and needs no vectors. How many writes does it lose?
     run: run conflict-detection --variant lww
     look: writes_lost
-  - ask: One small thing is wrong in this system. Which?
+  - ask: This command gives you a system with one small bug. Can you find it?
     run: mystery --level medium

@@ -1,18 +1,20 @@
 title: Where a key lives
 text:
-  - Keys by their first letter are easy to find, and a range of them lies on one server. But names begin with S more often than with X, so that one server
-    is full while another one idles. A hash spreads them evenly, and a range is then on every server.
-  - How hashes are dealt out decides what moves when a server joins. By the remainder of a division nearly all keys get another home. On a ring the new
-    server takes a share from each of the others, and nothing else moves.
+  - If keys are assigned to servers by their first letter, a range of keys lies on one server and is cheap to scan. But more names
+    begin with S than with X, so one server is overloaded while another is idle. Assigning keys by their hash spreads them evenly,
+    but a range scan must then ask every server.
+  - The mapping from hashes to servers decides how many keys move when a server joins. With the hash modulo the number of servers,
+    most keys move. With consistent hashing, each server owns some positions (tokens) on a ring of hash values. The new server
+    takes a share from each of the others, and no other key moves. In this experiment a sixth server joins after 10 s.
 picture: keys_moved_share
 look_at: modulo
 questions:
-  - ask: With fewer places on the ring for each server, how uneven does it get?
+  - ask: How uneven is the distribution with 4 tokens per server instead of 64?
     run: run partition-keys --variant ring --set system.dynamo.tokens=4
     look: fullest_server
-  - ask: Do clients notice the move if it may take more of the network?
+  - ask: Do clients notice the rebalancing if it may use ten times the bandwidth?
     run: run partition-keys --variant modulo --set system.dynamo.transfer_bytes_s=20000000
     look: latency_p99_rebalancing_ms
-  - ask: What does the move cost those who only read and write?
+  - ask: What does rebalancing cost clients in latency? Compare the variant ring with this run, in which no server joins.
     run: run partition-keys --variant ring-still
     look: latency_p99_ms

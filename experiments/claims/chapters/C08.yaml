@@ -1,18 +1,20 @@
-title: One key, one server, everybody
+title: One hot key
 text:
-  - Keys are spread evenly over four shards, and so is the load, until a celebrity posts something. All who like it write the same key, and a key has one
-    home. That shard is full, its neighbours' users wait too, and the others have little to do.
-  - Each server in front can find such a key by itself, with a handful of counters. What helps then depends on what is asked. Writes can go to several
-    parts of the key, and each read has to add them up. Reads can be answered from a cache, which is a little old.
+  - Keys are spread evenly over four servers, the shards. So is the load, until a celebrity posts something. Every like of that
+    post writes the same key, and a key lives on one shard. That shard is overloaded, so requests for its other keys wait too,
+    while the other shards have little to do.
+  - Each front-end server can detect such a hot key by itself, with 20 counters. The remedy depends on the requests. Salting
+    spreads writes over several sub-keys on different shards, but each read must then add them up. Splitting moves the key to a
+    shard of its own. A cache can answer reads, with slightly stale values.
 picture: availability
 look_at: none
 questions:
-  - ask: Does a shard of its own save a key that is too much for any one server?
+  - ask: Does a dedicated shard help if the key gets more requests than any one server can handle?
     run: run hot-partition --variant hotter-split
     look: availability
-  - ask: Why do parts of a key not help those who only look?
+  - ask: Why does salting not help when most requests are reads?
     run: run hot-partition --variant reads-salt
     look: "operations[service=shard]"
-  - ask: Is the key still found among a hundred times as many others?
+  - ask: Is the hot key still detected among a hundred times as many keys?
     run: run hot-partition --variant salt --set workload.calls.keys=100000
     look: hot_keys_found

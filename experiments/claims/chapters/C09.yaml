@@ -1,18 +1,20 @@
 title: Once, or twice, or never
 text:
-  - A consumer takes a message, does what it asks for, and notes that it is done. If it crashes between the two, the order decides. Who notes first loses
-    the message. Who notes last does it again.
-  - No network delivers exactly once, but an effect can happen exactly once. Either the effect keeps the message's number and refuses it the second time,
-    or the effect and the note are one transaction.
+  - A consumer reads a message from a log, processes it, and commits its position to record that the message is done. It may crash
+    between the last two steps, so their order matters. If it commits first, the message is lost (at-most-once delivery). If it
+    commits last, the message is processed again (at-least-once delivery).
+  - No network can guarantee exactly one delivery, but a message can have exactly one effect. One way is an idempotency key. The
+    receiver stores each message's id with its effect and ignores a second message with that id. The other way is to make the
+    effect and the commit one transaction.
 picture: doubled_messages
 look_at: at-least-once
 questions:
-  - ask: Does it help to note more often?
+  - ask: Does committing ten times as often prevent duplicates?
     run: run delivery-guarantees --variant at-least-once --set services.consumer.worker.commit_every=5ms
     look: doubled_messages
-  - ask: What do transactions cost in time, beside keys?
+  - ask: How does the latency of transactions compare with that of idempotency keys?
     run: run delivery-guarantees --variant transactions
     look: latency_p50_ms
-  - ask: What is lost if the log says yes before its replicas have the message?
+  - ask: How many messages are lost if the log's leader acknowledges them before its replicas have them?
     run: run delivery-guarantees --variant at-least-once --set services.shop.sender.acks=leader
     look: lost_messages

@@ -1,18 +1,20 @@
-title: The herd at an expired page
+title: The stampede when a cached page expires
 text:
-  - A cache keeps a popular page for a while. When that time is over, every request until the page is back goes to the database. They share its cores,
-    so the more there are, the longer the first one takes, and the more come meanwhile.
-  - Somebody has to refill the page, and one is enough. A lock on each web server lets one through for each of them, a lock in the cache lets one through
-    in all. Or readers refill the page a little before its time is over, each by a throw of dice, so that the herd never gathers.
+  - A cache keeps a popular page for a limited time. When the page expires, every request goes to the database until the page is
+    cached again. This is a cache stampede. The queries share the database's cores, so the more there are, the longer the first
+    one takes, and the more arrive in the meantime.
+  - One query is enough to refill the page. A lock on each web server (local-lock) allows one query per server, and a lock in the
+    cache (shared-lock) allows one in total. Alternatively, each reader refreshes the page early with a small probability that
+    rises as the expiry approaches (early), so the stampede never starts.
 picture: queries_per_expiry
 look_at: none
 questions:
   - ask: Would four times as many cores have saved the database?
     run: run cache-stampede --variant none --set services.db.database.cores=64
     look: availability
-  - ask: What if the cache itself is lost for a moment?
+  - ask: Does early refresh still help if the cache restarts and is empty?
     run: run cache-stampede --variant early-restart
     look: availability
-  - ask: Hundreds of pages were cached at the same moment. What spreads them?
+  - ask: Hundreds of pages were cached at the same moment and expire together. Does it help to randomize their lifetimes (jitter)?
     run: run cache-jitter
     look: availability

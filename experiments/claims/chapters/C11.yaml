@@ -1,18 +1,20 @@
 title: A limit for each server is no limit
 text:
-  - A customer may ask 100 times a second, and ten servers each count by themselves. So they let it through 1,000 times. One place that counts for all
-    holds the limit, but each request now asks there first, and when that place is gone somebody has to decide without it.
-  - A first look at each server and a second one in the middle spares most of the questions. It also decides what is left when the middle is lost, the sum
-    of all first looks, which is more than the limit and still enough to protect the others.
+  - A customer may send 100 requests per second. If ten servers each enforce that limit separately (the variant local), 1,000 per
+    second get through. A central limiter that counts for all servers enforces the real limit. But every request must ask it
+    first, and when it is down the servers must decide without it.
+  - The variant both checks a local limit first and asks the central limiter only about requests that pass, which saves most of
+    the calls. If the central limiter fails, the local limits remain. Together they allow 1,000 requests per second, which exceeds
+    the limit but still protects the other customers.
 picture: "throughput_ops_s[workload=greedy]"
 look_at: none
 questions:
-  - ask: When the limiter is gone, is it better to let all through or nobody?
+  - ask: When the central limiter is down, is it better to allow all requests (fail open) or to refuse all (fail closed)?
     run: run rate-limiting --variant central-dies-closed
     look: "availability[workload=others]"
-  - ask: What if each server allows a tenth of the limit, and asks nobody?
+  - ask: What happens to the other customers if each server allows a tenth of the limit, with no central limiter?
     run: run rate-limiting --variant shares
     look: "availability[workload=others]"
-  - ask: And if each server allows a tenth of the limit once the middle is lost?
+  - ask: And what if each server allows a tenth of the limit only while the central limiter is down?
     run: run rate-limiting --variant both-dies-shares
     look: "availability[workload=others]"

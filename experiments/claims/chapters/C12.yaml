@@ -1,17 +1,19 @@
-title: When is a second model worth it?
+title: When is a separate read model worth it?
 text:
-  - A screen that shows what many rows come to has to join them, each time it is looked at. A read model has the answer ready. For that somebody must bring it
-    up to date with each write, and it is always a little behind.
-  - Texts say from how many reads a write on that pays off. One says ten, another one a hundred. Both may be right, for it is one cost divided by another,
-    what a write costs there by what a read saves. Over the costs that databases have it comes to anything from a fraction of a read to forty.
+  - A screen that summarizes many rows needs a join each time it is shown. A read model stores the result in advance. Keeping such
+    a model apart from the data that is written is called CQRS (command query responsibility segregation). The read model must be
+    updated on every write, and it always lags a little.
+  - How many reads per write make it worthwhile? Texts say ten, or a hundred. There is no fixed number, because the break-even
+    point is the extra cost of a write divided by the saving on a read. With joins and updates that each take 3 to 100 ms, it
+    ranges from far less than one read per write to about forty.
 picture: break_even_reads
 look_at: ""
 questions:
-  - ask: From how many reads on does it pay off if a join takes 200 ms?
+  - ask: How many reads per write are needed to break even if a join takes 200 ms?
     run: 'run cqrs-ratio --repeat 1 --set "matrix={services.db.database.query: [200ms]}"'
     look: break_even_reads
-  - ask: How far behind is the read model while ten times as much is written?
+  - ask: How far does the read model lag with ten times as many writes?
     run: 'run cqrs-ratio --repeat 1 --set workload.0.ledger.rate=200/s --set "matrix={services.balances.balances.row: [3ms]}"'
     look: model_lag_p50_ms
-  - ask: What do the same figures look like as a surface?
+  - ask: How does the break-even point depend on the two costs? The report of the whole experiment draws it as a surface.
     run: report @last-group --open

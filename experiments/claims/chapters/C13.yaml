@@ -1,17 +1,20 @@
-title: Keep what happened, not what is
+title: Store the events, not the state
 text:
-  - An account is what its movements come to. Whoever keeps these can tell what it held at any moment, and can make a new view of all accounts that nobody had
-    thought of before. The price is that every answer begins with reading.
-  - A snapshot now and then bounds that. With one every hundred events there are never more than 99 to read, however many there are in all. Some texts say
-    that it is a hundredth of them. Two who write at once must not both count on the same balance, so each says how many events he had seen.
+  - Event sourcing stores an account's deposits and withdrawals as events, and computes the balance by replaying them. This gives
+    the balance at any past moment, and lets you build new views from old events. The price is that events must be read before a
+    request can be answered.
+  - Snapshots of the state limit that cost. With a snapshot every 100 events, at most 99 are replayed, however many there are in
+    total. Some texts wrongly say that a hundredth of all events is replayed.
+  - Two concurrent writers must not both spend the same balance. Each therefore sends the number of events it has seen, the
+    expected version, and the store refuses the write if there are more by now.
 picture: replayed_max
 look_at: snapshots
 questions:
-  - ask: Who overdraws an account if nobody says what he had seen?
+  - ask: Is the account overdrawn if writers send no expected version?
     run: run event-sourcing --variant unchecked
     look: overdrawn
-  - ask: How many events are read again with a snapshot every thousand?
+  - ask: How many events are replayed with a snapshot every 1,000 events?
     run: run event-sourcing --variant snapshots --set services.ledger.ledger.snapshot_every=1000
     look: replayed_max
-  - ask: How much disk do your own events need a year?
+  - ask: How much disk space would your own events need? Put in your own rate and size.
     run: "size event-sourcing --set writes=500/s --set 'event=2 kB'"

@@ -1,18 +1,21 @@
 title: Three regions, one cart
 text:
-  - Each region takes writes and tells the others later, so that users wait for nobody far away. Two changes of one cart within that time don't know of each
-    other. If the later one wins, the other one is gone. Versions show both, and then somebody has to join them, the user, a function or the data type.
-  - When a region fails its users have to find another one. First somebody must notice, and then the old answer to the question where the store is must run
-    out, at every resolver that keeps it.
+  - In an active-active store, every region accepts writes and replicates them to the others later, so users never wait for a
+    distant server. Two changes to one cart within that delay conflict. If the later timestamp wins (last-writer), the other
+    change is lost. Version vectors detect the conflict and keep both versions, called siblings. These must then be merged by the
+    user, by a merge function, or by a data type that merges itself (a CRDT, here add-wins-set).
+  - When a region fails, its users must switch to another. First, health checks must detect the failure. Then the old address must
+    expire in every DNS resolver that has cached it. The total is the recovery time, rto_ms.
 picture: items_lost
 look_at: last-writer
 questions:
-  - ask: Which items come back that somebody had taken out, and why not with a set that knows of removals?
+  - ask: The variant merge takes the union of the siblings. Why do removed items come back, and why not with add-wins-set, which
+      records removals?
     run: run active-active --variant merge
     look: items_returned
-  - ask: What do users pay if another region has to know of each change?
+  - ask: How much slower are writes if each must reach a second region before it is acknowledged?
     run: run active-active --variant waits-for-one
     look: "latency_p50_ms[op=add]"
-  - ask: Some resolvers keep an answer for longer than they should. Who notices?
+  - ask: Some resolvers cache an address for longer than they should. How long are their users without service?
     run: run active-active --variant stubborn-resolvers
     look: rto_ms

@@ -1,17 +1,20 @@
-title: All of it, or none, over two services
+title: All or nothing, across services
 text:
-  - Money leaves one service and arrives at another. Two-phase commit asks both for a promise first, and then tells both to do it. A promise can't be taken
-    back, so whoever has given one must wait for the word, however long the coordinator is away.
-  - A saga does one step after another and undoes them if a later one fails. It waits for nobody, but for a moment the money is nowhere, and everybody can
-    see that. The first question is whether the two accounts have to lie at two services at all.
+  - A transfer takes money from an account in one service and adds it to an account in another. In two-phase commit, a coordinator
+    first asks each service to prepare, which is a promise to commit, and then sends the decision. A prepared service cannot
+    withdraw its promise. If the coordinator crashes, the accounts stay locked until it is back.
+  - A saga runs the steps one after another, and undoes the earlier ones if a later one fails. It holds no locks between steps,
+    but readers can see the moment when the money has left one account and not reached the other. Before you choose either, ask
+    whether the accounts could live in one service (the variant one-place).
 picture: blocked_max_ms
 look_at: two-phase-commit
 questions:
-  - ask: Does a coordinator on three servers still block?
+  - ask: Does two-phase commit still block if the coordinator is replicated on three servers?
     run: run distributed-transactions --variant two-phase-commit-group
     look: blocked_max_ms
-  - ask: A shop tells the warehouse of each order. What gets lost without an outbox?
+  - ask: A shop sends an event to the warehouse for each order. An outbox stores the order and its event in one write and sends
+      the event later. How many events are lost without it?
     run: run outbox
     look: events_lost
-  - ask: One small thing is wrong in this system. Which?
+  - ask: This command gives you a system with one small bug. Can you find it?
     run: mystery --level hard

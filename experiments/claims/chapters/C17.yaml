@@ -1,16 +1,18 @@
-title: Who made it slow?
+title: What made it slow?
 text:
-  - One request in a hundred takes ten times as long as usual, and nobody changed anything, as far as anybody knows. There are many suspects, a disk, a
-    query, a lock, a pool that is full, the network, a new version. All of them look the same from outside.
-  - Each request leaves a trace of where its time went. The slow ones are compared with those from before, first by service, then by what they waited for.
-    That names the place and the kind of waiting, and what the server itself tells names the cause. If nothing stands out, that is an answer too.
+  - The slowest 1% of requests (the p99 latency) suddenly take much longer than usual, and nobody knows why. The cause could be a
+    disk, a query, a lock, a full worker pool, the network or a new version. From outside they all look the same. In this
+    experiment the random seed picks the cause and hides it from the diagnosis.
+  - Each request leaves a trace that shows where its time went. The diagnosis compares slow requests with earlier ones, first by
+    service and then by what they waited for. That locates the delay, and what the server reports about itself identifies the
+    cause. If nothing stands out, the diagnosis says so.
 picture: latency_p99_ms
 look_at: spike
 questions:
-  - ask: Another seed hides another cause. How slow do the slowest requests get?
+  - ask: A different seed picks a different cause. How slow do the slowest requests get?
     run: run latency-spike --variant spike --repeat 1 --seed 11
     look: latency_p99_ms
-  - ask: And what was it?
+  - ask: What was the cause in that run?
     run: trace @last --why p99
-  - ask: How often is the answer right, over a hundred hidden causes?
+  - ask: How often is the diagnosis right, over a hundred hidden causes?
     run: bench why

@@ -1,17 +1,19 @@
 title: A million requests a second
 text:
-  - Most of it is arithmetic. So many requests of so many bytes fill so many network cards, and that is how many balancers there must be at least. How many
-    servers stand behind them depends on one figure, how long a page takes to make. Texts take it for granted and so are apart by a factor of 600.
-  - The store would never stand it, and never has to. Files come from the edge, pages from a cache, and what nobody waits for goes into a queue. What is left
-    is what the cache does not have, and its lifetime decides how much that is. A run at a thousandth of the size shows whether the sums are right.
+  - Most of the design is arithmetic. A million replies of 10 kB per second are 80 Gbit/s, which fills eight 10 Gbit/s network
+    cards, so you need at least eight load balancers. The number of servers behind them depends on the CPU time per page. Texts
+    assume different values and arrive at 100 or 62,500 servers.
+  - The database could not handle this load, and does not have to. Edge servers (a CDN) deliver static files, a cache delivers
+    pages, and work that can wait goes into a queue. Only cache misses reach the database, and the lifetime of cache entries
+    decides how many there are. A run at a thousandth of the scale checks the calculation.
 picture: availability
 look_at: no-cache
 questions:
-  - ask: How many balancers and cores do your own figures need?
+  - ask: How many load balancers and cores would your own system need? Put in your own figures.
     run: size million-rps --set requests=50000/s --set "making=2 ms"
-  - ask: Half the lifetime in the cache. What does the store see of it?
+  - ask: How many more requests reach the database if the cache lifetime is halved?
     run: run million-rps --variant whole --set services.cache.cache.lifetime=2500ms
     look: "operations[service=db]"
-  - ask: What do the balancers have to carry without the edge?
+  - ask: How many requests must the load balancers handle without the edge servers?
     run: run million-rps --variant no-edge
     look: "operations[service=balancer]"

@@ -1,16 +1,18 @@
-title: The speed of light is a requirement
+title: The speed of light sets a limit
 text:
-  - A payment that counts everywhere must be known at more than half of the places that decide. So it takes at least the way from the leader to the
-    nearest of the others and back, and a customer elsewhere pays the way to the leader on top.
-  - No protocol helps against that, but a question may. Most payments stay within a continent. With a group of servers for each of them these take
-    milliseconds, and only the rare one across the ocean takes long.
+  - With a leader and majority replication, as in Raft, a payment is committed once more than half of the servers have it. With
+    three servers on three continents, that takes at least one round trip from the leader to the nearest other server. A customer
+    on another continent also pays the round trip to the leader.
+  - No placement of the servers brings this under 100 ms for customers in the US, Europe and Singapore at once. But most payments
+    stay within one continent. With a separate Raft group on each continent, these take a few milliseconds, and only the rare
+    payment between continents is slow.
 picture: latency_p50_ms
 look_at: one-group
 questions:
-  - ask: Where would the three servers have to be, to be fair to customers on three continents?
+  - ask: Where should the three servers be, so that the worst latency for customers on three continents is as low as possible?
     run: place --clients us-east-1,eu-west-1,ap-southeast-1
-  - ask: And with five of them?
+  - ask: And where should five servers be?
     run: place --clients us-east-1,eu-west-1,ap-southeast-1 --voters 5
-  - ask: How old is what a merchant on another continent reads?
+  - ask: How stale is the data that a merchant on another continent reads?
     run: run global-payments --variant merchant
     look: event_lag_p50_ms

@@ -1,18 +1,22 @@
-title: Too slow to be alive
+title: A slow consumer looks dead
 text:
-  - The members of a group share the partitions of a log. Who asks for no more messages within some minutes is held to be dead, though it may just be
-    slow. Others get its partitions and begin where it last said that it was done, so they do again what it is still doing.
-  - The usual advice is to take more messages at a time and to allow less time for them. That is the wrong way round on both counts, as two variants
-    show. What keeps a second effect away in any case is a key that the effect itself keeps.
+  - In a log such as Kafka, the consumers of a group divide the log's partitions among themselves. A consumer that does not poll
+    for new messages within five minutes is considered dead and is evicted, even if it is only slow. Other consumers take over its
+    partitions from its last committed position, and repeat the messages it is still processing. This experiment divides the
+    group's time limits by 100.
+  - Some texts advise more messages per poll and a shorter time limit (the variant backwards). That does not help, while the
+    opposite (forwards) does. A unique key that is stored in the same transaction as the effect (unique-key) prevents duplicate
+    effects even after an eviction.
 picture: doubled_messages
 look_at: defaults
 questions:
-  - ask: It looks whether a message was done before it does it. Why is that not enough?
+  - ask: Here each consumer checks whether a message is already done before processing it. Why is that not enough?
     run: run consumer-rebalance --variant look-first
     look: doubled_messages
-  - ask: How slow may a member be with a fifth of the messages at a time?
+  - ask: With a fifth of the messages per poll and twice the time limit, how slow may a consumer be? Try 30 ms per message instead
+      of 8.
     run: run consumer-rebalance --variant forwards --set services.slow.worker.work=30ms
     look: evictions
-  - ask: What if a hundred messages are done in the time of one?
+  - ask: Is the slow consumer still evicted if it processes batches of 100 messages in the time of one?
     run: run consumer-rebalance --variant batches
     look: evictions

@@ -1,18 +1,19 @@
 title: A thousand buyers and fifty items
 text:
-  - Each buyer looks how many are left and then takes one. At the level that most databases have by default, two of them see the same last item and both
-    get it. A stricter level makes one of them fail and try again. A lock on the row, or an update that checks the number itself, makes the second one wait.
-  - All buyers write the same row, so they queue for it. Many products have many rows. A counter in memory is quicker still, until it crashes before it has
-    told anybody what it sold.
+  - Each buyer checks that an item is left and then takes it. At read committed, the default isolation level of many databases,
+    two buyers can see the same last item and both get it. At the serializable level, one of them is aborted and must retry. A
+    lock on the row (for-update), or an update that checks the stock itself (conditional), makes the second buyer wait.
+  - All buyers write the same row, so they queue for it. Several products spread the load over several rows. A counter in memory
+    is faster still, but if it crashes before saving its sales to the database, it sells the same items again.
 picture: oversold
 look_at: read-committed
 questions:
-  - ask: Does a counter that writes each sale to its disk lose the advantage?
+  - ask: Does the counter lose its speed advantage if it writes each sale to its disk?
     run: run flash-sale --variant durable-dies
     look: "latency_p50_ms[workload=buyers]"
-  - ask: Which methods of a shop need which level?
+  - ask: Which of a shop's operations need which isolation level?
     run: run isolation-strategy
     look: wrong_totals
-  - ask: How much quicker are ten products than one?
+  - ask: How much faster are buyers served with ten products than with one?
     run: run flash-sale --variant ten-rows
     look: "latency_p50_ms[workload=buyers]"

@@ -1,17 +1,19 @@
 title: A copy on the other side of the ocean
 text:
-  - A standby gets the log of the database and is as new as the last part that has arrived. To have it always complete, each write must wait for its answer,
-    80 ms here. In that time the write holds its connection, so the same load needs many more of them, and a pool that was large enough is not.
-  - What is a few milliseconds old when all is well is lost when the primary is. How much that is, and for how long nobody is served, are the two figures
-    to decide by. The bill is the third, and most of it is for disks.
+  - A primary database sends its log to a standby in another region. With synchronous replication, each write waits for the
+    standby's acknowledgement, which takes 80 ms here. The write holds its database connection all that time, so the same load
+    needs many more connections, and a pool that used to be large enough runs out.
+  - With asynchronous replication, writes do not wait, but the standby is about 40 ms behind. If the primary fails, the writes
+    that the standby has not received are lost. Three figures decide between the designs. They are the data lost in a failure, the
+    length of the outage, and the cost, most of which is for the standbys' disks.
 picture: "latency_p50_ms[region=us,op=write]"
 look_at: region-lost
 questions:
-  - ask: What does it cost, for your own number of writes?
+  - ask: What would replication cost at your own write rate?
     run: size cross-region-replication --set writes=5000/s
-  - ask: A second server beside the primary, and the one abroad. Whom does a write wait for?
+  - ask: With a second server next to the primary and a third abroad, a write waits for a majority. How long does it take?
     run: run cross-region-replication --variant quorum
     look: "latency_p50_ms[region=us,op=write]"
-  - ask: Which confirmed writes are gone with the region?
+  - ask: How many acknowledged writes are lost when the primary's region is cut off?
     run: run cross-region-replication --variant region-lost
     look: confirmed_lost

@@ -1,16 +1,19 @@
 title: Is it slower, or was it luck?
 text:
-  - Runs with different seeds differ, so a difference alone says little. Run both versions several times with the same seeds, compare them pair by pair, and
-    look at how much the pairs differ among themselves.
-  - Here one setting does nothing for a busy cluster, and another one costs a tenth more work for each message. The comparison has to name the second and
-    be silent about the first.
+  - A run's seed fixes its random choices, and runs with different seeds give different results. One difference between two
+    versions therefore proves little. Run both versions with the same set of seeds, compare them seed by seed, and check whether
+    the difference is large compared with its variation between seeds.
+  - Here the variant before is the baseline. The variant unrelated changes the election timeout, which does not matter once a
+    leader is elected. The variant slower spends about 9% more CPU time on each message. The comparison should report the second
+    change and not the first.
 picture: latency_p50_ms
 look_at: slower
 questions:
   - ask: Which of the two changes is more than noise?
     run: compare debug-and-compare
-  - ask: Let the two differ by only one percent for each message. Is slower still slower than before with each of the eight seeds?
+  - ask: Reduce the difference in CPU time per message to 1%. Does the variant slower still have a higher latency than before with
+      all eight seeds?
     run: run debug-and-compare --set cluster.cpu.message=1832us
     look: latency_p50_ms
-  - ask: Is one run, made twice with the same seed, the same?
+  - ask: Do two runs with the same seed give exactly the same result?
     run: run debug-and-compare --variant before --repeat 1 --twice
