@@ -1,5 +1,6 @@
-"""Reports: one self-contained HTML page of a run, of a group of runs, or of a comparison.
+"""Reports: one self-contained HTML page of a run, a group of runs, or a comparison.
 
-A run's record is asked by SQL and binned here, so that the page of a million operations is as small as that of a
-thousand. Texts become markup in `markup.py` alone; the charts are drawn by the script in `page/`.
+Start with `run_page.py`; `group_page.py` and `comparison_page.py` build the other two pages. A run's recording is
+queried by SQL (`source.py`) and binned, so the page of a million operations is as small as that of a thousand. Only
+`markup.py` turns texts into HTML. The scripts in `page/` draw the charts.
 """

@@ -16,7 +16,7 @@ from splitbrain.experiments.report.source import Source
 
 
 class Told(msgspec.Struct, frozen=True, kw_only=True):
-    """One injection: the fault, what it cut, and how long it took until an operation went well again."""
+    """One injection: the fault, what it hit, and the time to recovery."""
 
     fault: FaultRecord
     hit: Hit
@@ -24,16 +24,16 @@ class Told(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def told(source: Source) -> list[Told]:
-    """Every injection in order. Only operations that did not end well are read from the history as objects."""
+    """Every injection in order. Only operations that were not ok are loaded from the history as objects."""
     run = source.recording
     if isinstance(run.history, LongHistory) or not run.faults:
         rows = zip(run.faults, hits(run), recoveries(run), strict=True)
     else:
-        unwell = [one for _, one in source.placed("outcome <> 'ok'")]
+        not_ok = [one for _, one in source.placed("outcome <> 'ok'")]
         asked = [Asked(*row) for row in source.rows("node, intended_ns, ended_ns, answered")]
         answers = source.rows("invoke_ns, return_ns", "answered")
         recovered = recoveries_of(run, ServedColumns(asked), answers)
-        rows = zip(run.faults, hits(msgspec.structs.replace(run, history=unwell)), recovered, strict=True)
+        rows = zip(run.faults, hits(msgspec.structs.replace(run, history=not_ok)), recovered, strict=True)
     return [Told(fault=fault, hit=hit, recovery=recovery) for fault, hit, recovery in rows]
 
 

@@ -1,6 +1,6 @@
 """A picture of the calls between services: boxes in columns from left to right, and arrows with labels.
 
-An arrow over several columns passes each of them in a place of its own, so that it crosses no box; one that leads back
+An arrow over several columns gets its own slot in each, so that it crosses no box; one that leads back
 goes below (Sugiyama, Tagawa and Toda, "Methods for visual understanding of hierarchical system structures", 1981).
 """
 
@@ -15,7 +15,7 @@ WIDE, TALL = 148, 50  # px, of a box
 APART, BELOW = 178, 46  # between columns, and between rows
 MARGIN = 12
 LETTERS = 16  # of a name that fits into a box
-AT_LINE = (-6, 16, 31)  # px: where words stand at an arrow, one above it
+AT_LINE = (-6, 16, 31)  # px: offsets of an arrow's label lines; the first is above it
 
 Words: TypeAlias = tuple[str, str, str]
 """Two lines at an arrow, and a third on what went wrong, if anything."""
@@ -29,10 +29,10 @@ class Box(NamedTuple):
     key: str
     name: str
     about: str
-    mark: str = ""  # of one that stands out: in place of the second line, in a thick frame
+    mark: str = ""  # highlights the box: replaces the second line, and thickens the frame
 
 
-def picture(boxes: Sequence[Box], arrows: Sequence[Arrow], about: str = "Who asks whom") -> Markup:
+def picture(boxes: Sequence[Box], arrows: Sequence[Arrow], about: str = "Calls between services") -> Markup:
     """The whole picture; every name and word in it is text."""
     columns = columns_of([box.key for box in boxes], [(source, target) for source, target, _ in arrows])
     rows, ways = _rows(columns, [(source, target) for source, target, _ in arrows])
@@ -115,7 +115,7 @@ def _rows(columns: Mapping[str, int], arrows: Sequence[tuple[str, str]]) -> tupl
     for way in ways:
         for source, target in pairwise(way):
             before[target].append(source)
-    for column in range(1, len(rows)):  # each beside the middle of those that lead to it
+    for column in range(1, len(rows)):  # sort by the mean height of the predecessors
         height = {key: (place + 0.5) / len(rows[column - 1]) for place, key in enumerate(rows[column - 1])}
         middle = {}
         for key in rows[column]:
@@ -140,7 +140,7 @@ def _box(box: Box, place: Point) -> Markup:
 
 
 def _arrow(places: Mapping[str, Point], way: Sequence[str], words: Words, bottom: float) -> tuple[Markup, Markup]:
-    """An arrow, and the words that stand at it."""
+    """An arrow and its label."""
     (left, top), (right, end) = places[way[0]], places[way[-1]]
     if right > left:
         path, spot = _onward([places[key] for key in way])
@@ -161,7 +161,7 @@ def _arrow(places: Mapping[str, Point], way: Sequence[str], words: Words, bottom
 
 
 def _onward(points: Sequence[Point]) -> tuple[str, Point]:
-    """A path from box to box through the places between, and where its words stand: in its last gap."""
+    """A path from box to box through the slots between, and the position of its label: in the first gap."""
     x, y = points[0][0] + WIDE, points[0][1] + TALL / 2
     path = f"M{x:.0f} {y:.0f}"
     spot = (x, y)

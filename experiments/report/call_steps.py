@@ -1,4 +1,4 @@
-"""Who calls whom, for narrow screens: the boxes of the picture below one another, each with its arrows as lines."""
+"""The call graph for narrow screens: a list of the boxes, each with its calls as lines of text."""
 
 from collections.abc import Mapping, Sequence
 

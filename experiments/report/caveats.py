@@ -8,7 +8,7 @@ from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.report.words import duration, references
 
 SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
-"""Metrics by which clients that are too few look like a cluster that does not answer."""
+"""Metrics in which too few clients look like a cluster that does not answer."""
 
 
 def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""What was measured of a claim that an expectation shows, in words."""
+"""The measured values of a claim that is shown by an expectation, as text."""
 
 from splitbrain.experiments.judge.claims import JudgedClaim, Measured
 from splitbrain.experiments.report.words import figure

@@ -1,4 +1,4 @@
-"""The page of a comparison: what changed, by how much and how surely, and where in the distribution."""
+"""The page of a comparison: what changed, by how much, with what confidence, and where in the distribution."""
 
 from collections.abc import Callable, Sequence
 from math import log
@@ -12,7 +12,7 @@ from splitbrain.experiments.report.words import SIGNS, State, duration, table
 
 STATES: dict[str, State] = {"worse": "bad", "better": "ok"}
 FOREST_PX = 220
-FOREST_EDGES = (1.05, 1.1, 1.25, 1.5, 2.0, 4.0, 10.0, 100.0)  # the greatest change that an axis may reach to
+FOREST_EDGES = (1.05, 1.1, 1.25, 1.5, 2.0, 4.0, 10.0, 100.0)  # the ratios at which an axis may end
 SHIFT_WIDTH, SHIFT_HEIGHT, SHIFT_LEFT, SHIFT_RIGHT = 800, 300, 84, 10
 
 CLOSE = (0.7, 0.8, 0.9, 0.95, 0.98, 1.02, 1.05, 1.1, 1.2, 1.5, 3.0)
@@ -21,7 +21,7 @@ RATIOS = sorted({*CLOSE, *(digit * 10.0**power for power in range(-3, 4) for dig
 
 
 def comparison_page(comparison: Comparison, commands: dict[str, str]) -> Page:
-    """A comparison as people look at it: the answer, then the metrics with intervals, then what differs."""
+    """The page of a comparison: the result, then the metrics with intervals, then what differs."""
     sections = [
         Section("changes", "Changes", _changes(comparison, commands)),
         *([Section("shift", "Shift", _shift(comparison))] if comparison.shift else []),
@@ -120,7 +120,7 @@ def _word(text: str) -> Markup:
 
 
 def _edge(rows: Sequence[MetricRow]) -> float:
-    """The ratio at the right edge of the axis, as its inverse is at the left: no greater than the rows need."""
+    """The ratio at the right edge of the axis, just large enough for the rows. The left edge is its inverse."""
     ratios = (value for row in rows for value in (row.ratio, row.low, row.high) if value is not None and value > 0)
     greatest = max((abs(log(value)) for value in ratios), default=0.0)
     return next((edge for edge in FOREST_EDGES if greatest <= log(edge)), FOREST_EDGES[-1])
@@ -146,7 +146,7 @@ def _forest(row: MetricRow, edge: float) -> Markup | str:
 
 
 def _shift(comparison: Comparison) -> Markup:
-    """The shift function: by how much each percentile of the latencies is off (Rousselet and others, 2017)."""
+    """The shift function: the change at each percentile of the latencies (Rousselet and others, 2017)."""
     about = (
         "Each point is a percentile of the latency of answered operations: how much longer or shorter it is than on "
         "side a, with its 95% interval. On a level line all operations changed alike, on a rising one the slow ones."
@@ -217,7 +217,7 @@ def _shift_axis(low: float, high: float, y: Callable[[float], float]) -> Markup:
 
 
 def _round(ratio: float) -> str:
-    """A change that an axis reaches to, in whole per cent."""
+    """A ratio on an axis, as a change in whole per cent."""
     return said.relative(round(ratio, 2)).replace(".0%", "%")
 
 
@@ -245,7 +245,7 @@ def _shift_table(rows: Sequence[ShiftRow]) -> Markup:
 
 
 def _judged(comparison: Comparison) -> Markup:
-    """Verdicts and expectations, what changed first."""
+    """Verdicts and expectations, the changed ones first."""
     if not comparison.judged:
         return h("div", h("h2", "Verdicts"), h("p", "Nothing was checked or expected of these runs.", cls="empty"))
     others = [side.letter for side in comparison.sides[1:]]

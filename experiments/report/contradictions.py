@@ -1,7 +1,7 @@
-"""The operations that contradict each other: those that a checker's evidence names, looked up in the history.
+"""The operations that contradict each other, found by looking up a checker's evidence in the history.
 
-Checkers give their evidence in several shapes (`experiments/checkers/`): operations as facts with a window about them,
-places in the history, sentences that name operations, terms with their leaders. All are searched for here.
+Evidence comes in several shapes (`experiments/checkers/`): operations with a window around them, indexes into the
+history, sentences that name operations, and terms with their leaders. All of them are handled here.
 """
 
 import re
@@ -15,22 +15,22 @@ from splitbrain.experiments.recording.leadership import beliefs
 from splitbrain.experiments.report.operation_words import in_words
 from splitbrain.experiments.report.source import Source
 
-EACH, ALL = 8, 24  # shown of one checker, of all
-NEIGHBOURS = 6  # operations on the same key about it
+EACH, ALL = 8, 24  # the most shown per checker, and in all
+NEIGHBOURS = 6  # nearby operations on the same key
 BY_PLACE = re.compile(r"\b([a-z][\w-]*) (\d+) of process (\d+)\b")  # "read 17 of process 4"
 BY_TIME = re.compile(r"/(\d+) \(([a-z][\w-]*), (\d+\.\d)\.\.")  # "c1/4 (put, 123.4..130.1 ms)"
 MS = 1_000_000  # ns
 
 
 class Interval(NamedTuple):
-    """A bar: what somebody did from a moment to another. Times in ns; `to_ns` is None if it never ended."""
+    """A bar: an operation or a leadership over time. Times in ns; `to_ns` is None if it never ended."""
 
     owner: str
     text: str
     node: int
     from_ns: int
     to_ns: int | None
-    mark: str  # "stuck": can't be explained; "named": it is held against; "beside": only near
+    mark: str  # "stuck": can't be explained; "named": conflicts with that one; "beside": only nearby
 
 
 class Contradiction(NamedTuple):
@@ -55,13 +55,13 @@ class Contradiction(NamedTuple):
 
     @property
     def focus_ns(self) -> int:
-        """The moment to look at first: when the operation began that can't be explained, else the last."""
+        """The time to look at first: the start of the unexplained operation, else of the last named one."""
         stuck = [one.from_ns for one in self.named if one.mark == "stuck"]
         return stuck[0] if stuck else max(one.from_ns for one in self.named)
 
 
 class Case(NamedTuple):
-    """What evidence names, before it is looked up."""
+    """A contradiction as the evidence describes it, before its operations are looked up."""
 
     words: str
     places: tuple[int, ...] = ()  # in the history
@@ -132,7 +132,7 @@ def _leaders(source: Source, term: int) -> list[Interval]:
 
 
 def _operations(source: Source, case: Case) -> tuple[str, list[Interval]]:
-    """The operations that a case names, and others on their keys beside them, in order of their start; and the key."""
+    """A case's key, and its operations with their neighbours on the same keys, in order of their start."""
     places = case.places or tuple(_places_in(source, case.words))
     named = dict(source.placed("list_contains(?, place)", list(places)))
     if not named:
@@ -147,7 +147,7 @@ def _operations(source: Source, case: Case) -> tuple[str, list[Interval]]:
 
 
 def _winner(source: Source, named: Mapping[int, Operation], stuck: int) -> dict[int, Operation]:
-    """The write that took the place of a lost one: the first put from then on that had not read it."""
+    """The write that replaced a lost one: the first put from then on that had not read it."""
     lost = next((one for place, one in named.items() if one.function == "put" and place != stuck), None)
     if lost is None or named[stuck].function != "get":
         return {}
@@ -176,7 +176,7 @@ def _neighbours(source: Source, named: Mapping[int, Operation], stuck: int) -> l
 
 
 def _places_in(source: Source, words: str) -> Iterator[int]:
-    """The places of the operations that a sentence names, as far as the history has them."""
+    """The indexes of the operations that a sentence names, if they are in the history."""
     for function, place, process in BY_PLACE.findall(words):
         for found, one in source.placed("place = ?", int(place)):
             if one.function == function and one.process == int(process):

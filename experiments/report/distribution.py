@@ -1,4 +1,4 @@
-"""How long operations took: their distribution, to its far end, for each function."""
+"""The latency distribution of each function, including its tail."""
 
 from typing import Any
 
@@ -7,7 +7,7 @@ import numpy as np
 from splitbrain.experiments.report.series import in_ms
 from splitbrain.experiments.report.source import Ints, Operations
 
-FUNCTIONS = 5  # curves at most, of those that were called most
+FUNCTIONS = 5  # the most curves; the most called functions are kept
 POINTS = 160  # of a curve, at most
 
 
@@ -29,7 +29,7 @@ def curves(operations: Operations, warm_up_ns: int) -> list[dict[str, Any]]:
 
 
 def _curve(name: str, took_ns: Ints, one_in: int) -> dict[str, Any]:
-    """A complementary cumulative distribution, evenly spaced by the logarithm of the share, towards its end."""
+    """A complementary cumulative distribution, with points evenly spaced on the logarithm of the share."""
     ordered = np.sort(took_ns)
     count = len(ordered)
     if not count:

@@ -10,7 +10,7 @@ STORY: Columns = (("at", None), ("what happened", None))
 
 
 class Key(NamedTuple):
-    """What a colour or a dash means."""
+    """A legend entry: the meaning of a colour or a dash."""
 
     kind: str  # box, line, dash, dots, point or cross
     colour: str  # a variable of the style sheet
@@ -22,7 +22,7 @@ THROUGHPUT_KEY = (
     Key("box", "--share-fail", "failed"),
     Key("box", "--share-info", "unknown"),
 )
-RETRIES_KEY = (Key("line", "--series-1", "asked again for want of an answer"),)
+RETRIES_KEY = (Key("line", "--series-1", "sent again after no answer"),)
 AVAILABILITY_KEY = (Key("box", "--share-ok", "answered in time"), Key("box", "--share-info", "not answered"))
 ROLES_KEY = (
     Key("box", "--series-1", "leads"),
@@ -72,7 +72,7 @@ def over_time(drawn: dict[str, Any]) -> Markup:
 
 
 def _latency_key(drawn: dict[str, Any]) -> tuple[Key, ...]:
-    """What the lines of the latency chart are; those that it has."""
+    """The legend of the latency chart, for the lines that it has."""
     levels = drawn["levels"]
     few = any(0 < count < 100 for level in levels for count in level["answered"])
     key = [
@@ -107,9 +107,9 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
     """The diagram of messages; without any, how to record them.
 
     Args:
-        command: that runs it again and records messages, if there is one.
+        command: the command that repeats the run and records messages, if there is one.
     """
-    about = "A line each node, an arrow each message (Lamport, 1978), a cross where one was lost. "
+    about = "A line per node, an arrow per message (Lamport, 1978), a cross where one was lost. "
     about += "A click hides a kind or a node; with alt it hides all others."
     title = h("h2", "Messages in space and time")
     if recorded is None:
@@ -118,7 +118,7 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
         )
         return h("div", title, h("p", "This run did not record its messages.", how, cls="empty"))
     kept, total = recorded["count"], recorded["total"]
-    some = f" Of {total:,} messages the {kept:,} about anomalies and faults are on this page." if kept < total else ""
+    some = f" Of {total:,} messages the {kept:,} around anomalies and faults are on this page." if kept < total else ""
     parts: list[Child] = [
         h("div", cls="tools", data_part="stops"),
         h("div", cls="tools", data_part="tools"),
@@ -139,7 +139,7 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
 
 
 def _listed(part: str, title: str, columns: Columns) -> Markup:
-    """Where the script lists what is in view."""
+    """An empty table that the script fills with what is in view."""
     head = h("tr", [h("th", name, scope="col", cls=cls) for name, cls in columns])
     whole = h("table", h("thead", head), h("tbody"))
     body = h("div", whole, cls="scroll", tabindex="0", role="region", aria_label=title)

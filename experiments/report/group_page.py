@@ -35,9 +35,9 @@ from splitbrain.experiments.store import StoredRun, Summary
 from splitbrain.experiments.store.summary import GroupExpected
 
 RUNS_SHOWN = 2_000
-REASONS = 10  # variants whose failures stand in the head
+REASONS = 10  # variants whose failures are listed in the header
 STRIPS = 10  # distributions that are drawn, at most
-CURVES, CURVES_OF = 6, 200  # variants, and runs, of which the latencies are drawn as curves
+CURVES, CURVES_OF = 6, 200  # the most variants, and runs, for which latency curves are drawn
 
 
 def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mapping[str, str]) -> Page:
@@ -101,7 +101,7 @@ def _outcome(
     unfinished = sum(run.state != "complete" for run in runs)
     parts = [f"{good} of {len(runs)} runs are ok"]
     if unfinished:
-        parts.append(f"{unfinished} did not come to their end, so that nothing is judged of them all")
+        parts.append(f"{unfinished} did not finish, so the group is not judged as a whole")
     if expected:
         parts.append(
             f"{sum(line.holds is True for line in expected)} of {len(expected)} expectations of them together hold"
@@ -134,8 +134,8 @@ def _reasons(runs: Sequence[StoredRun], pages: Mapping[str, str]) -> list[Child]
 
 
 def _together(expected: Sequence[GroupExpected], claims: Sequence[JudgedClaim]) -> Markup:
-    """What was expected of the runs together, and what a text claims."""
-    parts: list[Child] = [h("h2", "What is said of them together")]
+    """The group's expectations and claims."""
+    parts: list[Child] = [h("h2", "Expectations and claims on the group")]
     if expected:
         parts.append(verdicts.expectations(expected))
     if claims:
@@ -144,7 +144,7 @@ def _together(expected: Sequence[GroupExpected], claims: Sequence[JudgedClaim]) 
 
 
 def value_of(claim: JudgedClaim) -> str:
-    """What a claim was judged by."""
+    """The value that a claim was judged by."""
     if claim.shown_by:
         return values_text(claim) or claim.shown_by
     metric = expect.reference(claim.metric)
@@ -158,7 +158,7 @@ def _files(runs: Sequence[StoredRun]) -> list[Markup]:
 
 
 def _over_matrix(judged: Sequence[tuple[Plan, Summary]]) -> Markup | None:
-    """Each metric that the file speaks of, over the two settings of its matrix."""
+    """Each metric that the file uses, over the two settings of its matrix."""
     found = [drawn(surface) for surface in surfaces(judged)]
     return h("div", h("h2", "Over the matrix"), found) if found else None
 
@@ -180,7 +180,7 @@ def _claims(claims: Sequence[JudgedClaim]) -> Markup:
 
 
 def metrics_of(runs: Sequence[StoredRun]) -> list[str]:
-    """The metrics that the file names, then the usual ones, as far as a run has them."""
+    """The metrics that the file names, then the usual ones; only those that some run has."""
     return metrics_named((run.plan, run.summary.metrics if run.summary else {}) for run in runs)
 
 
@@ -206,7 +206,7 @@ def _staleness(columns: Sequence[Runs]) -> Markup | None:
 
 
 def latency_curves(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
-    """For each variant the share of operations that took longer than a time, as (ms, share); none of large groups.
+    """For each variant the share of operations that took longer than a time, as (ms, share); none for large groups.
 
     Raises: StoreError if a history can't be read.
     """
@@ -252,9 +252,12 @@ def strip_of(runs: Sequence[StoredRun], metric: str) -> Markup:
 
 def _check(name: str, valid: bool | str) -> Markup:
     """A check as its sign and its name; a screen reader and a tooltip give its verdict."""
-    said = {"ok": "valid", "bad": "invalid", "unsure": "unknown"}[state_of(valid)]
+    verdict = {"ok": "valid", "bad": "invalid", "unsure": "unknown"}[state_of(valid)]
     return h(
-        "span", word(valid, yes=name, no=name, unknown=name), h("span", f" {said}", cls="visually-hidden"), title=said
+        "span",
+        word(valid, yes=name, no=name, unknown=name),
+        h("span", f" {verdict}", cls="visually-hidden"),
+        title=verdict,
     )
 
 
@@ -276,7 +279,7 @@ def _runs(runs: Sequence[StoredRun], pages: Mapping[str, str]) -> Markup:
     head = ["run", "variant", "seed", "outcome", "checks", *(SHORT.get(name, name) for name in shown)]
     more = f" The first {RUNS_SHOWN:,} of {len(runs):,}." if len(runs) > RUNS_SHOWN else ""
     without = next((run.origin.run for run in runs if run.origin.run not in pages), None)
-    about: list[Child] = ["Each run leads to its page."] if without is None else []
+    about: list[Child] = ["Each run links to its page."] if without is None else []
     if without is not None:
-        about = ["The page of a run that leads to none: ", h("code", f"splitbrain report {without}"), "."]
+        about = ["To make the page of a run without a link: ", h("code", f"splitbrain report {without}"), "."]
     return h("div", h("h2", "Runs"), h("p", about, more, cls="lead"), table(head, rows, figures=5))

@@ -1,5 +1,6 @@
-"""Operations as intervals, a lane each client process: what overlaps may have happened in either order, and what does
-not may not. Drawn by order, not to scale: an operation of 1 ms is as legible as a gap of a second.
+"""Operations as intervals, one lane per client process. Only overlapping operations may have happened in either order.
+
+They are drawn by order, not to scale, so an operation of 1 ms is as legible as a gap of a second.
 """
 
 from collections.abc import Sequence
@@ -25,7 +26,7 @@ class Bar(NamedTuple):
 
 
 def picture(found: Contradiction) -> Markup:
-    """The intervals of one contradiction as SVG, the names of their lanes beside it, where they stay in sight."""
+    """The intervals of one contradiction as SVG. The lane names are a separate SVG, so that they don't scroll away."""
     intervals = _fitting(found)
     owners = list(dict.fromkeys(one.owner for one in intervals))
     bars, marks = laid_out(intervals)
@@ -52,7 +53,7 @@ def picture(found: Contradiction) -> Markup:
 
 
 def _fitting(found: Contradiction) -> list[Interval]:
-    """The intervals that fit into the picture: of those that only stand beside, the farthest are left out first."""
+    """The intervals that fit into the picture. Those marked "beside" are dropped as needed, the farthest first."""
     kept = list(found.intervals)
     while max(bar.right for bar in laid_out(kept)[0]) > FITTING_PX:
         beside = [one for one in kept if one.mark == "beside"]
@@ -63,10 +64,10 @@ def _fitting(found: Contradiction) -> list[Interval]:
 
 
 def laid_out(intervals: Sequence[Interval]) -> tuple[list[Bar], dict[int, float]]:
-    """Places that keep the order of all starts and ends and leave room for each text, and the place of each moment.
+    """Lay out the bars, keeping the order of all starts and ends and leaving room for each text.
 
-    At one moment operations begin before others end: intervals that touch are concurrent. What a process did before
-    ends where its next interval begins, so that neither covers the other.
+    Returns the bars and the position of each time. At equal times starts come before ends, because intervals that touch
+    are concurrent. But a process's interval ends where its next one begins, so that neither covers the other.
     """
     last_ns = max(time for one in intervals for time in (one.from_ns, one.to_ns or one.from_ns))
     begun = {(one.owner, one.from_ns) for one in intervals}
@@ -120,7 +121,7 @@ def _bar(bar: Bar, lane: int, width: float) -> Markup:
 
 
 def _times(marks: dict[int, float], focus_ns: int, bottom: float) -> list[Markup]:
-    """Thin lines at every start and end, with times where there is room: from the moment that matters."""
+    """Thin lines at every start and end, labelled with the time relative to `focus_ns` where there is room."""
     drawn: list[Markup] = []
     free = float(-LABEL_ROOM_PX)
     for time_ns, x in sorted(marks.items()):

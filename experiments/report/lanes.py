@@ -9,15 +9,15 @@ from splitbrain.cluster.journal import DiskFailed, NodePaused, NodeResumed, Node
 from splitbrain.experiments.recording import Observed, Recording
 
 LANES = 40  # servers that are drawn, at most
-FEW = 12  # up to so many servers are all drawn
-SAMPLES = 3  # of more servers, those that are drawn though nothing ever happened to them
+FEW = 12  # up to this many servers, all are drawn
+SAMPLES = 3  # with more servers: how many without any change are drawn too
 
 
 def lanes(run: Recording) -> dict[str, Any]:
     """One lane for each server, in order; of too many, those with the most changes, and a few others.
 
     Returns: "lanes": [{"name", "region", "spans": [[from ns, to ns, what, term or None]], "pauses": [[from, to]]}], in
-        which what is leader, candidate, follower, up or down; "left_out": how many servers have none.
+        which `what` is leader, candidate, follower, up or down; "left_out": how many servers have none.
     """
     mine: dict[NodeId, list[Observed]] = {node: [] for node in run.topology.servers}
     for seen in run.events:
@@ -25,16 +25,16 @@ def lanes(run: Recording) -> dict[str, Any]:
             seen.event, RoleChanged | NodeStarted | NodeStopped | NodePaused | NodeResumed | DiskFailed
         ):
             mine[seen.node].append(seen)
-    loudest = [node for node, _ in Counter({node: len(seen) for node, seen in mine.items()}).most_common(LANES)]
+    busiest = [node for node, _ in Counter({node: len(seen) for node, seen in mine.items()}).most_common(LANES)]
     if len(mine) > FEW:
-        changed = sum(len(mine[node]) > 1 for node in loudest)  # that it started is no change
-        loudest = loudest[: changed + SAMPLES]
+        changed = sum(len(mine[node]) > 1 for node in busiest)  # the first start is not a change
+        busiest = busiest[: changed + SAMPLES]
     return {
         "lanes": [
             {"name": run.topology.name(node), "region": run.topology.regions[node], **_lane(mine[node], run.end_ns)}
-            for node in sorted(loudest)
+            for node in sorted(busiest)
         ],
-        "left_out": len(mine) - len(loudest),
+        "left_out": len(mine) - len(busiest),
     }
 
 

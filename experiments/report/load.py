@@ -1,4 +1,4 @@
-"""How loaded services were over time: the requests that waited for a worker, and what their callers sent again."""
+"""The load on services over time: requests that waited for a worker, and retries."""
 
 from typing import Any
 
@@ -13,7 +13,7 @@ MOST = 3  # queues that are drawn: the longest ones
 def load(source: Source) -> dict[str, Any]:
     """Lines over time in bins of one width, in ns.
 
-    Returns: `retries` a second, by who was asked again: one line; `queues`, by service the most requests that waited at
+    Returns: `retries`: one line of retries per second. `queues`: by service, the most requests that waited at
         one of its servers (None: no worker had ended). Lines that would be empty are left out.
     """
     bins = bins_for(source.recording.end_ns, COARSE)

@@ -1,7 +1,7 @@
-"""HTML by calls: every text is escaped, for only what these functions made counts as markup.
+"""Builds HTML from function calls. Every text is escaped; only the results of these functions count as markup.
 
-`h("td", "1 < 2", cls="figure")` is `<td class="figure">1 &lt; 2</td>`. Names, keys, values and notes come from files
-that anybody may have written; nothing else stands between them and whoever opens the page.
+`h("td", "1 < 2", cls="figure")` is `<td class="figure">1 &lt; 2</td>`. Names, keys, values and notes may come from
+untrusted files, and this escaping is what protects the reader of the page.
 """
 
 import json
@@ -17,7 +17,7 @@ NAME = re.compile(r"[a-zA-Z][a-zA-Z0-9:-]*")
 
 
 class Markup(str):
-    """Text that is markup already. Only this module makes any, and `page` of the files that lie beside it."""
+    """Text that is already markup. Only this module creates it, and `page` for its style sheet and scripts."""
 
     __slots__ = ()
 
@@ -52,7 +52,7 @@ def join(children: Child) -> Markup:
 
 
 def data_block(name: str, value: Any) -> Markup:
-    """Data for the page's script. No `<` stands in it, so that nothing in it can end the block or begin a tag."""
+    """Data for the page's script. `<` is escaped, so that the data can't end the block or begin a tag."""
     text = json.dumps(value, separators=(",", ":"), allow_nan=False)
     for character in "<>&":
         text = text.replace(character, f"\\u{ord(character):04x}")

@@ -1,4 +1,4 @@
-"""What nodes sent to each other, in few bytes: columns that a page's script reads as they lie."""
+"""The messages between nodes, packed into compact columns that a page's script reads directly."""
 
 import base64
 from collections.abc import Sequence
@@ -15,9 +15,9 @@ from splitbrain.experiments.report.source import Ints, Source
 from splitbrain.experiments.report.words import at
 
 KEPT = 120_000  # messages in a page, at most
-LEAST, MOST = 16, 250  # messages in the window about an anomaly or a fault
-TRIPS = 50  # so many trips of a message are in it where that holds enough: then arrows slope
-FAULTS = 100  # to which there is a way, at most
+LEAST, MOST = 16, 250  # messages in the window around an anomaly or a fault
+TRIPS = 50  # a window's preferred length in message trips, so that arrows visibly slope
+FAULTS = 100  # the most faults that get a stop
 NEVER = 0xFFFFFFFF  # in place of an arrival: lost
 SENT = """
     SELECT time_ns, node, (fields->>'$.target')::INTEGER AS target, fields->>'$.kind' AS kind,
@@ -29,7 +29,7 @@ SENT = """
 
 
 class Stop(NamedTuple):
-    """Where to look: a stretch of time about an anomaly or a fault."""
+    """A time window around an anomaly or a fault, to which the diagram can jump."""
 
     title: str
     words: str
@@ -47,7 +47,7 @@ class Stop(NamedTuple):
 
 
 class Sent(NamedTuple):
-    """All messages as columns, in order of their sending. A message that arrives twice stands twice."""
+    """All messages as columns, in the order sent. A message that arrives twice has two rows."""
 
     time_ns: Ints
     due_ns: Ints  # -1: lost
@@ -105,7 +105,7 @@ def _trip_ns(messages: Sent | None) -> int:
 
 
 def _window(focus_ns: int, messages: Sent | None, end_ns: int, *, trip_ns: int) -> tuple[int, int]:
-    """A stretch about a moment, a third of it before."""
+    """A window around a time, with a third of it before that time."""
     if messages is None:
         return max(0, focus_ns - end_ns // 60), min(end_ns, focus_ns + end_ns // 30)
     length_ns = min(max(TRIPS * trip_ns, 1_000), _holding(MOST, focus_ns, messages.time_ns))
@@ -114,7 +114,7 @@ def _window(focus_ns: int, messages: Sent | None, end_ns: int, *, trip_ns: int) 
 
 
 def _holding(count: int, focus_ns: int, times_ns: Ints) -> int:
-    """The length of a stretch about a moment that holds about so many messages."""
+    """The length of a window around a time that holds about `count` messages."""
     place = int(np.searchsorted(times_ns, focus_ns))
     first, last = max(0, place - count // 3), min(len(times_ns) - 1, place + 2 * count // 3)
     return max(int(times_ns[last] - times_ns[first]), 1_000)
@@ -137,7 +137,7 @@ def kept(messages: Sent, windows: Sequence[Stop]) -> NDArray[np.bool_]:
 def packed(messages: Sent, windows: Sequence[Stop], topology: Topology, end_ns: int) -> dict[str, Any]:
     """The messages that a page holds as base64 of little-endian columns.
 
-    Times are in steps of `unit` ns. `whole` are the stretches [from, to] of which no message is missing.
+    Times are in steps of `unit` ns. `whole` lists the ranges [from, to] in which no message is missing.
     """
     chosen = kept(messages, windows)
     unit_ns = max(1, -(-end_ns // (NEVER - 1)))

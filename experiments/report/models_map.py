@@ -1,4 +1,4 @@
-"""The models of consistency that the variants of an experiment keep: a table, and a map of which implies which."""
+"""The consistency models that an experiment's variants satisfy: a table, and a map of which implies which."""
 
 from collections.abc import Iterable, Mapping
 
@@ -21,18 +21,18 @@ SHORT = {
 
 
 def models_map(systems: Mapping[str, Iterable[Mapping[str, Verdict]]]) -> Markup | None:
-    """What the runs of each variant say of each model; None if they say nothing."""
+    """The result for each variant and model; None if there are no results."""
     rows = rows_of(systems)
     if not rows:
         return None
     cells: list[list[Child]] = [
         [
             f"{model}, each key" if model == LINEARIZABLE else model,
-            *(word(one, yes="kept", no="ruled out", unknown="open") for one in said),
+            *(word(one, yes="kept", no="ruled out", unknown="open") for one in outcomes),
         ]
-        for model, said in rows
+        for model, outcomes in rows
     ]
-    boxes = [Box(model, SHORT.get(model, model), "  ".join(SIGNS[one] for one in said)) for model, said in rows]
+    boxes = [Box(model, SHORT.get(model, model), "  ".join(SIGNS[one] for one in outcomes)) for model, outcomes in rows]
     arrows = [(source, target, ("", "", "")) for source, target in implications()]
     about = f"In each box, from left to right: {', '.join(systems)}. An arrow leads to what a model implies."
     return h(

@@ -1,4 +1,4 @@
-"""One self-contained page: it asks for nothing, runs no script but its own, and opens from disk."""
+"""One self-contained page: it loads nothing, runs only its own script, and opens from disk."""
 
 import base64
 import hashlib
@@ -22,11 +22,11 @@ SCRIPTS = (
     "theme.js",
     "run.js",
 )
-"""Joined in this order to the one script of every page; the last acts."""
+"""Concatenated in this order into the one script of every page; the last one starts it."""
 
 
 class Section(NamedTuple):
-    """A part of a page that its bar leads to."""
+    """A section of a page, with a link in its navigation bar."""
 
     anchor: str
     title: str  # in the bar; short
@@ -44,8 +44,8 @@ class Page(NamedTuple):
     def html(self) -> str:
         """The whole document.
 
-        Its policy lets a browser load nothing, and run this one script alone: were a text of a run ever taken for
-        markup, it still could not act.
+        Its content security policy lets a browser load nothing and run only this script. So a run's text could do no
+        harm even if it were parsed as markup.
         """
         script = _script()
         policy = f"default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src 'sha256-{_digest(script)}'"

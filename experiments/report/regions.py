@@ -52,7 +52,7 @@ def section(plan: Plan) -> Markup:
 
 
 def rtt_ms(plan: Plan, profile: Profile, source: str, target: str) -> float | None:
-    """The median round trip from a region to a region, None if nobody measured it."""
+    """The median round trip from a region to a region, None if it was not measured."""
     if source == target:
         inside_ns = plan.cluster.inside_region_rtt_ns
         return profile.inside_ms(source) if inside_ns is None else inside_ns / 1e6
@@ -71,7 +71,7 @@ def _about(plan: Plan, profile: Profile, names: list[str]) -> str:
 
 
 def _map(plan: Plan, profile: Profile, names: list[str]) -> Markup:
-    """An equirectangular map of the stretch of the world that the regions take."""
+    """An equirectangular map of the part of the world that contains the regions."""
     lat = [PLACES[name][0] for name in names]
     lon = [PLACES[name][1] for name in names]
     spread_lon, spread_lat = max(max(lon) - min(lon), 12.0), max(max(lat) - min(lat), 6.0)
@@ -131,7 +131,7 @@ def _grid(place: Callable[[float, float], tuple[float, float]], height: float) -
 
 
 def _arc(plan: Plan, profile: Profile, one: Spot, other: Spot, regions: int) -> tuple[Markup, Markup | None]:
-    """A bow between two regions, and its round trip where there is room for a label."""
+    """An arc between two regions, and its round trip if there is room for a label."""
     rtt = rtt_ms(plan, profile, one.region, other.region)
     length = hypot(other.x - one.x, other.y - one.y)
     top_x, top_y = (one.x + other.x) / 2, (one.y + other.y) / 2 - length * 0.22
@@ -168,7 +168,7 @@ def _spots(spots: list[Spot], height: float) -> list[Markup]:
 
 
 def _places_for(spot: Spot) -> Iterator[tuple[Box, str, float]]:
-    """Where a region's name could stand: below, above, at the right, at the left, then at the corners."""
+    """Candidate positions for a region's name: below, above, right, left, then the corners."""
     width, away = LETTER_PX * len(spot.region), spot.radius + 4
     for across, down in ((0, 1), (0, -1), (1, 0), (-1, 0), (1, 1), (1, -1), (-1, 1), (-1, -1)):
         x = spot.x + across * away

@@ -42,7 +42,7 @@ BY_REGION = {
 }
 
 
-OPEN = 3  # contradictions that are drawn at once; the others unfold
+OPEN = 3  # contradictions that are shown at first; the others are collapsed
 
 
 class Commands(NamedTuple):
@@ -99,7 +99,7 @@ def _services(source: Source) -> list[Section]:
 
 
 def _gather(source: Source) -> Gathered:
-    """Read all that the page shows from the record."""
+    """Read the page's data from the recording."""
     run, operations = source.recording, source.operations()
     injections = bands.told(source)
     wrong, left_out = contradictions.contradictions(source)
@@ -175,7 +175,7 @@ def _violations(found: Gathered) -> Markup:
 
 
 def _case(number: int, one: Contradiction, recorded: bool) -> Markup:
-    """One contradiction: in words, as a picture, and the way to its messages."""
+    """One contradiction: in words, as a picture, and with a button that jumps to its messages."""
     title = h("h3", one.check, h("span", f" · {one.about}", cls="variant") if one.about else None)
     button = h("button", "See its messages", type="button", data_stop=number, hidden=True) if recorded else None
     return h("div", title, h("p", one.words), intervals.picture(one), button, cls="case")

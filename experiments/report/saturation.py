@@ -1,10 +1,10 @@
-"""Which services had more to do than they could, in words that a picture can carry without colour."""
+"""Finds saturated services, and describes them in words so that a picture does not depend on colour."""
 
 from collections.abc import Iterable, Mapping
 
 from splitbrain.experiments.report.words import figure
 
-BUSY = 0.9  # of the time: a queue in front of such a server grows without end at times
+BUSY = 0.9  # share of the time; above it a server's queue sometimes grows without bound
 
 
 def saturated(services: Iterable[str], metrics: Mapping[str, float]) -> dict[str, str]:

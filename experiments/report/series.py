@@ -7,8 +7,8 @@ import numpy as np
 from splitbrain.experiments.recording import Unsent
 from splitbrain.experiments.report.source import OUTCOMES, Ints, Operations
 
-LEAST, COARSE, FINE = 60, 240, 2_400  # bins at most: where there are few operations, many, and on a closer look
-ENOUGH = 10  # operations of a bin, on average: with fewer, chance decides
+LEAST, COARSE, FINE = 60, 240, 2_400  # the most bins: for few operations, for many, and when zoomed in
+ENOUGH = 10  # operations per bin, on average; fewer would be mostly noise
 DOTS = 8_000  # operations that are drawn one by one, at most
 PERCENTILES = {"p50": (500, 1), "p99": (990, 100), "p999": (999, 1_000)}
 """name -> (per mille, operations that a bin needs to have one), as in `splitbrain.experiments.metrics`."""
@@ -23,7 +23,7 @@ class Bins(NamedTuple):
     bins: int
 
     def of(self, times_ns: Ints) -> Ints:
-        """The bin of each moment; what lies outside counts to the first or last."""
+        """The bin of each time; times outside the range go into the first or last bin."""
         return np.clip(times_ns // self.width_ns, 0, self.bins - 1)
 
 
@@ -31,7 +31,7 @@ def levels(operations: Operations, unsent: list[tuple[int, int]], end_ns: int) -
     """The series in coarse bins, and in fine ones too where they hold enough.
 
     Args:
-        unsent: (place in `operations.regions`, intended ns) of what no client was free for.
+        unsent: (place in `operations.regions`, intended ns) of the operations that no client was free to send.
     """
     count = len(operations.intended_ns)
     found = [binned(operations, unsent, bins_for(end_ns, min(COARSE, max(LEAST, count // ENOUGH))))]
@@ -41,7 +41,7 @@ def levels(operations: Operations, unsent: list[tuple[int, int]], end_ns: int) -
 
 
 def bins_for(end_ns: int, most: int) -> Bins:
-    """At most so many bins over the run, of a round width."""
+    """At most `most` bins over the run, of a round width."""
     width_ns = US
     while width_ns * most < end_ns:
         for step in STEPS:

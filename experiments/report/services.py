@@ -77,7 +77,7 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
              for one in plan.workloads]  # fmt: skip
     full = saturated([part.name for part in plan.parts], metrics)
     boxes += [Box(part.name, part.name, _servers(part.servers), full.get(part.name, "")) for part in plan.parts]
-    arrows = [(one.box, one.service, _said(one, metrics)) for one in found]
+    arrows = [(one.box, one.service, _arrow_label(one, metrics)) for one in found]
     labels, columns = by_service(plan, metrics, BY_SERVICE)
     services = [[name, *_cells(metrics, columns, label)] for name, label in labels.items()]
     callers = [[f"{one.caller} → {one.service}", *_cells(metrics, BY_CALLER, one.label)] for one in found]
@@ -89,7 +89,7 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
         h("div", picture(boxes, arrows), cls="calls-wide"),
         steps(boxes, arrows, full),
         table(["service", *columns], services, figures=1),
-        h("details", h("summary", "By caller"), table(["who asks whom", *BY_CALLER], callers, figures=1)),
+        h("details", h("summary", "By caller"), table(["caller and service", *BY_CALLER], callers, figures=1)),
     )
 
 
@@ -101,7 +101,7 @@ def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str)
     return [str(figure(metric, metrics.get(metric + label))) for metric in columns.values()]
 
 
-def _said(one: Asks, metrics: Mapping[str, float]) -> tuple[str, str, str]:
+def _arrow_label(one: Asks, metrics: Mapping[str, float]) -> tuple[str, str, str]:
     """The label of an arrow: answers a second, the p99 (of few answers the largest latency), and errors."""
 
     def of(metric: str) -> float | None:

@@ -24,7 +24,7 @@ WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # the page
 
 
 def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str, int, str]]) -> Markup:
-    """What each fault did, what did not happen, and what was planned."""
+    """The section on faults: what each one did, which were not injected, and the schedule's limits."""
     parts: list[Child] = [h("h2", "Faults")]
     if not rows:
         parts.append(h("p", "No fault was injected in this run.", cls="empty"))
@@ -45,7 +45,7 @@ def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str,
     injected = {row.fault.fault for row in rows}
     waiting = [step for step in stored.plan.chaos if step.when is not None or step.after is not None]
     in_vain = [step for step in waiting if (faults := set(_faults_of(step))) and not faults & injected]
-    parts += [h("p", f"Its time never came: {timeline.conditional(step)}.", cls="note") for step in in_vain]
+    parts += [h("p", f"Never triggered: {timeline.conditional(step)}.", cls="note") for step in in_vain]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
 
@@ -76,7 +76,7 @@ def _faults(rows: list[Told]) -> Markup:
 
 
 def plan_section(stored: StoredRun) -> Markup:
-    """The resolved plan, in the words of a file; as JSON to save; and the file as it was given."""
+    """The resolved plan: with a file's keys, as JSON to save, and the original file."""
     data = base64.b64encode(encode(stored.plan)).decode()
     save = h("a", "Save plan.json", href=f"data:application/json;base64,{data}", download="plan.json")
     anywhere = (save, " and run it anywhere: ", h("code", "splitbrain run plan.json"), ".")
@@ -84,7 +84,7 @@ def plan_section(stored: StoredRun) -> Markup:
         h("h2", "Plan"),
         h(
             "p",
-            "Every setting of this run with defaults filled in, but for those that are none. ",
+            "Every setting of this run with defaults filled in, except those that are none. ",
             anywhere,
             cls="lead",
         ),

@@ -51,13 +51,13 @@ DRAWN: tuple[type[Event], ...] = (
     HostClock,
     Abandoned,
 )
-"""The events that a page shows; of the others a run may have recorded millions."""
+"""The events that a page shows; a run may have millions of others."""
 
 OUTCOMES = ("ok", "fail", "info")
 
 
 DRAWN_OPERATIONS = 250_000
-"""Of more than these every second, third, ... is drawn, and counts for as many."""
+"""Above this many operations only every n-th is drawn, and counts n times."""
 
 
 class Operations(NamedTuple):
@@ -75,10 +75,10 @@ class Operations(NamedTuple):
 
 
 class Source(NamedTuple):
-    """A run, with what its folder says of it and its tables `history` and `events`, each with a row's `place`."""
+    """A stored run with its tables `history` and `events`; in both, `place` is the row number."""
 
     stored: StoredRun
-    recording: Recording  # without its history unless that is long, and with the events that are drawn alone
+    recording: Recording  # only the drawn events, and a history only if it is long
     connection: duckdb.DuckDBPyConnection
 
     @property
@@ -117,7 +117,7 @@ class Source(NamedTuple):
         )
 
     def drawn_one_in(self) -> int:
-        """The number of operations of which one is drawn."""
+        """The sampling factor n: one in n operations is drawn."""
         [(count,)] = self.connection.execute("SELECT count(*) FROM history").fetchall()
         return max(1, -(-int(count) // DRAWN_OPERATIONS))
 

@@ -1,6 +1,6 @@
-"""Values of several runs as dots on one axis, a row each variant, with the median as a tick.
+"""Values of several runs as dots on one axis, one row per variant, with the median as a tick.
 
-Places are shares of the width, so that a strip is as legible on a phone as on a desk.
+Positions are shares of the width, so that a strip is legible on a phone too.
 """
 
 from collections.abc import Mapping, Sequence
@@ -12,7 +12,7 @@ from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.report.words import figure
 
 ROW_PX = 26
-WIDE = 50  # the greatest over the least: from there on the axis is logarithmic
+WIDE = 50  # the axis is logarithmic if largest / smallest exceeds this
 
 
 def strip(metric: str, rows: Mapping[str, Sequence[tuple[str, float]]]) -> Markup:
@@ -25,14 +25,14 @@ def strip(metric: str, rows: Mapping[str, Sequence[tuple[str, float]]]) -> Marku
     low, high = min(values), max(values)
     known = METRICS.get(metric.partition("[")[0])
     if known is not None and high - low < known.least * (abs(high) if known.least_is == "share" else 1):
-        low = high = median(values)  # what does not matter must not look like much
+        low = high = median(values)  # a difference that does not matter must not look large
     scale = Scale(low, high)
     drawn = [_row(metric, name, those, scale) for name, those in rows.items()]
     return h("div", drawn, _axis(metric, scale), cls="strip")
 
 
 class Scale:
-    """Values to places between the ends of an axis, in per cent."""
+    """Maps values to positions on an axis, in per cent."""
 
     def __init__(self, low: float, high: float) -> None:
         self.low, self.high = low, high
@@ -64,7 +64,7 @@ def _row(metric: str, name: str, runs: Sequence[tuple[str, float]], scale: Scale
 
 
 def _axis(metric: str, scale: Scale) -> Markup:
-    """The least and the greatest value below, where they are."""
+    """The axis, labelled with the smallest and the largest value."""
     ends = dict.fromkeys(str(figure(metric, value)) for value in (scale.low, scale.high))
     low, *high = (h("span", text) for text in ends)
     middle = h("span", "logarithmic") if scale.logarithmic else None

@@ -1,7 +1,7 @@
 """Metrics over a matrix of two settings: a table with a row for each value of one and a column for each of the other.
 
 Where a text claims a figure for the metric, a line goes through the table: on one side are smaller values, on the other
-larger ones. So a claim that holds for some settings only is seen as what it is.
+larger ones. This shows when a claim holds only for some settings.
 """
 
 import math
@@ -54,7 +54,7 @@ class Surface(NamedTuple):
 
 
 def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
-    """A surface for each metric that the file speaks of, and each variant; none unless its matrix has two settings."""
+    """A surface for each variant and each metric that the file uses; none unless its matrix has two settings."""
     axes = tuple(dict.fromkeys(path for plan, _ in runs for path in plan.matrix))
     if len(axes) != 2:
         return
@@ -92,7 +92,7 @@ def drawn(surface: Surface) -> Markup:
         body.append(h("tr", h("th", f"{last_word(surface.axes[0])} {row}", scope="row"), cells))
     heads = [h("th", f"{last_word(surface.axes[1])} {column}", scope="col", cls="figure") for column in columns]
     lines = " and ".join(str(figure(surface.metric, one)) for one in surface.figures)
-    about = f" A line goes where it passes {lines}, as a text has it." if lines else ""
+    about = f" A line marks where it passes {lines}, as claimed in a text." if lines else ""
     return h(
         "div",
         h("h3", surface.title),

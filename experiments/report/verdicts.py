@@ -31,7 +31,11 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
     """How a run ended: its state, two words, and a sentence on why."""
     summary = stored.summary
     if summary is None:
-        return "unsure", stored.state.capitalize(), "Nobody has judged this run: what it recorded so far is shown."
+        return (
+            "unsure",
+            stored.state.capitalize(),
+            "This run has not been judged. The page shows what it has recorded so far.",
+        )
     if summary.failed is not None:
         return "bad", "Failed", f"The fabric failed: {summary.failed}"
     if summary.interrupted:
@@ -42,7 +46,7 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
     if not any(one.valid is False for one in summary.verdicts.values()) and all(
         line.holds is not False for line in summary.expect
     ):
-        return "unsure", "Unknown", f"{counted} Something could not be judged, and what is not known has not passed."
+        return "unsure", "Unknown", f"{counted} Something could not be judged, and unknown does not count as passed."
     return "bad", "Not ok", counted
 
 
@@ -91,7 +95,7 @@ def banner(state: State, words: str, sentence: str, reasons: Sequence[Child] = (
 
 
 def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
-    """Each verdict and expectation, and the commands that lead on."""
+    """Each verdict and expectation, and the follow-up commands."""
     parts: list[Child] = [h("h2", "Verdicts")]
     if summary is not None and summary.verdicts:
         parts.append(_checks(summary))
@@ -129,7 +133,7 @@ def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = Mappi
     """Each expectation, the value that it was judged by, what that is, and what it leaves out.
 
     Args:
-        metrics: of the run; of several together nothing is said of what is left out.
+        metrics: the run's metrics; empty for a group, which gets no notes on what is left out.
     """
     rows: list[list[Child]] = [
         [

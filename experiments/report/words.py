@@ -23,7 +23,7 @@ SHORT = {
     "recovery_max_ms": "slowest recovery",
     "longest_outage_ms": "longest outage",
 }
-"""What metrics are called where there is little room, and their units stand beside the figures."""
+"""Short names of metrics, for narrow places where the unit is shown beside the figure."""
 
 
 class Figure(NamedTuple):
@@ -89,7 +89,7 @@ def size(value_bytes: float) -> Figure:
 
 
 def plain(value: float) -> str:
-    """A number with its thousands apart: a count as it is, anything else with four significant digits."""
+    """A number with thousands separators: an integer in full, anything else with four significant digits."""
     if float(value).is_integer() and abs(value) < 1e15:
         return f"{int(value):,}"
     return f"{value:,.0f}" if abs(value) >= 1e4 else f"{value:,.4g}"
@@ -101,7 +101,7 @@ def at(time_ns: int) -> str:
 
 
 def state_of(value: bool | str | None) -> State:
-    """What a verdict, or an expectation's outcome, looks like."""
+    """The display state of a verdict or of an expectation's outcome."""
     return "ok" if value is True else "bad" if value is False else "unsure"
 
 
@@ -130,7 +130,7 @@ def _left_metric(text: str) -> str | None:
     """The metric whose value an expectation is judged by, if its left side is one."""
     try:
         claim = expect.parse(text).claim
-    except ValueError:  # of another splitbrain's grammar
+    except ValueError:  # written in another release's grammar
         return None
     left = claim.left if isinstance(claim, expect.Comparison) else None
     return left.name if isinstance(left, expect.Reference) else None
@@ -147,7 +147,7 @@ def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
 
 
 class Broken(NamedTuple):
-    """A check or an expectation that is not as it should be."""
+    """A check or an expectation that failed or is unknown."""
 
     name: str
     outcome: str  # invalid, violated or unknown
@@ -187,13 +187,14 @@ def broken_lines(summaries: Sequence[Summary]) -> list[str]:
     for (name, outcome), those in found.items():
         first, broken = those[0]
         expected = ", as this file expects" if all(summary.ok for summary, _ in those) else ""
-        judged = f"{name}: {outcome}" if outcome == "violated" else f"{name} is {outcome}"  # a line has its own verb
+        # An expectation has its own verb.
+        judged = f"{name}: {outcome}" if outcome == "violated" else f"{name} is {outcome}"
         lines.append(f"{judged} in {len(those)}{expected}; in {first.run}: {broken.because}")
     return lines
 
 
 def references(text: str) -> list[Any]:
-    """The metrics that an expectation names; none if the line is of another splitbrain's grammar."""
+    """The metrics that an expectation names; none if it is written in another release's grammar."""
     try:
         return list(expect.parse(text).references)
     except ValueError:
@@ -204,7 +205,7 @@ NOTICED_OUTAGE_MS = 2_000
 
 
 def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]:
-    """The metrics that the files of these runs name, then the usual ones, as far as a run has them."""
+    """The metrics that the files of these runs name, then the usual ones; only those that some run has."""
     every = list(runs)
     lines = dict.fromkeys(text for plan, _ in every for text in (*plan.expect, *plan.group_expect))
     asked = [one.name + one.labels for text in lines for one in references(text)]
@@ -239,7 +240,7 @@ def table(
     """A table whose first column names its rows.
 
     Args:
-        figures: the first column that holds figures, as all after it.
+        figures: this column and all after it hold figures.
         stack: on a phone a row becomes a paragraph, for columns of sentences.
     """
     cls = ["figure" if figures is not None and place >= figures else None for place in range(len(head))]
@@ -254,8 +255,8 @@ def table(
 
 
 def _row(cells: list[Child], cls: list[str | None], names: Sequence[str | None]) -> Markup:
-    """A row; `names` stand before its cells on a phone, where a stacked table has no head."""
+    """A row; `names` label its cells on a phone, where a stacked table has no head."""
     first, *rest = cells
     described = zip(rest, cls[1:], names[1:], strict=True)
-    told = [h("td", cell, cls=one, data_name=name or None) for cell, one, name in described]
-    return h("tr", h("th", first, scope="row"), told)
+    data_cells = [h("td", cell, cls=one, data_name=name or None) for cell, one, name in described]
+    return h("tr", h("th", first, scope="row"), data_cells)

@@ -22,13 +22,13 @@ function fill(element, attributes, children) {
   return element;
 }
 
-/** What a data block of the page holds, or null. */
+/** The content of a data block of the page, or null. */
 function dataOf(id) {
   const block = document.getElementById(`data-${id}`);
   return block ? JSON.parse(block.textContent) : null;
 }
 
-/** A number with at most so many significant digits, and its thousands apart. */
+/** A number with a limit on its significant digits, and thousands separators. */
 function figure(value, digits = 3) {
   if (value === null || value === undefined) return "–";
   if (value === 0) return "0";
@@ -46,13 +46,13 @@ function span(ns) {
   return `${figure(ns, 3)} ns`;
 }
 
-/** A moment since the start in seconds, with as many digits as tell two apart that lie `step` ns from each other. */
+/** A time since the start in seconds, with enough digits to distinguish times that are `step` ns apart. */
 function moment(ns, step) {
   const digits = Math.max(0, Math.min(9, 9 - Math.floor(Math.log10(Math.max(1, step)) + 1e-9)));
   return (ns / 1e9).toFixed(digits);
 }
 
-/** At most so many round values from low to high, with the step between them. */
+/** A limited number of round values from low to high, with the step between them. */
 function roundTicks(low, high, most) {
   const rough = Math.max((high - low) / Math.max(1, most), Number.MIN_VALUE);
   const power = 10 ** Math.floor(Math.log10(rough));

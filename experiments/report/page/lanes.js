@@ -1,4 +1,4 @@
-// Roles and terms: a lane each server.
+// Roles and terms: one lane per server.
 
 const ROLES = { leader: "leads", candidate: "stands for election", follower: "follows", up: "is up", down: "is down" };
 const LANE = 26; // px

@@ -1,4 +1,4 @@
-// Messages as columns, read out of base64, and those of them that a filter and a stretch of time let through.
+// Messages as columns decoded from base64, and their selection by a filter and a time range.
 
 const LITTLE = new Uint8Array(new Uint16Array([1]).buffer)[0] === 1;
 
@@ -64,12 +64,12 @@ class Messages {
   words(place) {
     const due = this.dueNs(place), sent = this.sentNs(place);
     const route = `${this.nodes[this.from[place]].name} → ${this.nodes[this.to[place]].name}`;
-    const told = due === null ? "lost" : `arrived after ${span(due - sent)}`;
-    return { kind: this.kinds[this.kind[place]], route, told, bytes: this.bytes[place] };
+    const outcome = due === null ? "lost" : `arrived after ${span(due - sent)}`;
+    return { kind: this.kinds[this.kind[place]], route, outcome, bytes: this.bytes[place] };
   }
 }
 
-/** What is shown: kinds, nodes, lost ones alone, and a text that kind or route must hold. */
+/** The filter: kinds, nodes, only lost ones, and a text that the kind or route must contain. */
 class Filter {
   constructor(messages) {
     this.kinds = new Set(messages.kinds.keys());

@@ -1,4 +1,4 @@
-// A chart over time: its frame, axes, fault bands and cursor. What it shows is drawn by whoever makes one.
+// A chart over time: its frame, axes, fault bands and cursor. The caller draws the content.
 
 const NARROW = 560; // px
 
@@ -62,7 +62,7 @@ class Panel {
     this.drawCursor();
   }
 
-  /** What the warm-up is filled with. */
+  /** The fill pattern of the warm-up. */
   hatch() {
     const line = svg("path", { d: "M0 6L6 0", class: "hatch" });
     return svg("pattern", { id: `${this.clip}-hatch`, width: 6, height: 6, patternUnits: "userSpaceOnUse" }, line);
@@ -134,7 +134,7 @@ class Panel {
   }
 }
 
-/** The height of a lane, in px: as it should be, or less where there are many. */
+/** The height of a lane, in px; reduced if there are many. */
 function laneStep(count, wanted, most = 640) {
   return Math.max(11, Math.min(wanted, Math.floor(most / Math.max(1, count))));
 }

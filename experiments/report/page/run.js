@@ -1,4 +1,4 @@
-// What each page draws: hand each figure its data.
+// Starts the page: passes each figure its data.
 
 const CHARTS = { faults: faultTrack, latency: latencyChart, throughput: throughputChart, availability: availabilityChart, retries: loadChart, queues: loadChart, roles: rolesChart };
 
@@ -41,7 +41,7 @@ function timeTools(run, diagram, look) {
   tools.append(html("span", { class: "hint", text: "Drag to zoom, double-click for all; or focus the charts and use the arrow keys." }));
 }
 
-/** Bring a moment into all drawings, and tell what was then. */
+/** Move all drawings to a time, and describe the state at that time. */
 function lookAt(run, diagram, ns) {
   const [from, to] = run.view.domain, [first, last] = run.view.full;
   const at = Math.min(last, Math.max(first, ns)), width = Math.min(to - from, (last - first) / 6);
@@ -58,7 +58,7 @@ function showMarked(scroll) {
   scroll.scrollLeft += Math.max(0, marked.getBoundingClientRect().right + 24 - scroll.getBoundingClientRect().right);
 }
 
-/** What stands under the cursor, in words: for those who move it by keys, and for those who ask for a moment. */
+/** The values under the cursor as text, for keyboard users and after a jump to a time. */
 function readOut(run, panel, ns) {
   const figures = panel.options.tip(ns, panel).map(([name, value]) => `${name} ${value}`);
   const faults = run.faults.filter((fault) => fault.from <= ns && ns <= fault.to).map((fault) => `${fault.fault} ${fault.detail}`);

@@ -1,10 +1,10 @@
-// The space-time diagram: a line each node, time from left to right, an arrow each message (Lamport, 1978).
+// The space-time diagram: a line per node, time from left to right, an arrow per message (Lamport, 1978).
 
 const EACH = 3000; // messages drawn one by one; with more in view their number over time is drawn instead
 const COLOURS = 6; // kinds with a colour of their own; as many more have it dashed; the rest is grey
-const NODES = 14; // of a larger cluster so many are shown at first
-const FEW = 4; // nodes that are shown however much they speak
-const MANY = 250; // messages, from which on arrows are drawn fainter
+const NODES = 14; // nodes shown at first in a larger cluster
+const FEW = 4; // nodes that are shown however many messages they have
+const MANY = 250; // with this many messages, arrows are drawn fainter
 const LISTED = 60; // messages in the table below
 
 class SpaceTime {
@@ -12,7 +12,7 @@ class SpaceTime {
     Object.assign(this, { root, run, stops, messages: new Messages(data), whole: data.whole, servers: data.servers });
     this.filter = new Filter(this.messages);
     this.stop = -1;
-    this.chosen = false; // whether somebody has said which nodes to show
+    this.chosen = false; // whether the user has chosen the nodes to show
     this.view = new View(0, run.end, 1000);
     this.order = [...this.messages.nodes.keys()];
     const part = (name) => root.querySelector(`[data-part=${name}]`);
@@ -39,7 +39,7 @@ class SpaceTime {
     return laneStep(this.lanes().length, 42, 760);
   }
 
-  /** Of a large cluster the nodes that speak most in a window, as far as their arrows can be told apart. */
+  /** In a large cluster: the busiest nodes of a window, as many as keep the arrows legible. */
   choose() {
     const { nodes, from: source, to: target } = this.messages, [from, to] = this.view.domain;
     if (nodes.length <= NODES || this.chosen) return;
@@ -73,7 +73,7 @@ class SpaceTime {
     return this.order.filter((node) => this.filter.nodes.has(node));
   }
 
-  /** Buttons that lead from window to window, anomalies first. */
+  /** Buttons that jump from window to window, anomalies first. */
   makeStops() {
     const { stops } = this.parts;
     if (!this.stops.length) return;
@@ -101,7 +101,7 @@ class SpaceTime {
     this.open(stop.focus, stop.to - stop.from);
   }
 
-  /** A window about any moment, as wide as those about faults and anomalies are. */
+  /** A window around any time, as wide as those around faults and anomalies. */
   around(ns) {
     const widths = this.stops.map((stop) => stop.to - stop.from).sort((one, other) => one - other);
     const width = widths.length ? widths[widths.length >> 1] : this.run.end / 100;
@@ -153,7 +153,7 @@ class SpaceTime {
     this.toField.value = moment(to, step);
   }
 
-  /** A chip each kind, which shows and hides it. */
+  /** One chip per kind, which shows and hides it. */
   makeKinds() {
     const counts = new Array(this.messages.kinds.length).fill(0);
     for (const kind of this.messages.kind) counts[kind] += 1;
@@ -176,7 +176,7 @@ class SpaceTime {
     this.parts.nodes.prepend(all);
   }
 
-  /** A button that takes one item out of a set and in again; with alt, or twice quickly, it alone stays. */
+  /** A button that toggles one item of a set; alt or a double click keeps only that item. */
   chip(children, set, item, total) {
     const button = html("button", { type: "button", class: "toggle", "aria-pressed": "true" }, ...children);
     button.toggle = () => button.setAttribute("aria-pressed", String(set.has(item)));
@@ -200,7 +200,7 @@ class SpaceTime {
     this.drawOperations(panel);
     this.shown = this.messages.between(from, to, this.filter);
     if (this.shown.length > EACH) this.drawDensity(panel); else this.drawArrows(panel);
-    this.tell();
+    this.describe();
   }
 
   drawLane(panel, node, y) {
@@ -222,7 +222,7 @@ class SpaceTime {
     }
   }
 
-  /** The operations of the anomaly that was gone to, on their clients' lines. */
+  /** The operations of the selected anomaly, on their clients' lines. */
   drawOperations(panel) {
     const [from, to] = panel.view.domain;
     for (const [node, start, end, text, mark] of this.stops[this.stop]?.operations ?? []) {
@@ -242,7 +242,7 @@ class SpaceTime {
     return { x1, y1, x2: x1 + 13, y2: y1 + Math.max(-20, Math.min(20, (y2 - y1) * 0.45 || 14)), lost: true };
   }
 
-  /** One path a kind, a stroke each message; heads where there is room for them; a cross where one was lost. */
+  /** One path per kind, one stroke per message; heads if there is room; a cross for a lost one. */
   drawArrows(panel) {
     const lines = new Map(), heads = new Map(), lost = [];
     const withHeads = this.shown.length <= 700;
@@ -265,7 +265,7 @@ class SpaceTime {
     if (lost.length) panel.marks.append(svg("path", { class: "message lost", "data-kind": "lost", d: lost.join("") }));
   }
 
-  /** Too many to tell apart: how many each node sends, as columns on its line. */
+  /** For too many messages to draw: how many each node sends, as columns on its line. */
   drawDensity(panel) {
     const bins = Math.floor(panel.width / 4), counts = new Map(), { messages } = this;
     for (const place of this.shown) {
@@ -285,7 +285,7 @@ class SpaceTime {
     }
   }
 
-  tell() {
+  describe() {
     const { shown, messages } = this, many = shown.length > EACH, [from, to] = this.view.domain;
     const missing = !this.whole.some(([start, end]) => start <= from + messages.unit && to - messages.unit <= end);
     const lost = shown.filter((place) => messages.due[place] === NEVER).length;
@@ -293,19 +293,19 @@ class SpaceTime {
     let text = `${figure(shown.length, 9)} message${shown.length === 1 ? "" : "s"} in ${span(to - from)}, ${figure(lost, 9)} lost.`;
     if (nodes < all) text += ` Between ${nodes} of ${all} nodes.`;
     if (many) text += " Too many to draw each: columns show how many each node sends. Zoom in for arrows.";
-    if (missing) text += " This page holds the messages about anomalies and faults; here some are missing.";
+    if (missing) text += " This page holds the messages around anomalies and faults; here some are missing.";
     this.parts.said.textContent = text;
     this.root.dataset.messages = many ? "" : String(shown.length);
     this.list();
   }
 
-  /** The same messages as a table, for those who read and for those who search. */
+  /** The same messages as a table, for reading and searching. */
   list() {
     const rows = this.shown.slice(0, LISTED).map((place) => {
-      const { kind, route, told, bytes } = this.messages.words(place), sent = this.messages.sentNs(place);
+      const { kind, route, outcome, bytes } = this.messages.words(place), sent = this.messages.sentNs(place);
       const button = html("button", { type: "button", class: "link", text: `${moment(sent, 1000)} s` });
       button.addEventListener("click", () => { this.view.point(sent); this.highlight(place); });
-      return html("tr", {}, html("td", {}, button), html("td", { text: kind }), html("td", { text: route }), html("td", { text: told }), html("td", { class: "figure", text: `${figure(bytes, 9)} B` }));
+      return html("tr", {}, html("td", {}, button), html("td", { text: kind }), html("td", { text: route }), html("td", { text: outcome }), html("td", { class: "figure", text: `${figure(bytes, 9)} B` }));
     });
     this.parts.list.querySelector("tbody").replaceChildren(...rows);
     const more = this.shown.length - rows.length;
@@ -328,9 +328,9 @@ class SpaceTime {
     const place = this.nearest(event);
     this.highlight(place);
     if (place === null) return this.panel.tipAt(ns, event.clientX, event.clientY);
-    const { kind, route, told, bytes } = this.messages.words(place), sent = this.messages.sentNs(place), due = this.messages.dueNs(place);
+    const { kind, route, outcome, bytes } = this.messages.words(place), sent = this.messages.sentNs(place), due = this.messages.dueNs(place);
     const rows = [["sent", `${moment(sent, 1000)} s`], ["arrives", due === null ? "never" : `${moment(due, 1000)} s`], ["took", due === null ? "–" : span(due - sent)], ["size", `${figure(bytes, 9)} bytes`]];
-    return showTip(event.clientX, event.clientY, `${kind}  ${route}`, rows, due === null ? [told] : []);
+    return showTip(event.clientX, event.clientY, `${kind}  ${route}`, rows, due === null ? [outcome] : []);
   }
 
   highlight(place) {

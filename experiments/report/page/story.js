@@ -1,57 +1,57 @@
-// What happened as sentences: which fault began, who led, who went down; and the way to any moment of the run.
+// The run as sentences (faults, leaders, nodes that went down), and a field that jumps to any time.
 
-const TOLD = 60; // happenings in the table
+const STORY_ROWS = 60; // rows in the table
 
 const PLURAL = { leads: "lead", stands: "stand", is: "are", goes: "go", "no longer leads": "no longer lead" };
 
-/** All that charts show as bands and bars, in order of time: [{at, who, what}]; `who` are several where `what` is the same. */
+/** The charts' bands and bars in order of time: [{at, who, what}]; `who` lists all with the same `what`. */
 function happenings(run) {
   const found = new Map();
-  const tell = (at, what, who) => {
+  const add = (at, what, who) => {
     const key = `${at} ${what}`;
     if (!found.has(key)) found.set(key, { at, what, who: [] });
     found.get(key).who.push(who);
   };
   for (const fault of run.faults) {
-    tell(fault.from, `begins: ${fault.detail}`, fault.step || fault.fault);
-    if (!fault.open) tell(fault.to, `is over: ${fault.detail}`, fault.step || fault.fault);
+    add(fault.from, `begins: ${fault.detail}`, fault.step || fault.fault);
+    if (!fault.open) add(fault.to, `is over: ${fault.detail}`, fault.step || fault.fault);
   }
   for (const lane of run.lanes.lanes) {
     lane.spans.forEach(([from, , what, term], place) => {
       const before = lane.spans[place - 1]?.[2];
-      if (what === "leader") tell(from, `leads in term ${term}`, lane.name);
-      else if (what === "candidate") tell(from, `stands for election in term ${term}`, lane.name);
-      else if (what === "down") tell(from, "is down", lane.name);
-      else if (before === "down") tell(from, "is up again", lane.name);
-      else if (before === "leader") tell(from, "no longer leads", lane.name);
+      if (what === "leader") add(from, `leads in term ${term}`, lane.name);
+      else if (what === "candidate") add(from, `stands for election in term ${term}`, lane.name);
+      else if (what === "down") add(from, "is down", lane.name);
+      else if (before === "down") add(from, "is up again", lane.name);
+      else if (before === "leader") add(from, "no longer leads", lane.name);
     });
     for (const [from, to] of lane.pauses) {
-      tell(from, "is paused", lane.name);
-      if (to < run.end) tell(to, "goes on", lane.name);
+      add(from, "is paused", lane.name);
+      if (to < run.end) add(to, "goes on", lane.name);
     }
   }
   return [...found.values()].sort((one, other) => one.at - other.at);
 }
 
-/** What several did: with the verb that suits them. */
+/** A sentence for several subjects, with the verb in the plural. */
 function ofMany(what, count) {
   const verb = Object.keys(PLURAL).find((one) => what === one || what.startsWith(`${one} `));
   return count > 1 && verb ? PLURAL[verb] + what.slice(verb.length) : what;
 }
 
-/** The happenings in view as a table, whose times lead to them. */
+/** The events in view as a table; each time jumps to its event. */
 function storyTable(run, look) {
   const root = document.querySelector("[data-part=story]");
   if (!root) return;
   const all = happenings(run), body = root.querySelector("tbody"), summary = root.querySelector("summary");
   const draw = () => {
     const [from, to] = run.view.domain, inView = all.filter(({ at }) => from <= at && at <= to);
-    body.replaceChildren(...inView.slice(0, TOLD).map(({ at, who, what }) => {
+    body.replaceChildren(...inView.slice(0, STORY_ROWS).map(({ at, who, what }) => {
       const button = html("button", { type: "button", class: "link", text: `${moment(at, 1e6)} s` });
       button.addEventListener("click", () => look(at));
       return html("tr", {}, html("td", { class: "still" }, button), html("td", {}, html("b", { text: shortened(who.join(", "), 90) }), ` ${ofMany(what, who.length)}`));
     }));
-    const more = inView.length > TOLD ? `, the first ${TOLD}` : "";
+    const more = inView.length > STORY_ROWS ? `, the first ${STORY_ROWS}` : "";
     summary.textContent = `Faults and changes of roles in view, in words (${figure(inView.length, 9)}${more})`;
   };
   root.hidden = !all.length;
@@ -60,7 +60,7 @@ function storyTable(run, look) {
   draw();
 }
 
-/** A field that leads to a moment, for whoever comes with a question about one. */
+/** A field that jumps to a given time. */
 function momentField(look) {
   const field = html("input", { type: "text", inputmode: "decimal", size: 7, placeholder: "12.3", "aria-label": "Go to a moment, in seconds" });
   field.addEventListener("change", () => {
@@ -70,7 +70,7 @@ function momentField(look) {
   return html("label", {}, "go to", field, "s");
 }
 
-/** Who leads and who is down at a moment, in words. */
+/** The leaders and the nodes that are down at a time, as text. */
 function rolesAt(run, ns) {
   const at = (wanted) => run.lanes.lanes.filter((lane) => lane.spans.some(([from, to, what]) => what === wanted && from <= ns && ns < to));
   const leaders = at("leader").map((lane) => lane.name), down = at("down").map((lane) => lane.name);

@@ -93,7 +93,7 @@ function drawDots(panel, run, y) {
     const x = panel.x(ns).toFixed(1), height = y(took / 1e3).toFixed(1);
     paths[kind] += kind ? `M${x} ${height}m-3-3l6 6m0-6l-6 6` : `M${x} ${height}h.01`;
   });
-  const style = run.dots.at.length < 100 ? "stroke-width:6" : null; // of the answered ones: few would be overlooked
+  const style = run.dots.at.length < 100 ? "stroke-width:6" : null; // larger dots if there are few, or they would be overlooked
   ["answered", "failed", "unknown"].forEach((kind, place) => {
     if (paths[place]) panel.marks.append(svg("path", { class: `dots ${kind}`, d: paths[place], style: place ? null : style }));
   });
@@ -195,7 +195,7 @@ function availabilityChart(host, run) {
   });
 }
 
-/** What a lane is called: before it, or above it where there is no room. */
+/** A lane's name: before it, or above it if there is no room. */
 function laneName(panel, text, y) {
   const place = panel.narrow ? { x: -50, "text-anchor": "start" } : { x: -10, "text-anchor": "end" };
   panel.inner.append(svg("text", { class: "strong", ...place, y, text: shortened(text, panel.narrow ? 40 : 16) }));

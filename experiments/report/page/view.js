@@ -14,7 +14,7 @@ class View {
     this.watchers.push(watcher);
   }
 
-  tell(what) {
+  notify(what) {
     for (const watcher of this.watchers) watcher(what);
   }
 
@@ -22,7 +22,7 @@ class View {
     const length = Math.min(Math.max(to - from, this.least), this.full[1] - this.full[0]);
     const start = Math.min(Math.max(from, this.full[0]), this.full[1] - length);
     this.domain = [start, start + length];
-    this.tell("domain");
+    this.notify("domain");
   }
 
   /** Zoom by a factor (below 1: closer) about a moment. */
@@ -42,7 +42,7 @@ class View {
 
   point(ns) {
     this.cursor = ns;
-    this.tell("cursor");
+    this.notify("cursor");
   }
 }
 
@@ -78,7 +78,7 @@ function keys(element, view) {
   });
 }
 
-/** Buttons for what the keys do, for those who have none. */
+/** Buttons that do what the keys do, for devices without a keyboard. */
 function viewButtons(view) {
   const make = (text, label, act) => {
     const button = html("button", { type: "button", text, "aria-label": label, title: label });
