@@ -1,4 +1,7 @@
-"""The verdicts on a run, on a group of runs, and on what a text claims."""
+"""Computes the verdicts on a run, on a group of runs, and on claims from texts.
+
+Start with `judge.py`. `verdicts.py` runs the checkers, and `claims.py` compares claims with measurements.
+"""
 
 from splitbrain.experiments.judge.judge import SCHEDULE, Judged, judge_group, judge_run, named_checkers
 

@@ -1,4 +1,4 @@
-"""Claims: what a text says, held against the median of what was measured."""
+"""Claims: compare a figure from a text with the median of the measurements."""
 
 from collections.abc import Iterator, Sequence
 from statistics import median
@@ -25,7 +25,7 @@ class Measured(msgspec.Struct, frozen=True):
 
 
 class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
-    """A claim and what the measurement says of it."""
+    """A claim with its measurement and verdict."""
 
     id: str
     says: str
@@ -43,12 +43,12 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def as_declared(self) -> bool:
-        """Whether the file says of it what the measurement says."""
+        """Whether the computed verdict equals the one that the file declares."""
         return self.verdict == self.declared
 
 
 def judge_claims(runs: Sequence[tuple[Plan, Summary]]) -> tuple[JudgedClaim, ...]:
-    """Judge the claims that the plans of a group share by all runs of the variant that each names.
+    """Judge a group's claims, each by all runs of the variant that it names.
 
     A claim about a variant that was not asked for, as with `--variant`, is left out, as expectations are.
     """

@@ -17,11 +17,11 @@ from splitbrain.experiments.recording.services import by_service
 from splitbrain.experiments.store.summary import Expected, GroupExpected, Summary
 
 SCHEDULE = "schedule"
-"""Stands beside the checkers' verdicts where the schedule could not be carried out."""
+"""The name of an extra verdict, added when the schedule could not be carried out."""
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):
-    """What a run's judges say of it."""
+    """The verdicts, metrics and expectations of a run."""
 
     verdicts: dict[str, Verdict]
     metrics: dict[str, float]  # those that the run has
@@ -40,14 +40,14 @@ def judge_run(
     """Judge a recording by its plan. On a machine that was too small, expectations of performance are unknown.
 
     A checker that an expectation names runs even if `check` doesn't list it, and is judged by that expectation alone;
-    every other one must find the run valid. If the target of a fault was nobody, or an operator's command was not
-    obeyed, where the file does not allow that, what it was to show did not happen: `schedule` is unknown then.
+    every other one must find the run valid. If a fault hit no server, or an operator's command was not
+    carried out, the run did not test what it should. Then `schedule` is unknown, unless the file allows that.
 
     Args:
         known: verdicts of checkers that have judged already.
-        with_metrics: False: measure only if an expectation names a metric. That takes longer than a short run.
+        with_metrics: False: measure only if an expectation names a metric. Measuring takes longer than a short run.
     """
-    from splitbrain.experiments.judge.verdicts import verdicts_of  # here: to show what was judged takes no checker
+    from splitbrain.experiments.judge.verdicts import verdicts_of  # here: showing results needs no checker
 
     named = named_checkers(plan)
     names = dict.fromkeys((*plan.check, *named))
@@ -58,8 +58,8 @@ def judge_run(
         verdicts[SCHEDULE] = unmet
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
     measured = measure(recording, views) if with_metrics else {}
-    told = trusted(measured, too_small=too_small)
-    expected = tuple(_expected(line, told, verdicts) for line in plan.expect)
+    trusted_metrics = trusted(measured, too_small=too_small)
+    expected = tuple(_expected(line, trusted_metrics, verdicts) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     return Judged(
         verdicts=verdicts,
@@ -80,9 +80,9 @@ def _expected(text: str, metrics: Mapping[str, float | None], verdicts: dict[str
 
 
 def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ...]:
-    """Judge what takes several runs: lines that compare variants, or that must hold in a share of the runs.
+    """Judge the expectations on several runs: lines that compare variants, or that must hold in a share of the runs.
 
-    Runs are paired by seed, fabric and what they set apart from the file's base besides their variant. A line about a
+    Runs are paired by seed, fabric and their point in the matrix, whatever their variant. A line about a
     variant that was not asked for, as with `--variant` or a plan run again by itself, is left out.
     """
     there = {plan.variant for plan, _ in runs}

@@ -1,6 +1,6 @@
-"""Which models of consistency the histories of several systems keep, and which they rule out: one map of all.
+"""Which consistency models the histories of several systems satisfy, and which they rule out.
 
-A history that keeps a model proves that for itself alone; one that breaks it rules it out for its system.
+A history that satisfies a model proves nothing about other histories. One that violates it rules it out for its system.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -9,29 +9,29 @@ from splitbrain.experiments.checkers.transactions.levels import LEVELS, RUNGS, c
 from splitbrain.experiments.checkers.verdict import Verdict
 
 LINEARIZABLE = "linearizable"
-"""Asked of each key by itself."""
+"""Checked for each key separately."""
 IMPLIED = {"strict-serializable": (LINEARIZABLE,)}
 MODELS = (*reversed(RUNGS), LINEARIZABLE)
-"""From the strongest to the weakest; the last one speaks of single objects."""
+"""From the strongest to the weakest; the last one is about single objects."""
 
 Kept = dict[str, bool | None]
 """Model -> whether it is kept by all, ruled out by some, or neither is known."""
 
 
 def models_kept(verdicts: Iterable[Mapping[str, Verdict]]) -> Kept:
-    """What the verdicts on some runs of one system say of each model; empty if none judges transactions by levels."""
+    """The result for each model over several runs of one system; empty if no checker judges transaction levels."""
     runs = [_of_run(one) for one in verdicts]
     if not any(runs):
         return {}
     found: Kept = {}
     for model in MODELS:
-        said = [run.get(model) for run in runs]
-        found[model] = False if False in said else None if None in said else True
+        outcomes = [run.get(model) for run in runs]
+        found[model] = False if False in outcomes else None if None in outcomes else True
     return found
 
 
 def _of_run(verdicts: Mapping[str, Verdict]) -> Kept:
-    """What one run says: a checker of transactions has all levels in its evidence, by whichever it judges."""
+    """The results of one run. A transaction checker's evidence covers all levels, whichever one it judges."""
     ladders = [one.evidence for one in verdicts.values() if "keeps" in one.evidence and "breaks" in one.evidence]
     if not ladders:
         return {}
@@ -46,7 +46,7 @@ def _of_run(verdicts: Mapping[str, Verdict]) -> Kept:
 
 
 def implications() -> Sequence[tuple[str, str]]:
-    """Which model implies which other one next to it: those between are left out."""
+    """The direct implications between models, without the transitive ones."""
     found = []
     for model in MODELS[:-1]:
         below = weaker(model).intersection(MODELS)
@@ -56,7 +56,7 @@ def implications() -> Sequence[tuple[str, str]]:
 
 
 def rows_of(systems: Mapping[str, Iterable[Mapping[str, Verdict]]]) -> list[tuple[str, list[bool | None]]]:
-    """A row for each model, with what each system says of it; none if fewer than two judge transactions by levels."""
+    """A row per model with each system's result; none unless there are several and all are judged by levels."""
     judged = [kept for kept in map(models_kept, systems.values()) if kept]
     if len(judged) < max(2, len(systems)):
         return []

@@ -16,10 +16,10 @@ if TYPE_CHECKING:
 
 
 class Onlookers:
-    """Those that a plan asks for, and can judge it so."""
+    """The plan's checkers that can judge a run incrementally."""
 
     def __init__(self, plan: Plan) -> None:
-        from splitbrain.experiments.checkers import CHECKERS  # here: to show what was judged takes no checker
+        from splitbrain.experiments.checkers import CHECKERS  # here: showing results needs no checker
 
         topology = topology_of(plan)
         many = named_services(topology) or InGroup in event_types(plan)
@@ -28,7 +28,7 @@ class Onlookers:
         self._followers: dict[str, Follower] = {name: make(topology) for name, make in makers.items() if make}
 
     def follow(self, entries: Sequence[Written]) -> None:
-        """See `Follower.follow`. One that fails is left out: as a checker of the whole record it fails where it may."""
+        """See `Follower.follow`. A follower that raises is dropped; its checker then judges the whole record later."""
         for name, follower in list(self._followers.items()):
             try:
                 follower.follow(entries)

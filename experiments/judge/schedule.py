@@ -6,9 +6,9 @@ from splitbrain.experiments.recording import Recording
 
 
 def schedule_verdict(recording: Recording) -> Verdict | None:
-    """What to say of a schedule that was not carried out as the file asks: what it was to show did not happen.
+    """The verdict on a schedule that was not carried out as written, so that the run did not test what it should.
 
-    Returns: unknown, with the first such step and the remedy; None if all was done, or may have failed.
+    Returns: unknown, with the first such step and the remedy; None if all steps ran or were allowed to fail.
     """
     missed = [skipped for skipped in recording.skipped if skipped.error]
     found = [f"{one.fault} at {one.planned_ns / 1e9:.3g} s hit nobody ({one.reason})" for one in missed]

@@ -1,4 +1,4 @@
-"""What checkers say of a run; where it has several services, of the one that is named, or of each."""
+"""Runs checkers on a run. With several services, a checker judges the named one, or each of them."""
 
 from collections.abc import Iterable, Mapping
 from typing import get_args
@@ -15,7 +15,7 @@ from splitbrain.experiments.recording.in_groups import by_group, has_groups
 from splitbrain.experiments.recording.services import by_service, of_workloads, workloads_in
 
 IN_GROUPS = frozenset(get_args(OfGroup))
-"""What happens in a group, where a system has many."""
+"""The events that belong to one group, in a system with many groups."""
 
 
 def verdicts_of(
@@ -23,9 +23,9 @@ def verdicts_of(
 ) -> dict[str, Verdict]:
     """Checker -> its verdict.
 
-    `linearizable of db` judges what clients and other services asked of db. A checker of operations by its plain name
-    judges what clients asked, of whatever service. One of events judges the servers of each service by themselves: two
-    groups may elect a leader in the same term. So it does with many groups of one service.
+    `linearizable of db` judges what clients and other services asked of db. Without `of`, a checker of operations
+    judges the clients' calls to any service. A checker of events judges each service separately, because two
+    groups may elect a leader in the same term. The same goes for many groups of one service.
 
     Args:
         views: what `by_service` gives for this run, if the caller has it already.
@@ -55,7 +55,7 @@ def _reads_services(name: str) -> bool:
 
 
 def _groups(checker: str, views: Mapping[str, Recording]) -> dict[str, Recording]:
-    """Who is judged by itself: each service, and of one with many groups each group, if that is what the checker reads.
+    """The parts that are judged separately: each service, or each of its groups if the checker reads group events.
 
     {} if the whole run is judged at once.
     """
@@ -70,7 +70,7 @@ def _groups(checker: str, views: Mapping[str, Recording]) -> dict[str, Recording
 
 
 def _understood(checker: str, run: Recording) -> Recording:
-    """The run with the operations that a checker knows, where only some of the workloads ask for such."""
+    """The run with only the operations of the workloads that the checker understands."""
     if len(run.models) < 2:
         return run
     models, workloads = CHECKERS[checker].models, workloads_in(run.history)
@@ -82,8 +82,8 @@ def _understood(checker: str, run: Recording) -> Recording:
 
 def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
     """One verdict on all services that the checker can judge: invalid if one is, else unknown if one is."""
-    told = {name: view for name, view in views.items() if CHECKERS[checker].is_told(view.system_events or ())}
-    verdicts = {name: verdict_of(checker, view) for name, view in (told or views).items()}
+    judgeable = {name: view for name, view in views.items() if CHECKERS[checker].is_told(view.system_events or ())}
+    verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}
     wrong = worst_of(verdicts.values())
     worst = next(name for name, verdict in verdicts.items() if verdict is wrong)
     return Verdict(

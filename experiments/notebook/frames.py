@@ -15,11 +15,11 @@ def relation(runs: Sequence[StoredRun], table: str) -> duckdb.DuckDBPyRelation:
     """The rows of one table of these runs, each with the run, variant and seed that it is from.
 
     Args:
-        table: "history" (an operation a row), "events", or "metrics" (a second, region and function a row).
+        table: "history" (a row per operation), "events", or "metrics" (a row per second, region and function).
 
     Raises:
         KeyError: there is no such table.
-        StoreError: a run has no tables yet: it goes on, or was cut off.
+        StoreError: a run has no tables yet: it is still running, or was cut off.
     """
     file = {"history": HISTORY, "events": EVENTS, "metrics": METRICS}[table]
     parts, values = [], []
@@ -33,11 +33,11 @@ def relation(runs: Sequence[StoredRun], table: str) -> duckdb.DuckDBPyRelation:
 
 
 def figures(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
-    """One row a run: which it is, whether it is ok, its parameters and all its metrics."""
+    """One row per run: its identity, whether it is ok, its parameters and all its metrics."""
     rows = []
     for run in runs:
         own = {"run": run.origin.run, "variant": run.plan.variant, "seed": run.plan.seed}
         own |= {"fabric": run.plan.fabric, "ok": run.summary.ok if run.summary else None}
-        told = run.plan.params | (run.summary.metrics if run.summary else {})
-        rows.append(own | told | own)  # `seed` may be a parameter too, as it was written for all runs
+        values = run.plan.params | (run.summary.metrics if run.summary else {})
+        rows.append(own | values | own)  # `own` again: a parameter `seed`, shared by all runs, must not win
     return rows

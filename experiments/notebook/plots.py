@@ -40,7 +40,7 @@ class Plot(NamedTuple):
 
 
 class Frame:
-    """Where a picture's values stand on it: time from left to right, values from the bottom up to `most`."""
+    """Maps values to pixels: time from left to right, values from the bottom up to `most`."""
 
     def __init__(self, end_ns: int, most: float, height: int = HEIGHT) -> None:
         self.end_ns = max(1, end_ns)
@@ -96,7 +96,7 @@ def throughput(run: Recording) -> Plot:
 
 
 def roles(run: Recording) -> Plot:
-    """Who led, stood for election or was down, a lane each server."""
+    """The role and state of each server over time, one lane per server."""
     rows = lanes(run)["lanes"]
     frame = Frame(run.end_ns, 1, TOP + BOTTOM + LANE * len(rows))
     drawn: list[Markup] = list(_bands(frame, run))
@@ -156,13 +156,13 @@ def _bin_ns(run: Recording) -> int:
 
 
 def _round_up(value: float) -> float:
-    """The end of an axis that reaches to a value: a few round steps, of which the last is just above it."""
+    """The end of an axis: the value rounded up to a multiple of a round step."""
     step = _step(value)
     return max(step, step * ceil(value / step - 1e-9))
 
 
 def _step(value: float) -> float:
-    """A round step, 1, 2 or 5 times a power of ten, of which an axis up to a value holds five at most."""
+    """A round step (1, 2 or 5 times a power of ten) that reaches the value in at most five steps."""
     if value <= 0:
         return 1.0
     power: float = 10.0 ** floor(log10(value / 5))
@@ -170,7 +170,7 @@ def _step(value: float) -> float:
 
 
 def _marks(most: float) -> list[float]:
-    """The values that an axis names."""
+    """The values that an axis labels."""
     step = _step(most)
     return [place * step for place in range(round(most / step) + 1)]
 

@@ -13,7 +13,7 @@ from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.points import Place, places
 
-JUDGED = ("check", "expect", "claim", "hunt", "repeat")  # keys that say nothing of how a run goes
+JUDGED = ("check", "expect", "claim", "hunt", "repeat")  # keys that don't affect a run's behaviour
 AS_IT_IS = "as the file has it"
 
 
@@ -24,13 +24,13 @@ class Case(NamedTuple):
     variant: str | None
     changes: dict[str, Any]  # dotted path -> value as written; {}: none
     is_single: bool  # whether it is one change away from the first case
-    tree: Tree  # of one run, but for the seed
+    tree: Tree  # the file of one run, except for the seed
 
 
 def cases_of(tree: Tree, path: Path, sets: Mapping[str, str], *, combined: bool = False) -> list[Case]:
     """The file as it is, or its first variant; each other variant; and each value of the matrix by itself.
 
-    Values that the file has anyway make no case of their own.
+    A value that the file already has gives no extra case.
 
     Args:
         path: the file's.

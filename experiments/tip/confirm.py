@@ -1,4 +1,4 @@
-"""The same on Ray: a run below a tipping point, and one above it, with real processes in real time."""
+"""Confirms a tipping point on Ray: one run below it and one above it, with real processes in real time."""
 
 from pathlib import Path
 from typing import NamedTuple
@@ -12,7 +12,7 @@ from splitbrain.experiments.run.execute import new_group
 from splitbrain.experiments.tip.served import is_back, served
 from splitbrain.experiments.tip.tipping import Tipping
 
-APART = 7  # places, which is about a factor of 2: a busy machine moves a tipping point a little
+APART = 7  # steps of size, about a factor of 2, because a busy machine shifts a tipping point
 
 
 class Confirmed(NamedTuple):
@@ -34,7 +34,7 @@ def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
     """
     last = len(tipping.trigger.sizes) - 1
     sides = [max(0, place - APART), min(last, place + APART)]
-    tips = {side: side >= place for side in sides}  # one side alone, if the point lies at an end
+    tips = {side: side >= place for side in sides}  # only one side if the point is at an end
     plans = [
         msgspec.structs.replace(tipping.plan(0, side), seed=tipping.seeds[0], fabric="ray") for side in (None, *tips)
     ]

@@ -12,7 +12,7 @@ _ROUND = re.compile(r"10*[A-Za-z%/]*")
 
 
 class Tipped(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of a case. Places count the trigger's sizes from 0; their number stands for none of them."""
+    """The result of a case. A place is an index into the trigger's sizes; len(sizes) means that none tips."""
 
     name: str
     variant: str | None
@@ -25,11 +25,11 @@ class Tipped(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def place(self) -> int:
-        """Of the middle seed."""
+        """The median place over the seeds."""
         return median_low(self.places) if self.places else 0
 
     def exceptions(self) -> list[int]:
-        """Places from which it came back, though it did not from a smaller size with the same seed."""
+        """Places from which the service recovered, although it did not from a smaller size with the same seed."""
         pairs = zip(self.places, self.tried, strict=True)
         return sorted({place for first, tried in pairs for place, tips in tried.items() if place > first and not tips})
 
@@ -43,14 +43,14 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     sizes: tuple[str, ...]
     seeds: tuple[int, ...]
     cases: tuple[Tipped, ...]  # the first is the file as it is
-    runs: int  # that they rest on
+    runs: int  # the number of runs behind the result
 
     def size(self, place: int) -> str:
         """The size at a place, in a few words."""
         return self.sizes[place] if place < len(self.sizes) else f"above {self.sizes[-1]}"
 
     def words(self, case: Tipped) -> str:
-        """From which size on the service does not come back."""
+        """The case's tipping point as text, with its range over the seeds."""
         if case.is_down:
             return "down without it"
         least, most = (self.size(place) for place in (min(case.places), max(case.places)))
@@ -94,7 +94,7 @@ def map_head(outcome: Outcome) -> str:
 
 
 def is_round(size: str) -> bool:
-    """Whether it is one of 1, 10, 100, ..., which an axis names."""
+    """Whether a size is a power of ten; only those are labelled on an axis."""
     return _ROUND.fullmatch(size) is not None
 
 

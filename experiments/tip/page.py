@@ -12,7 +12,7 @@ KEYS = (
     Key("box", "--share-ok", "comes back"),
     Key("box", "--share-info", "comes back late"),
     Key("box", "--bad", "does not come back"),
-    Key("point", "--ink", "a run that breaks the order: back, though not from less"),
+    Key("point", "--ink", "comes back, although not from a smaller size"),
 )
 ABOUT = (
     "A service has come back if, in the last part of a run, its clients get at least 90% of the answers that they get "
@@ -34,7 +34,7 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
             "Map",
             h(
                 "div",
-                h("h2", "From which size on there is no way back"),
+                h("h2", "The size from which the service does not come back"),
                 h("p", ABOUT, cls="lead"),
                 h("p", [key_entry(one) for one in KEYS], cls="tip-keys"),
                 h("div", bars, _axis(outcome), cls="tips"),
@@ -59,7 +59,9 @@ def _banner(outcome: Outcome) -> Markup:
     most = f"It moves most with {' or '.join(one.name for one in moved)}: {outcome.words(moved[0])}." if moved else ""
     reasons = [h("p", most)] if most else []
     if base.is_down:
-        return verdicts.banner("bad", "Down without a trigger", "Clients are not served even in calm.", reasons)
+        return verdicts.banner(
+            "bad", "Down without a trigger", "Clients are not served even without the trigger.", reasons
+        )
     if base.place == len(outcome.sizes):
         return verdicts.banner("ok", "It comes back", f"From every {outcome.fault} up to {outcome.sizes[-1]}.", reasons)
     if base.is_late:

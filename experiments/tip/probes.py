@@ -1,7 +1,7 @@
-"""Runs on the simulator, each for one answer: how a workload was served in a stretch of it.
+"""Simulator runs that each measure how a workload was served in one part of the run.
 
-What they answered is kept in the store, so that a search that was interrupted goes on where it was, and another one
-over the same file asks only for what is new.
+Results are cached in the store, so an interrupted search can continue, and another search over the same file runs only
+what is new.
 """
 
 from collections.abc import Callable, Mapping
@@ -29,35 +29,35 @@ FOLDER = "tips"
 
 
 class Probe(NamedTuple):
-    """A run, and the part of it that is asked about."""
+    """A run, and the part of it that is measured."""
 
     plan: Plan
     stretch: Stretch
 
     @property
     def name(self) -> str:
-        """The same for the same run by the same code, a user's own included."""
-        told = (encode(self.plan), repr(self.stretch), repr(loaded_sources()), repr(commit()))
-        return blake2b("".join(map(str, told)).encode(), digest_size=12).hexdigest()
+        """The cache key: equal for the same run of the same code, the user's own code included."""
+        identity = (encode(self.plan), repr(self.stretch), repr(loaded_sources()), repr(commit()))
+        return blake2b("".join(map(str, identity)).encode(), digest_size=12).hexdigest()
 
 
 class _Line(msgspec.Struct, frozen=True, array_like=True):
-    """An answer as it is kept."""
+    """One line of the cache file."""
 
     name: str
     answer: Answer
 
 
 class Probes:
-    """Asks for many runs at once, over the cores of this machine."""
+    """Runs many probes at once, on all cores of this machine."""
 
     def __init__(self, store: Path, experiment: str, told: Callable[[int], None]) -> None:
         """Args:
-        told: called after each run, with how many there were.
+        told: called after each run, with the number of runs so far.
         """
         self.path = store / FOLDER / f"{experiment}.jsonl"
         self.told = told
-        self.used = set[str]()  # the names of all that was asked for, known or not
+        self.used = set[str]()  # the names of all requested probes, cached or not
         self.known = _recalled(self.path)
 
     def answers(self, asked: Mapping[K, Probe]) -> dict[K, Answer]:
@@ -94,7 +94,7 @@ def _carried_out(probe: Probe) -> Answer:
 
 
 def _recalled(path: Path) -> dict[str, Answer]:
-    """What earlier calls learned; a line that was cut off is left out."""
+    """The cached results of earlier calls; a truncated line is skipped."""
     known = {}
     try:
         lines = path.read_bytes().splitlines()

@@ -1,7 +1,7 @@
-"""Where a row of sizes begins to tip, by as few runs as possible.
+"""Searches for the first trigger size that tips, with as few runs as possible.
 
-Each search is a generator: it yields the place of a size that it wants to know of, is sent whether the service does
-not come back from that, and returns the first place that tips, or the number of sizes if none does.
+Each search is a generator. It yields the index of a size to try, and is sent True if the service does not recover from
+that size. It returns the first index that tips, or the number of sizes if none does.
 """
 
 from collections.abc import Generator
@@ -11,14 +11,14 @@ Search: TypeAlias = Generator[int, bool, int]
 
 
 def first_that_tips(sizes: int) -> Search:
-    """The largest size first, for many services come back from that; then by bisection."""
+    """Try the largest size first, because many services recover even from that; then bisect."""
     if not (yield sizes - 1):
         return sizes
     return (yield from between(-1, sizes - 1))
 
 
 def every_size(sizes: int) -> Search:
-    """No search: a run for each size, to see where the order breaks."""
+    """Try every size, to find results that are not monotonic."""
     tips = []
     for place in range(sizes):
         tips.append((yield place))
@@ -37,7 +37,7 @@ def between(back: int, tips: int) -> Search:
 
 
 def near(known: int, sizes: int) -> Search:
-    """The same where another seed tips at a known place: steps lead away from there, each twice as long."""
+    """Search outwards from the place where another seed tips, doubling the step, then bisect."""
     back, tips, place, step = -1, sizes, min(known, sizes - 1), 1
     while tips - back > 1:
         if (yield place):
@@ -52,9 +52,9 @@ def near(known: int, sizes: int) -> Search:
 
 
 def looked_at(found: int, sizes: int, share: float) -> Search:
-    """The same place after a look at one size below it and one above, for chance or a rhythm may break the order.
+    """Check a result with one size below it and one above, because chance or periodic effects may break monotonicity.
 
-    If the smaller one tips too, the first place lies below that. What a larger one says is for the reader.
+    If the smaller one tips too, the search continues below it. The result of the larger one is only reported.
 
     Args:
         share: how far from the ends to look, 0..1.

@@ -1,4 +1,4 @@
-"""What it means that a service comes back: it serves its clients again as it does without the trigger."""
+"""The definition of recovery: the service serves its clients again as it does without the trigger."""
 
 from collections.abc import Mapping
 
@@ -38,7 +38,7 @@ def served(plan: Plan, recording: Recording, stretch: Stretch) -> dict[str, Serv
 def is_back(now: Mapping[str, Served], calm: Mapping[str, Served]) -> bool:
     """Whether clients get ENOUGH of the answers that they get without the trigger.
 
-    Where operations come at a rate, chance brings more of them or fewer; so their share is compared, not their number.
+    Where operations come at a rate, their number varies by chance, so their share is compared, not their number.
 
     Args:
         calm: the same stretch of a run with the same seed and without the trigger.
@@ -51,5 +51,5 @@ def is_back(now: Mapping[str, Served], calm: Mapping[str, Served]) -> bool:
 
 
 def is_well(calm: Mapping[str, Served]) -> bool:
-    """Whether a run without the trigger serves its clients at all: else there is nothing to come back to."""
+    """Whether a run without the trigger serves its clients; otherwise recovery is undefined."""
     return all(one.answered >= ENOUGH * one.asked if one.by_rate else one.answered > 0 for one in calm.values())

@@ -1,4 +1,4 @@
-"""The sizes of a trigger that are tried: a tenth apart, in round numbers."""
+"""The sizes of a trigger that are tried: round numbers about 10% apart."""
 
 import re
 from collections.abc import Iterator
@@ -41,7 +41,7 @@ def sizes_of(value: Any, least: str | None = None) -> tuple[str, ...]:
 def _split(value: Any) -> tuple[Decimal, str]:
     match = _SIZE.fullmatch(str(value).strip())
     if match is None or isinstance(value, bool):
-        raise BadRequest(f"{value} is no size of a trigger; vary a time such as 2s, a share such as 5%, or a number")
+        raise BadRequest(f"{value} is not a size of a trigger; vary a time such as 2s, a share such as 5%, or a number")
     return Decimal(match[1]), match[2]
 
 

@@ -18,7 +18,7 @@ from splitbrain.experiments.tip.served import is_back, is_well
 from splitbrain.experiments.tip.trigger import Stretch, Trigger, judged_stretch, step_in, trigger_of
 
 LONGER = 4  # times as long after the trigger, to see whether the service comes back late
-RUNS_OF_FIRST, RUNS_OF_OTHERS = 11, 6  # that a seed of a case takes, about
+RUNS_OF_FIRST, RUNS_OF_OTHERS = 11, 6  # approximate runs per case for the first seed, and for each other one
 
 
 class Question(NamedTuple):
@@ -54,7 +54,7 @@ class Tipping:
         return self.plans[case, place]
 
     def about(self, *, every_size: bool) -> int:
-        """About how many runs it takes."""
+        """The estimated number of runs."""
         each = RUNS_OF_FIRST + RUNS_OF_OTHERS * (len(self.seeds) - 1)
         return len(self.cases) * (1 + len(self.seeds) * (1 + len(self.trigger.sizes)) if every_size else each)
 
@@ -62,7 +62,7 @@ class Tipping:
         """The tipping point of each case.
 
         Args:
-            every_size: try all of them, for a look at what the search leaves out.
+            every_size: try all of them, including those that the search would skip.
 
         Raises: BadRequest, StoreError, KeyboardInterrupt.
         """
@@ -169,9 +169,9 @@ def tipping_of(
     Args:
         trigger: see `trigger_of`.
         seeds: how many, from the file's first on.
-        sets: dotted path -> value, laid over the file.
+        sets: dotted path -> value, overriding the file.
         combined: see `cases_of`.
-        told: called after each run with how many there were.
+        told: called after each run, with the number of runs so far.
 
     Raises: InvalidFile, BadRequest, StoreError.
     """

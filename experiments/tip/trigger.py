@@ -8,11 +8,11 @@ from splitbrain.experiments.plan import Plan, Step
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.tip.sizes import sizes_of
 
-LEAST_REST = 4  # time-outs of the clients that a run must go on after its trigger
+LEAST_REST = 4  # how long a run must continue after its trigger, in client time-outs
 
 
 class Trigger(NamedTuple):
-    """A step, and what makes it large or small."""
+    """A step, and the setting that gives its size."""
 
     path: str  # of its size in the file, such as chaos.0.for
     sizes: tuple[str, ...]  # ascending
@@ -21,7 +21,7 @@ class Trigger(NamedTuple):
 
 
 class Stretch(NamedTuple):
-    """A part of a run; operations count for it that were meant to start in it."""
+    """A part of a run. An operation belongs to it if its intended start is in it."""
 
     since_ns: int
     until_ns: int
@@ -31,8 +31,8 @@ def trigger_of(tree: Tree, said: str | None) -> Trigger:
     """The trigger of a file.
 
     Args:
-        said: the path of its size, with or without a range: chaos.0.for, chaos.0.surge.factor=1..20. None: how long
-            the only step lasts that has a beginning and an end.
+        said: the path of its size, with or without a range: chaos.0.for, chaos.0.surge.factor=1..20. None: the length
+            of the only step that has both `at` and `for`.
 
     Raises: BadRequest.
     """
@@ -61,9 +61,9 @@ def step_in(plan: Plan, trigger: Trigger) -> Step:
 
 
 def judged_stretch(largest: Plan, trigger: Trigger) -> Stretch:
-    """The second half of what a run has left after its largest trigger: the same for all sizes.
+    """The second half of the time after the largest trigger ends. It is the same for all sizes.
 
-    Raises: BadRequest if that is too short to tell anything.
+    Raises: BadRequest if that is too short to judge.
     """
     step = step_in(largest, trigger)
     ends_ns = (step.at_ns or 0) + (step.for_ns or 0)
@@ -73,7 +73,7 @@ def judged_stretch(largest: Plan, trigger: Trigger) -> Stretch:
         needed_s = -(-(ends_ns + LEAST_REST * timeout_ns) // 10**9)
         raise BadRequest(
             f"the run ends {max(0, rest_ns) / 1e9:g} s after the largest trigger ({trigger.path}={trigger.sizes[-1]}), "
-            f"and clients wait for up to {timeout_ns / 1e9:g} s: nobody could tell whether the service comes back. "
+            f"and clients wait for up to {timeout_ns / 1e9:g} s: too short to see whether the service comes back. "
             f"Give it {needed_s} s or more: --set duration={needed_s}s"
         )
     return Stretch(largest.duration_ns - rest_ns // 2, largest.duration_ns)
@@ -96,7 +96,7 @@ def _offered(tree: Tree) -> str:
 
 
 def _varied(tree: Tree) -> Iterator[str]:
-    """The paths of how long each step lasts that begins at a time and ends."""
+    """The path of `for` in each step that has both `at` and `for`."""
     for path in ("chaos", "chaos.steps"):
         steps = _at(tree, path.split("."))
         if steps is not None and isinstance(steps.value, list):
@@ -106,7 +106,7 @@ def _varied(tree: Tree) -> Iterator[str]:
 
 
 def _at(tree: Tree, parts: list[str]) -> Tree | None:
-    """What stands at a path; None if nothing does."""
+    """The value at a path; None if there is none."""
     for part in parts:
         inner: Any = tree.value
         if isinstance(inner, list) and part.isdecimal() and int(part) < len(inner):
