@@ -1,6 +1,8 @@
-"""The checkers that a file can name under `check:`. To add one: its file here, and its row in `table`.
+"""Checkers decide whether a run kept a guarantee, such as linearizability. A file names them under `check:`.
 
-Each is a pure function of a recording's history or events. Its row stands below it; `Checker` explains the fields.
+Each is a pure function of a recording's history or events, and returns a `Verdict`: valid, invalid or unknown. Read
+`checker.py` first, then `election_safety.py` as a short example. To add one, write its file here, with a `Checker`
+below the function, and add a row to `table.py`.
 
 The table is imported at its first use, so that importing one file of this folder does not load all others.
 """

@@ -1,4 +1,4 @@
-"""The verdict that follows from anomalies, for the checkers of invariants."""
+"""Builds a verdict from the anomalies that a checker found."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any

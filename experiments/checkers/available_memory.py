@@ -1,4 +1,4 @@
-"""How much memory a checker may take."""
+"""How much memory a checker may use."""
 
 import resource
 from pathlib import Path
@@ -10,7 +10,7 @@ UNKNOWN_MB = 1_000  # if the machine's free memory is unknown
 
 
 def may_take_mb() -> int:
-    """Half of the memory that is left to the machine, to the container, or to this process by its own limit."""
+    """Half of the free memory of the machine, the container or this process's own limit, whichever is smallest."""
     left = [one for one in (_left_on_the_machine(), memory_left_bytes(), _left_to_the_process()) if one is not None]
     return int(min(left) / 1_000_000 * SHARE) if left else UNKNOWN_MB
 

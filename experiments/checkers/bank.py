@@ -16,8 +16,8 @@ READS, MOVES = ("read", "txn"), ("transfer",)
 def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = False, initial: Any = None) -> Verdict:
     """Every read of all accounts shows the same total, and no account below zero.
 
-    Sound: each case is one of the history. Complete for this invariant, not for isolation: a read that misses a whole
-    transfer still has the right total.
+    Sound: every reported case occurs in the history. Complete for this invariant, but not for isolation: a read that
+    misses a whole transfer still has the right total.
 
     Args:
         total: the sum of all accounts: a number, or their first balances; None: the sum of the first read.
@@ -26,7 +26,7 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     """
     total = initial if total is None else total
     if total is not None and not is_number(total) and not _are_balances(total):
-        raise UnusableModel(f"a bank can't begin with {total!r}, which is neither its total nor its balances")
+        raise UnusableModel(f"a bank can't begin with {total!r}, which is neither a total nor a list of balances")
     refuse_unknown(history, (READS, MOVES), "bank")
     reads = [(place, one, balances(one)) for place, one in enumerate(history) if _is_read(one)]
     nonempty = [(place, one, held) for place, one, held in reads if held]

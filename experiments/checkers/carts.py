@@ -12,18 +12,18 @@ from splitbrain.experiments.checkers.verdict import Verdict
 
 
 class Fates(NamedTuple):
-    """What became of the items of all carts, by the last read of each; each is (cart, item)."""
+    """The final state of all cart items, by the last read of each cart. Each item is (cart, item)."""
 
-    certain: int  # items that were added for certain, and that nobody tried to remove
+    certain: int  # items whose add was acknowledged, and that no client tried to remove
     lost: list[tuple[str, Any]]
-    returned: list[tuple[str, Any]]  # they were removed for certain
+    returned: list[tuple[str, Any]]  # their removal was acknowledged
     doubled: list[tuple[str, Any]]  # a version of the cart has them twice
-    phantom: list[tuple[str, Any]]  # nobody added them
+    phantom: list[tuple[str, Any]]  # no client added them
     versions: int  # most versions of one cart
 
 
 def fates_of(history: Iterable[Operation]) -> Fates | None:
-    """What became of the items; None if no cart was read."""
+    """The final state of the items; None if no cart was read."""
     last: dict[str, Operation] = {}
     changes: dict[str, list[Operation]] = defaultdict(list)
     for one in history:
@@ -87,8 +87,8 @@ def carts_kept(history: Sequence[Operation]) -> Verdict:
     """The last read of each cart has all items that were added and not removed, once, and none that was removed.
 
     Each item is added once. If there are several versions of a cart, it is enough that one of them has an item. A
-    remove that did not find its item may still have been carried out. Sound, if regions had the time to hear of all
-    changes before the last reads (`settle`).
+    remove that did not find its item may still have been carried out. Sound, if regions had time to receive all changes
+    before the last reads (`settle`).
     """
     refuse_unknown(history, (("add",), ("remove",), ("read",)), "carts-kept")
     fates = fates_of(history)

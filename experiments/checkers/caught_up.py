@@ -1,4 +1,4 @@
-"""A server that comes back to its region has what it missed before users are sent to it."""
+"""A server that returns to its region gets the changes that it missed before users are sent to it."""
 
 from collections.abc import Iterable
 
@@ -12,12 +12,13 @@ from splitbrain.experiments.recording import Observed, of_kinds
 
 
 def caught_up(events: Iterable[Observed], topology: Topology) -> Verdict:
-    """Who says that it has caught up has all that some other server had when it came back, from a crash or a cut.
+    """A server that reports it has caught up has all changes that some other server had when it came back.
 
-    Some other server, and not all: one that is cut off itself can't say what it has. Sound in that sense.
+    This applies after a crash or a partition. One other server is enough, because a server that is cut off itself can't
+    report what it has. Sound in that sense.
     """
     known: dict[NodeId, dict[NodeId, int]] = {}  # server -> origin -> how many of its changes it has
-    missed: dict[NodeId, dict[NodeId, dict[NodeId, int]]] = {}  # who came back -> what each other one had then
+    missed: dict[NodeId, dict[NodeId, dict[NodeId, int]]] = {}  # returned server -> what each other one had then
     early, checked = [], 0
     for seen in of_kinds(events, ChangeHeld, CaughtUp):
         server, event = seen.node, seen.event
@@ -39,7 +40,7 @@ def caught_up(events: Iterable[Observed], topology: Topology) -> Verdict:
 
 
 def _lacking(mine: dict[NodeId, int], theirs: dict[NodeId, int]) -> int:
-    """How many changes there are that another server had."""
+    """How many of the other server's changes this one lacks."""
     return sum(max(0, count - mine.get(origin, 0)) for origin, count in theirs.items())
 
 

@@ -47,7 +47,7 @@ def causal(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
 
 
 def _overwritten(order: Order, clocks: list[dict[int, int]], history: Sequence[Operation]) -> Iterable[dict[str, Any]]:
-    """Reads of a version, or of none, though a causally newer one came before them."""
+    """Reads that return a version, or nothing, although a causally newer version precedes them."""
     for read, write in order.reads():
         key = order.nodes[read].step.version[0]
         for other in order.last_writes(key, clocks[read], but=-1 if write is None else write):

@@ -52,7 +52,7 @@ class Order:
                 yield number, self.writer.get(node.step.version)
 
     def clocks(self, more: dict[int, list[int]]) -> list[dict[int, int]] | list[int]:
-        """How many steps of each session come before or are each node; or the nodes of a cycle.
+        """The vector clock of each node: how many steps of each session precede it or are it. Or the nodes of a cycle.
 
         Args:
             more: node -> nodes before it, beside the sessions.
@@ -95,9 +95,10 @@ class Order:
 
 
 def contradiction(order: Order, session: int, base: Mapping[int, list[int]]) -> list[int] | None:
-    """The nodes of a cycle in what one process must have seen, None if some order explains all its reads.
+    """The nodes of a cycle in the order that one process must have seen; None if some order explains all its reads.
 
-    As long as a write must come before a read of another value, it must come before that value's write.
+    A write that precedes a read of another value must also precede that value's write. This rule is applied until it
+    adds no edge.
 
     Args:
         base: node -> nodes before it, beside the sessions and what this process read.

@@ -1,4 +1,4 @@
-"""The class of a checker: one row of CHECKERS, with all its properties."""
+"""The class `Checker`: one row of CHECKERS, which says what a checker needs and what it detects."""
 
 from collections.abc import Callable, Collection, Iterable
 from typing import NamedTuple, Protocol
@@ -21,13 +21,13 @@ SIBLINGS = ("siblings",)
 
 
 class Follower(Protocol):
-    """Judges a run while its record passes by, so that a long one is not read again for it."""
+    """Judges a run entry by entry while it is recorded, so that a long run need not be read again."""
 
     def follow(self, entries: Iterable[Written]) -> None:
-        """The next entries, of all hosts in order of time."""
+        """Process the next entries of all hosts, in order of time."""
 
     def verdict(self) -> Verdict:
-        """What the checker would say of the whole run; nothing may follow."""
+        """The verdict on the whole run. No entries may follow this call."""
 
 
 class Checker(NamedTuple):
@@ -36,15 +36,15 @@ class Checker(NamedTuple):
     name: str
     function: Callable[..., Verdict]  # takes a history; `splitbrain explain` shows its docstring
     of_run: Callable[[Recording], Verdict] | None = None  # calls the function with more of a run than its history
-    models: tuple[str, ...] = ()  # of the workloads that it understands, see `Workload.model`; (): it goes with any
-    events: tuple[type[Event], ...] = ()  # that it reads; it can't judge a system that emits none of them
+    models: tuple[str, ...] = ()  # the `Workload.model`s that it understands; (): any
+    events: tuple[type[Event], ...] = ()  # the events that it reads; a system must emit at least one of them
     within_ns: int | None = None  # the default time bound, which `within` in the file overrides
-    bytes_an_operation: int = 5_000  # of memory, at most, if it needs a whole long history in memory; 0: it does not
+    bytes_an_operation: int = 5_000  # most memory per operation, if it loads a whole long history; 0: it does not
     reads_files: bool = False  # whether the function judges files although `of_run` is set; without `of_run` it does
     reads_the_end: bool = False  # whether it judges the last reads, which must come after all writes have ended
     finds: tuple[str, ...] = ()  # anomalies, by their names in ANOMALIES
     follower: Callable[[Topology], Follower] | None = None  # judges the run of one system without its recording
-    properties: tuple[str, ...] = ()  # whose violation it detects: those that a mutant `breaks`, see `chaos/zoo`
+    properties: tuple[str, ...] = ()  # those whose violation it detects, named as in `breaks` of `chaos/zoo`
 
     def __call__(self, run: Recording) -> Verdict:
         """The verdict on a run."""
@@ -68,13 +68,13 @@ class Checker(NamedTuple):
 
 
 def parted(name: str) -> tuple[str, str | None]:
-    """A checker's name without its `of SERVICE`, and that service; None: it judges the whole run."""
+    """Split `CHECKER of SERVICE` into the checker's name and the service, which is None for the whole run."""
     checker, _, service = name.partition(" of ")
     return checker, service or None
 
 
 class Checkers(LazyTable[Checker]):
-    """The table of checkers. Programs of the first release put plain functions of a run into it, and still may."""
+    """The table of checkers. It also accepts plain functions of a run, as programs for the first release expect."""
 
     def __setitem__(self, name: str, row: Checker | Callable[[Recording], Verdict]) -> None:
         super().__setitem__(name, row if isinstance(row, Checker) else Checker(name, row, row))

@@ -41,7 +41,7 @@ class Values:
         return Values(self.codes[rows], self.table)
 
     def decode(self) -> list[Any]:
-        """All values as they are."""
+        """All values, decoded."""
         if isinstance(self.table, Transactions):
             return self.table.take(self.codes)
         codes = self.codes.tolist()
@@ -70,7 +70,7 @@ class Numbering(dict[Any, int]):
 
 
 class ValueBuilder:
-    """Collects values, a chunk of them at a time, for several columns that share one table."""
+    """Collects values in chunks, for several columns that share one table."""
 
     def __init__(self) -> None:
         self._codes: Numbering | None = None  # None: plain integers so far, or transactions
@@ -96,7 +96,7 @@ class ValueBuilder:
             chunks.append(_intern(self._codes, hashable(values)))
 
     def repeat(self, column: str, other: str) -> None:
-        """Add to a column what was added last to another one."""
+        """Append the last chunk of another column to this column."""
         self._columns.setdefault(column, []).append(self._columns[other][-1])
 
     def build(self, column: str) -> Values:
@@ -106,7 +106,7 @@ class ValueBuilder:
         return Values(codes, self._transactions if self._codes is None else list(self._codes))
 
     def _hold_nothing(self) -> bool:
-        """Whether all values so far are None, whose code then becomes that of no transaction."""
+        """Whether all values so far are None. If so, their code is changed to that of "no transaction"."""
         every = [chunk for chunks in self._columns.values() for chunk in chunks]
         if self._transactions is not None or any((chunk != NIL).any() for chunk in every):
             return False
@@ -139,7 +139,7 @@ def _intern(codes: Numbering, values: Iterable[Any]) -> Ints:
 
 
 class Names:
-    """Texts by number, in the order in which they first came."""
+    """Numbers strings in order of first appearance."""
 
     def __init__(self) -> None:
         self._codes = Numbering()
@@ -170,7 +170,7 @@ class Columns(Sequence[Operation]):
     error: NDArray[np.int32]
     node: NDArray[np.int32] | None = None  # None: 0 each
     workload: str = ""
-    timed: bool = True  # False: the times count events, for the history had none
+    timed: bool = True  # False: the history had no times, so these are event numbers
     place: Ints | None = None  # in the whole history, of which this is a part; None: the row
 
     def places(self, rows: Ints) -> list[int]:
@@ -270,7 +270,7 @@ def columns_of(history: Sequence[Operation], *, places: Sequence[int] | None = N
 
 
 def columns_from(fields: Mapping[str, Sequence[Any]], *, places: Sequence[int] | None = None) -> Columns:
-    """The same of operations that are given field by field, by the names of FIELDS."""
+    """Like `columns_of`, for operations that are given field by field, by the names in FIELDS."""
     values, functions, keys, errors = ValueBuilder(), Names(), Names(), Names()
     values.extend("value", fields["value"])
     values.extend("result", fields["result"])

@@ -26,20 +26,20 @@ class Undone(NamedTuple):
 
     text: str
     given_ns: int
-    ignored: bool  # it was neither refused nor taken back
+    ignored: bool  # it was neither refused nor withdrawn
     may_be: bool  # the schedule allows it
 
 
 def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
-    """Every command of an operator is done, refused or taken back; one that all servers refused is not done later.
+    """Every operator command is done, refused or withdrawn. A command that all servers refused is not done later.
 
-    Returns: invalid if one has no end, though all servers have run without a fault for longer than the bound (but for
-        a dead one that the last command removed); unknown if not for so long, if there is no leader at the end, or if
-        no command went to a system that reports their ends.
+    Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
+        (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
+        at the end, or if no command went to a system that reports their outcome.
     """
     given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if tells_of_commands(recording) else 0
     if not given:
-        return Verdict(valid="unknown", checked=0, reason="no command that a server would tell of was given")
+        return Verdict(valid="unknown", checked=0, reason="no command was given whose outcome a server would report")
     if (revived := next(_revived(recording), None)) is not None:
         return Verdict(valid=False, checked=given, reason=revived)
     recording = _without_the_removed(recording)
@@ -60,7 +60,7 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
 
 
 def _revived(recording: Recording) -> Iterator[str]:
-    """The commands that were sent once, refused by every server and then done, in words."""
+    """Descriptions of the commands that were sent once, refused by every server, and then done."""
     given: dict[int, str] = {}
     refused: dict[int, set[NodeId]] = defaultdict(set)
     for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
@@ -76,7 +76,7 @@ def _revived(recording: Recording) -> Iterator[str]:
 
 
 def _was_heard(recording: Recording, given_ns: int) -> bool:
-    """Whether a server that ran when a command was given ran on for long enough to pass it on, or to refuse it."""
+    """Whether some server was up when a command was given, and stayed up long enough to forward or refuse it."""
     deaf: set[NodeId] = set()
     for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
         if seen.time_ns > given_ns + HEARD_NS:
@@ -89,7 +89,7 @@ def _was_heard(recording: Recording, given_ns: int) -> bool:
 
 
 def _nobody_leads(recording: Recording) -> bool:
-    """Whether a system that elects leaders has none at the end: its remaining voters may be no majority."""
+    """Whether a system that elects leaders has none at the end: its remaining voters may not be a majority."""
     led, leading = False, set[NodeId]()
     for seen in of_kinds(recording.events, RoleChanged, NodeStopped):
         leads = isinstance(seen.event, RoleChanged) and seen.event.role == "leader"
@@ -99,7 +99,7 @@ def _nobody_leads(recording: Recording) -> bool:
 
 
 def _calm_since_ns(recording: Recording) -> int:
-    """Since when all servers run without faults, operators' commands aside; the run's end if they don't."""
+    """The time since which all servers run without faults, ignoring operator commands; else the run's end."""
     asked = {one.event.fault for one in of_kinds(recording.events, CommandGiven) if isinstance(one.event, CommandGiven)}
     faults = (fault for fault in recording.faults if fault.fault not in asked)
     since_ns = max(map(recording.fault_end_ns, faults), default=0)
@@ -110,10 +110,10 @@ def _calm_since_ns(recording: Recording) -> int:
 
 
 def _without_the_removed(recording: Recording) -> Recording:
-    """A run whose last step removes a server that crashed for good, as if that step had healed the crash.
+    """If the last step removes a server that crashed for good, treat that step as the heal of the crash.
 
-    It ends before the last heal, which brings that server back. Not so where servers elect a leader: they may lack the
-    quorum to remove anybody.
+    The returned recording ends before the final heal, which restarts that server. Runs of systems that elect a leader
+    are returned unchanged: they may lack the quorum to remove a server.
     """
     end_ns = recording.asked_until_ns
     lasting = [one for one in recording.faults if one.healed_ns is None or one.healed_ns >= end_ns]
@@ -137,7 +137,7 @@ def tells_of_commands(recording: Recording) -> bool:
 
 
 def undone_commands(recording: Recording) -> Iterator[Undone]:
-    """The operator's commands that no server reported as done, in words: refused, taken back, or without an end.
+    """The operator's commands that no server reported as done: refused, withdrawn, or still open.
 
     A server may refuse a command that another one carries out, or that it carries out itself when it gets it again.
     """

@@ -24,11 +24,11 @@ def convergence(
     faults: Sequence[FaultRecord] = (),
     within_ns: int = WITHIN_NS,
 ) -> Verdict:
-    """Once all writes to a key and all faults are over for `within_ns`, all reads of it return the same.
+    """Once all writes to a key and all faults have been over for `within_ns`, all reads of it return the same value.
 
-    Replicas that are never read can't be judged. A key is left out if some write was never answered, or if
-    fewer than two processes read it after the last one. If it was not read twice so late, it is enough that
-    the last reads of all processes agree; if they don't, it is unknown. Lists are compared item by item, in order.
+    Replicas that are never read can't be judged. A key is left out if some write was never answered, or if fewer than
+    two processes read it after the last one. If it was not read twice after that time, it is enough that the last reads
+    of all processes agree; if they don't, it is unknown. Lists are compared item by item, in order.
     """
     healed_ns = max((fault.healed_ns or fault.injected_ns for fault in faults), default=-1)
     apart, soon, judged, keys = [], [], 0, 0
@@ -48,12 +48,12 @@ def convergence(
     unknown = "" if judged else "no key was read by two processes after its last write had ended"
     if soon:
         bound = f"replicas have {within_ns / 1e9:g} s to agree after the last write and fault (`within`)"
-        unknown = f"{soon[0]}, too soon to tell: {bound}. Read all keys again after that (`settle`), or give them less"
+        unknown = f"{soon[0]}, too soon to tell: {bound}. Read all keys again after that (`settle`), or lower it"
     return verdict_of({"diverged": apart}, checked=judged, method="last reads", unknown=unknown, keys=keys)
 
 
 def _after_all_writes(operations: Sequence[Read]) -> tuple[int, list[Read]]:
-    """When a key's last write ended, and all reads that began later; none if a write may still act."""
+    """When a key's last write ended, and all reads that began later; none if a write may still take effect."""
     writes = [one for _, one in operations if one.function not in READS and one.outcome != "fail"]
     if any(one.return_ns is None or one.outcome == "info" for one in writes):
         return -1, []

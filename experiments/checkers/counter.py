@@ -20,11 +20,11 @@ SIGNS = {**dict.fromkeys(INCREMENTS, 1), **dict.fromkeys(DECREMENTS, -1)}
 def counter(history: Sequence[Operation], *, initial: Any = 0) -> Verdict:
     """Every read lies between the smallest and the largest value that the counter can have had meanwhile.
 
-    Least: all that was added for certain before the read began, and all that may have been taken away by its end;
-    greatest: the other way round. (Jepsen's counter checker, for amounts of either sign.)
+    The lower bound counts all additions acknowledged before the read began, and all subtractions begun before it ended.
+    The upper bound is the reverse. (This is Jepsen's counter checker, for amounts of either sign.)
 
-    Sound: what lies outside was never there. Not complete: of a value inside the bounds it isn't asked whether any set
-    of additions makes it, nor whether reads agree with each other; `linearizable-counter` does.
+    Sound: the counter never had a value outside the bounds. Not complete: it does not check that some set of additions
+    gives a value inside the bounds, nor that reads agree with each other; `linearizable-counter` does.
     """
     refuse_unknown(history, (INCREMENTS, DECREMENTS, READS), "counter")
     by_key: dict[str, list[tuple[int, Operation]]] = defaultdict(list)
@@ -32,7 +32,7 @@ def counter(history: Sequence[Operation], *, initial: Any = 0) -> Verdict:
         by_key[one.key].append((place, one))
     start = 0 if initial is None else initial
     if not is_number(start):
-        raise UnusableModel(f"a counter can't begin with {start!r}, which is no number")
+        raise UnusableModel(f"a counter can't begin with {start!r}, which is not a number")
     wrong = [case for key in by_key for case in _of_key(by_key[key], start)]
     reads = sum(1 for one in history if one.function in READS and one.outcome == "ok")
     unknown = "" if reads else "nobody read the counter"

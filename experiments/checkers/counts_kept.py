@@ -14,8 +14,8 @@ from splitbrain.experiments.checkers.verdict import Verdict
 def counts_kept(history: Sequence[Operation]) -> Verdict:
     """The last read of each counter shows the sum of all amounts that were added before it.
 
-    What was not answered, or was added meanwhile, may be in it or not. Sound, if regions had the time to hear of all
-    changes before the last reads (`settle`).
+    Unanswered and concurrent additions may or may not be included. Sound, if regions had time to receive all changes
+    before the last reads (`settle`).
     """
     refuse_unknown(history, (("change",), ("read",)), "counts-kept")
     last: dict[str, tuple[int, Operation]] = {}
@@ -46,7 +46,7 @@ def _is_count(value: Any) -> bool:
 
 
 def _bounds(changes: Sequence[Operation], read_ns: int) -> tuple[int, int]:
-    """The least and the most that these changes may have come to when somebody read."""
+    """The smallest and largest sum that these changes can have at the time of the read."""
     least = most = 0
     for one in changes:
         value: Any = one.value

@@ -1,4 +1,4 @@
-"""Messages that were sent, and what they came to: one effect for each."""
+"""Every message that was sent has exactly one effect."""
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
@@ -15,16 +15,16 @@ SENDS, READS = ("send",), ("read",)
 
 
 class Effects(NamedTuple):
-    """What became of messages, by the last read."""
+    """The effects of the messages, by the last read."""
 
-    certain: int  # were acknowledged before it
+    certain: int  # messages acknowledged before that read
     lost: list[Any]
     doubled: list[Any]
     phantom: list[Any]
 
 
 def effects_in(history: Iterable[Operation]) -> Effects | None:
-    """What became of the messages of a history; None if nobody read it."""
+    """The effects of the messages in a history; None if there was no read."""
     seen = last_read(history, *SENDS)
     if seen is None:
         return None
@@ -39,14 +39,14 @@ def effects_in(history: Iterable[Operation]) -> Effects | None:
 
 
 def delivered(history: Sequence[Operation]) -> Verdict:
-    """In the last read each acknowledged message has had its effect, none has had it twice, and none was refused.
+    """In the last read each acknowledged message has had its effect, none has had it twice, and no refused one has any.
 
-    Sound and complete for that read, if all that was under way has come to its end by then, and messages are unique.
+    Sound and complete for that read, if all messages in flight have been handled by then, and messages are unique.
     """
     refuse_unknown(history, (SENDS, READS), "delivered")
     effects = effects_in(history)
     if effects is None:
-        return verdict_of({}, checked=0, method="the last read", unknown="nobody read what the messages came to")
+        return verdict_of({}, checked=0, method="the last read", unknown="no client read the effects of the messages")
     found = {
         "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in effects.lost],
         "message-doubled": [_case("{} had its effect twice", one) for one in effects.doubled],

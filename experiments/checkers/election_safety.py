@@ -13,7 +13,7 @@ from splitbrain.experiments.recording import Observed, of_kinds
 def election_safety(events: Iterable[Observed], topology: Topology) -> Verdict:
     """At most one node is elected in any term (Raft, figure 3: "Election Safety").
 
-    Sound and complete for what was recorded: it fails exactly if two nodes said that they lead in one term (or
+    Sound and complete for what was recorded: it fails exactly if two nodes reported that they lead in one term (or
     round, for systems that count rounds).
 
     Returns: invalid, with evidence {term: nodes}, if a term has two leaders; unknown if nobody was ever elected,

@@ -1,4 +1,4 @@
-"""Orders at one service, and the events that tell another one of them: one event for each order."""
+"""Orders at one service, and the events that notify another service of them: one event for each order."""
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
@@ -17,7 +17,7 @@ READS, ADDS = ("read",), ("add",)
 def events_told(history: Sequence[Operation]) -> Verdict:
     """In the last read each acknowledged order is there, each order has its event, once, and no event lacks its order.
 
-    Sound and complete for that read, if all that was under way has come to its end by then.
+    Sound and complete for that read, if all orders and events in flight have been handled by then.
     """
     refuse_unknown(history, (READS, ADDS), "events-told")
     seen = last_read(history, *ADDS)
@@ -29,8 +29,10 @@ def events_told(history: Sequence[Operation]) -> Verdict:
         "order-lost": _each(
             "order {} was acknowledged, and is not there", seen.acknowledged, lambda one: not orders[one]
         ),
-        "event-lost": _each("nobody was told of order {}", orders, lambda one: not events[one]),
-        "event-phantom": _each("an event tells of order {}, which is not there", events, lambda one: not orders[one]),
+        "event-lost": _each("order {} has no event", orders, lambda one: not events[one]),
+        "event-phantom": _each(
+            "there is an event for order {}, which does not exist", events, lambda one: not orders[one]
+        ),
         "event-doubled": _each("the event of order {} had its effect twice", events, lambda one: events[one] > 1),
     }
     return verdict_of(found, checked=len(orders), method="the last read")

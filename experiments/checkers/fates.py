@@ -1,4 +1,4 @@
-"""The fate of each write in a history of siblings, as its gets show it; `siblings` has the checkers that use it."""
+"""Finds lost, stale and resurrected writes in a history of siblings. The checkers that use this are in `siblings`."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -25,7 +25,7 @@ class Finding(NamedTuple):
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):
-    """All that a history's gets show."""
+    """The findings from a history's gets."""
 
     reads: int
     last_reads: int

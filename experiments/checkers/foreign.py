@@ -34,10 +34,10 @@ OF_TRANSACTIONS = (
 )  # models whose operations are transactions
 OF_LOGS = "kafka"  # the model whose transactions send records and poll them
 OF_LEVELS = ("list-append", "rw-register", "predicate")  # models that are judged by a level of isolation
-RUNGS = ("consistency", "keeps", "breaks", "ladder", "broken_by", "counts")  # what `--json` says of levels
-SHOWN = 40  # characters of a value that is proposed
+RUNGS = ("consistency", "keeps", "breaks", "ladder", "broken_by", "counts")  # the fields on levels in `--json`
+SHOWN = 40  # most characters of a suggested value
 UNSAID: Any = object()
-"""No initial value was named."""
+"""No initial value was given."""
 
 Invariant = Callable[..., Verdict]
 """history, and `initial` if a value was named -> verdict"""
@@ -90,15 +90,15 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
 
 
 def _arguments(model: str, options: Options) -> dict[str, Any]:
-    """What was said on the command line, as the checker takes it. Raises UnusableModel for a level that it has not."""
-    said = {} if options.initial is UNSAID else {"initial": options.initial}
+    """The command line's options as the checker's arguments. Raises UnusableModel for an unknown level."""
+    given = {} if options.initial is UNSAID else {"initial": options.initial}
     if model in OF_LEVELS:
-        said["clock_bound_ns"] = options.clock_bound_ns
-    return said if options.consistency is None else said | {"consistency": options.consistency}
+        given["clock_bound_ns"] = options.clock_bound_ns
+    return given if options.consistency is None else given | {"consistency": options.consistency}
 
 
 def refuse_transactions(history: Columns, model: str) -> None:
-    """Raises BadOperation for micro-operations, as Elle and Maelstrom's kafka have them, where a model knows none.
+    """Raises BadOperation if a model without transactions gets micro-operations (Elle's, Maelstrom's kafka).
 
     As plain values they would be judged wrongly: several clients poll the same message of a log, but not of a queue.
     """
@@ -154,7 +154,7 @@ def document(verdict: Verdict, model: str, *, operations: int, wall_s: float) ->
 
 def assumed(history: Columns, verdict: Verdict, model: str, options: Options) -> list[str]:
     """The verdict's assumptions that the history does not confirm, with the option that changes each."""
-    notes = [] if history.timed or not len(history) else ["it tells no times: the order of the file counts"]
+    notes = [] if history.timed or not len(history) else ["the history has no times, so the order of the file counts"]
     compares = [code for code, name in enumerate(history.functions) if plain(name) in COMPARES]
     failed = (history.outcome == FAIL) & np.isin(history.function, compares)
     errors = {history.errors[code] for code in np.unique(history.error[failed]).tolist()}
@@ -171,7 +171,7 @@ def _of_initial(history: Columns, verdict: Verdict, model: str) -> list[str]:
     """A note if a value that was read but never written may be the initial one."""
     found = verdict.evidence.get("anomalies", {})
     if not isinstance(found, list):
-        return ["what stands there at first is said by --initial VALUE"] if "never-written" in found else []
+        return ["give the initial value with --initial VALUE"] if "never-written" in found else []
     if not found or not isinstance(model_named(model), KeyValue):
         return []
     read = found[0]["operation"]
@@ -183,9 +183,7 @@ def _of_initial(history: Columns, verdict: Verdict, model: str) -> list[str]:
     value = _as_option(read["result"])
     if len(value) > SHOWN or value != one_line(value):
         return []
-    return [
-        f"objects hold nothing at first; if they hold {value or 'an empty text'}, say --initial {shlex.quote(value)}"
-    ]
+    return [f"objects start empty; if they start with {value or 'an empty text'}, give --initial {shlex.quote(value)}"]
 
 
 def _as_option(value: Any) -> str:

@@ -1,4 +1,4 @@
-"""The functions that a checker knows. Unknown ones are refused: to skip them would make the verdict wrong."""
+"""The functions that a checker knows. Unknown ones are refused: skipping them would make the verdict wrong."""
 
 from collections.abc import Collection, Sequence
 from functools import lru_cache
@@ -23,7 +23,7 @@ def refuse_unknown(
     """Raises UnknownFunction for the first operation whose function the checker does not know.
 
     Args:
-        known: the names of each function, its own first.
+        known: the names of each function, the main name first.
         instead: a model that may know the function, if there is one.
     """
     found = _first_unknown(history, {name for names in known for name in names})

@@ -11,9 +11,9 @@ from splitbrain.experiments.recording import Observed, Recording, of_kinds
 
 
 def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool = True) -> Verdict:
-    """No server's state ever broke a rule that its own code states: see `Actor.check` and `Actor.grows`.
+    """No server's state ever violated an invariant of its own code: see `Actor.check` and `Actor.grows`.
 
-    Some mistakes change no answer: to send entries again that the follower is known to hold costs only time.
+    Some bugs change no answer. For example, resending entries that a follower is known to hold only costs time.
 
     Args:
         looked: whether invariants were checked during the run; only the simulator can.
@@ -22,7 +22,9 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
     """
     if not looked:
         return Verdict(
-            valid="unknown", checked=0, reason="nobody looked: only the simulator can, while the run goes on"
+            valid="unknown",
+            checked=0,
+            reason="invariants were not checked: only the simulator can do that, during the run",
         )
     sentences = [
         f"{topology.name(one.node)}, {one.time_ns / 1e6:.1f} ms{_after(one.event)}: "
@@ -45,7 +47,7 @@ def _after(broken: InvariantBroken) -> str:
 
 
 def _while_promised(run: Recording) -> Sequence[Observed]:
-    """A run's events; after a forced quorum only until the last heal brings back servers that must stay away."""
+    """A run's events. After a forced quorum they end where the final heal restarts servers that must stay down."""
     if not all(any(of_kinds(run.events, kind)) for kind in (InvariantBroken, QuorumForced)):
         return run.events
     starts_ns = (one.time_ns for one in of_kinds(run.events, NodeStarted) if one.time_ns >= run.duration_ns)

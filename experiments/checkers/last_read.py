@@ -1,4 +1,4 @@
-"""The last read of a run, and what was asked for before it."""
+"""The last read of a run, and the operations that it should reflect."""
 
 from collections.abc import Iterable
 from typing import Any, NamedTuple
@@ -7,7 +7,7 @@ from splitbrain.actors.history import Operation
 
 
 class LastRead(NamedTuple):
-    """What clients saw in the end, beside what they had asked for."""
+    """The result of the last read, and the operations that it should reflect."""
 
     result: Any
     asked: list[Operation]
@@ -18,7 +18,7 @@ def last_read(history: Iterable[Operation], asks: str) -> LastRead | None:
     """The successful `read` that began last and shows several values; None if there is none.
 
     Args:
-        asks: the function by which clients ask for what reads show.
+        asks: the function whose effects the reads show.
     """
     asked, last = list[Operation](), None
     for one in history:

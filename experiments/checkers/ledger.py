@@ -16,7 +16,7 @@ FUNCTIONS = ((MOVES,), ("balance",), (PAST,), ("look",))
 
 
 class Told(NamedTuple):
-    """What an answer says of an account."""
+    """The state of an account that one answer reports."""
 
     place: int  # in the history
     operation: Operation
@@ -25,26 +25,26 @@ class Told(NamedTuple):
     at_ns: int
 
     def __str__(self) -> str:
-        return f"{named(self.operation, self.place)} tells {self.cents} cents at version {self.version}"
+        return f"{named(self.operation, self.place)} reports {self.cents} cents at version {self.version}"
 
     def case(self, more: str) -> dict[str, Any]:
-        """It as a case of an anomaly."""
+        """This answer as a case of an anomaly."""
         return {"operation": self.place, "what": f"{self}{more}"}
 
 
 def ledger(history: Sequence[Operation]) -> Verdict:
-    """All answers of an account fit one sequence of movements, each of them there once.
+    """All answers about an account fit one sequence of movements, in which each movement occurs once.
 
-    At each version there is one balance, whoever tells it: who moved the money, who read a snapshot and the events
-    behind it, who asked for a moment of the past, and any read model. It is the one before and what was moved. No
-    account is below 0, and no movement is there that was refused.
+    Each version has one balance, whichever operation reports it: the movement itself, a read of a snapshot and the
+    later events, a query for a past moment, or a read model. That balance is the previous one plus the movement. No
+    account is below 0, and no refused movement is included.
 
-    Sound, for read models too: they may be late. Complete as far as somebody was told both versions, the one before and
-    the one behind a movement.
+    Sound, also for read models, which may lag. Complete for each movement where answers report both the version before
+    it and the version after it.
     """
     refuse_unknown(history, FUNCTIONS, "ledger")
     answers: dict[str, list[Told]] = defaultdict(list)
-    open_moves: dict[str, int] = defaultdict(int)  # that may be there
+    open_moves: dict[str, int] = defaultdict(int)  # movements of unknown outcome
     for place, one in enumerate(history):
         if one.outcome == "ok":
             result: Any = one.result
@@ -52,8 +52,8 @@ def ledger(history: Sequence[Operation]) -> Verdict:
         elif one.outcome == "info" and one.function == MOVES:
             open_moves[one.key] += 1
     found: dict[str, list[Any]] = defaultdict(list)
-    for account, told in answers.items():
-        for kind, case in judged(told, open_moves[account]):
+    for account, of_account in answers.items():
+        for kind, case in judged(of_account, open_moves[account]):
             found[kind].append(case)
     checked = sum(map(len, answers.values()))
     return verdict_of(
@@ -67,8 +67,8 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
     for one in told:
         if known.setdefault(one.version, one[3:]) != one[3:]:
             cents, at_ns = known[one.version]
-            other = cents if cents != one.cents else f"that it is so since {at_ns}, not {one.at_ns}"
-            yield "two-balances", one.case(f", and somebody else was told {other}")
+            other = cents if cents != one.cents else f"that it dates from {at_ns}, not {one.at_ns}"
+            yield "two-balances", one.case(f", and another answer reports {other}")
         if one.cents < 0:
             yield "below-zero", one.case("")
     moves = {one.version: one for one in told if one.operation.function == MOVES}
@@ -90,7 +90,7 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
 
 
 def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Answers that know of a movement before anybody asked for it: its version was another one's then."""
+    """Answers that report a movement's version before that movement began, so another movement had that version."""
     earliest: Told | None = None  # of the answers with this version or a later one
     rest = sorted(told, key=lambda one: one.version)
     for version in sorted(moves, reverse=True):
@@ -104,7 +104,7 @@ def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[st
 
 
 def missed(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Answers about a moment of the past that lack a movement of before it, acknowledged when they were asked for."""
+    """Answers about a past moment that miss an earlier movement which was acknowledged before the query began."""
     for one in told:
         if one.operation.function == PAST:
             result: Any = one.operation.result

@@ -32,7 +32,7 @@ WITHIN_NS = 10_000_000_000
 PAUSES = 2  # a pause between operations counts as waiting if it is no longer than the bound divided by this
 NOTICED = 3  # the bound divided by this is the time to notice a silent server; the rest is for election and answers
 UNSTEADY = (Loss, Flapping)  # some messages of a server still arrive under these
-LET_GO_AT = 1_000  # operations that are held before those that have ended are dropped
+LET_GO_AT = 1_000  # operations held before the ended ones are dropped
 
 
 class Calm(NamedTuple):
@@ -52,44 +52,44 @@ def calm_of(
     events: Iterable[Observed] = (),
     deciders: Sequence[NodeId] | None = None,
 ) -> Calm | str:
-    """The calm at a run's end; or why there is none, in words: the healthy servers are no core of each configuration.
+    """The calm at a run's end, or why there is none. The healthy servers must be a core of each configuration.
 
-    A fault that only the run's end healed lasts through the calm. An operator's command is over at once. A server
-    whose log has rotten does not vote until a leader has brought it up to date, so it is outside the core until then.
+    A fault that only the run's end healed lasts through the calm. An operator's command is over at once. A server whose
+    log is corrupt does not vote until a leader has brought it up to date, so it is outside the core until then.
 
     Args:
         within_ns: the bound that is judged; a leader may take a part of it to notice that a server fell silent.
         events: the run's; changes of members and rotten logs are read from them.
         deciders: the servers that vote before any such change; None: all.
     """
-    start_ns, ailing, began_ns = 0, set[NodeId](), duration_ns
+    start_ns, faulty, began_ns = 0, set[NodeId](), duration_ns
     for fault in faults:
         kind = FAULTS.get(fault.fault)
         lasts = kind is None or not kind.is_momentary
         if lasts and (fault.healed_ns is None or fault.healed_ns >= duration_ns):
-            ailing.update(fault.nodes)
+            faulty.update(fault.nodes)
             start_ns = max(start_ns, fault.injected_ns)
             if kind is None or not issubclass(kind, LinkFault):  # else it still answers sometimes
                 began_ns = min(began_ns, fault.injected_ns)
         else:
             start_ns = max(start_ns, fault.healed_ns if lasts and fault.healed_ns is not None else fault.injected_ns)
-    ailing |= without_a_vote(events, start_ns, duration_ns)
-    ailing &= set(topology.servers)
-    healthy = [node for node in topology.servers if node not in ailing]
+    faulty |= without_a_vote(events, start_ns, duration_ns)
+    faulty &= set(topology.servers)
+    healthy = [node for node in topology.servers if node not in faulty]
     first = Configuration(tuple(topology.servers if deciders is None else deciders))
     noticed_ns = began_ns + within_ns // NOTICED
     for configuration in in_force(
-        events, first, calm_ns=start_ns, duration_ns=duration_ns, noticed_ns=noticed_ns, ailing=ailing
+        events, first, calm_ns=start_ns, duration_ns=duration_ns, noticed_ns=noticed_ns, ailing=faulty
     ):
         if configuration.election(healthy) != "won":
             halves = [half for half in (configuration.voters, configuration.outgoing) if half]
             voters = " and of ".join(map(topology.names, halves))
-            who = f"{topology.names(ailing)} {'ails' if len(ailing) == 1 else 'ail'}"
-            return f"{who} to the end, and the others are no majority of the voters {voters}"
+            who = f"{topology.names(faulty)} {'is' if len(faulty) == 1 else 'are'} faulty"
+            return f"{who} to the end, and the others are not a majority of the voters {voters}"
     blocking = blocking_learners(events, first, healthy, duration_ns=duration_ns)
     if blocking:
         return f"no server may lead: {topology.names(blocking)} can't by its log, and refuses all others"
-    return Calm(start_ns, duration_ns, frozenset(ailing))
+    return Calm(start_ns, duration_ns, frozenset(faulty))
 
 
 def liveness(
@@ -103,11 +103,11 @@ def liveness(
     deciders: Sequence[NodeId] | None = None,
     in_groups: bool = False,
 ) -> Verdict:
-    """Once all faults are over, waiting clients get an answer, to at least one of them, within every `within_ns`.
+    """Once all faults are over, at least one waiting client gets an answer within every `within_ns`.
 
     Args:
-        in_groups: whether each key has a few servers of its own. Then each is judged by itself, and only if no server
-            ails: one may be half of those that hold a key.
+        in_groups: whether each key has a few servers of its own. Then each key is judged separately, and only if no
+            server is faulty: one server may be half of those that hold a key.
 
     Returns: invalid with the longest wait; unknown if the calm is shorter than that, or no client sent an operation.
     """
@@ -120,7 +120,7 @@ def liveness(
         lasted = f"the calm lasted {(calm.end_ns - calm.start_ns) / 1e9:.2f} s, less than {within_ns / 1e9:g} s"
         return Verdict(valid="unknown", checked=0, reason=lasted)
     if in_groups and calm.ailing:
-        reason = f"a group may have lost its majority: to the end there ailed {topology.names(calm.ailing)}"
+        reason = f"a group may have lost its majority: faults lasted to the end on {topology.names(calm.ailing)}"
         return Verdict(valid="unknown", checked=0, reason=reason)
     waits: dict[str, Waits] = defaultdict(lambda: Waits(calm, within_ns // PAUSES))
     for one in history:
@@ -321,7 +321,7 @@ STABLE_LEADER = Checker(
     "stable-leader",
     stable_leader,
     lambda run: (
-        Verdict(valid="unknown", checked=0, reason="the servers share the lead of their groups by themselves")
+        Verdict(valid="unknown", checked=0, reason="the servers balance the leadership of their groups themselves")
         if may_have_groups(run)
         else stable_leader(
             run.events,

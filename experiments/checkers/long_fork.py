@@ -57,7 +57,7 @@ def steps_of(one: Operation) -> Sequence[tuple[str, Any, Any]]:
 
 
 def _forks(reads: list[tuple[int, Operation, frozenset[Any]]]) -> list[dict[str, Any]]:
-    """Sets form a chain iff each, by size, holds the one before."""
+    """Sets form a chain iff, sorted by size, each contains the previous one."""
     ordered = sorted(reads, key=lambda read: (len(read[2]), read[0]))
     cases = []
     for (place, one, seen), (other_place, other, more) in pairwise(ordered):

@@ -25,12 +25,12 @@ def membership(
 ) -> Verdict:
     """At the end every running server knows which others run and which do not; a short suspicion does not count.
 
-    Returns: invalid if one doesn't though the last change (a fault's begin or end, a crash, a start) is past the bound;
-        unknown if it is not so long ago, or no server ever suspected another.
+    Returns: invalid if a server is wrong although the last change (a fault's start or end, a crash, a start) is older
+        than the bound; unknown if it is more recent, or if no server ever suspected another.
     """
     beliefs, running, changes, changed_ns = _followed(events, topology)
     if not changes:
-        return Verdict(valid="unknown", checked=0, reason="nobody was ever taken for anything but alive")
+        return Verdict(valid="unknown", checked=0, reason="no server was ever suspected or declared dead")
     changed_ns = max([changed_ns, *(moment for fault in faults for moment in _moments(fault))])
     wrong = [
         f"{topology.name(observer)} takes {topology.name(node)} for {belief}"
@@ -79,7 +79,7 @@ class Detections(NamedTuple):
 
     doubts_ns: list[int]  # for each crash: the time until the first server suspected the crashed one
     deaths_ns: list[int]  # for each crash and each other server that ran until it knew: the time until it did
-    false_deaths: int  # how often a server took a running one for dead
+    false_deaths: int  # how often a server declared a running one dead
 
 
 def detections(events: Iterable[Observed]) -> Detections:

@@ -17,8 +17,8 @@ OTHERS = (*functions.WRITES, *functions.APPENDS, *functions.COMPARES, "add")
 def monotonic(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """The value that reads of a key return never gets smaller, in real time and within each process.
 
-    Sound and complete for that property: a case for each read that returned less than one that had ended before.
-    Nothing is smaller than any value.
+    Sound and complete for that property: a case for each read that returned less than one that had ended before. None
+    counts as smaller than any value.
     """
     functions.refuse_unknown(history, (READS, OTHERS), "monotonic")
     fallen: list[dict[str, Any]] = []

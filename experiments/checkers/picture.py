@@ -108,14 +108,14 @@ def label(one: Mapping[str, Any]) -> str:
     """An operation's function with its argument or result, shortened."""
     value, result, outcome = one["value"], one["result"], one["outcome"]
     if outcome == "fail":
-        told = f" {_short(value)} failed"
+        detail = f" {_short(value)} failed"
     elif outcome == "info" or one["return_ns"] is None:
-        told = f" {_short(value)} ?" if value is not None else " ?"
+        detail = f" {_short(value)} ?" if value is not None else " ?"
     elif value is None or (result is not None and one["function"] in ("read", "get", "txn", "dequeue", "pop")):
-        told = f" {_short(result)}"
+        detail = f" {_short(result)}"
     else:
-        told = f" {_short(value)}"
-    return one_line(f"{one['function']}{told}")
+        detail = f" {_short(value)}"
+    return one_line(f"{one['function']}{detail}")
 
 
 def _short(value: Any) -> str:

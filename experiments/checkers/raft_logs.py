@@ -50,7 +50,7 @@ class Committed:
     """The committed entries by position (index - 1), as they were first reported."""
 
     def __init__(self, recent: int = RECENT) -> None:
-        self.length = 0  # as `len` tells it, for those who ask a million times
+        self.length = 0  # the same as `len`, but faster on the hot path
         self._at_least = recent
         self._recent: list[Record] = []
         self._entries: list[EntryName] = []  # of `_recent`, to be compared all at once
@@ -128,7 +128,7 @@ class NodeLog:
         return self[len(self) - 1][0] if len(self) else 0
 
     def cut(self, length: int) -> None:
-        """Keep so many entries."""
+        """Truncate the log to this length."""
         del self.own[max(0, length - self.shared) :]
         self.shared = min(self.shared, length)
 

@@ -1,4 +1,4 @@
-"""The order in which a Raft's events are judged: the commits of a snapshot's entries come before the snapshot.
+"""The order in which Raft events are judged: the commits of a snapshot's entries come before the snapshot.
 
 A snapshot may be recorded before any node has reported its entries as committed, since the sender may still be writing
 to its disk. Then the receiver's events wait: only each node's own order matters.
@@ -16,11 +16,11 @@ from splitbrain.experiments.recording import Observed
 
 
 class InTurn(ABC):
-    """Hands on each event in its turn."""
+    """Passes events to `go_on` in the order in which they can be judged."""
 
     def __init__(self) -> None:
         self.survivors: set[int] | None = None  # a forced quorum and its followers so far; None: none was forced
-        self.forced_term = 0  # the latest term in which a server obeyed
+        self.forced_term = 0  # the latest term in which a server accepted a forced quorum
         self.terms: dict[int, int] = {}
         self.obeyed: set[tuple[int, int]] = set()  # which node has begun which term by a forced quorum
         self.early: dict[int, list[Observed]] = {}  # by node: a snapshot whose commits are unreported, and later events
@@ -31,11 +31,11 @@ class InTurn(ABC):
 
     @abstractmethod
     def stands(self, node: int, change: Compacted) -> bool:
-        """Whether a log has the entry after which it is to begin."""
+        """Whether the node's log already has the last entry of this snapshot."""
 
     @abstractmethod
     def go_on(self, node: int, event: Event) -> None:
-        """Take an event in its turn."""
+        """Judge an event whose turn has come."""
 
     @abstractmethod
     def begin_anew(self) -> None:
@@ -46,7 +46,7 @@ class InTurn(ABC):
         return self.survivors is None or node in self.survivors
 
     def hand_on(self, node: int, event: Event) -> None:
-        """Take an event in its turn, and update which servers are judged."""
+        """Update which servers are judged, then pass the event to `go_on`."""
         if isinstance(event, RoleChanged):
             self.terms[node] = event.term
             if event.role == "leader" and self.survivors is not None and node not in self.survivors:

@@ -17,7 +17,7 @@ BEGINNING: Place = (0, 0)
 
 
 def without_a_vote(events: Iterable[Observed], calm_ns: int, end_ns: int) -> set[NodeId]:
-    """Servers that found their logs rotten and did not have them back when the calm began: see `RaftBase.regain`."""
+    """Servers that found their log corrupt and had not restored it when the calm began: see `RaftBase.regain`."""
     if not any(of_kinds(events, LogRotten)):
         return set()  # as in most runs; their commits need not be read
     terms: dict[NodeId, int] = {}
@@ -60,7 +60,7 @@ def in_force(
     """
     if not any(of_kinds(events, MembersChanged)):
         return [first]  # as in most runs; their logs need not be read
-    seen_ns: dict[Place, int] = {}  # when it first stood in any log
+    seen_ns: dict[Place, int] = {}  # when it first appeared in any log
     logs = defaultdict[NodeId, RecordedLog](lambda: RecordedLog(first))
     committed = {BEGINNING: first}
     cut: dict[Place, Configuration] = {}  # in the calm
@@ -87,13 +87,13 @@ def in_force(
     ]
 
 
-def _takes_away_too_many(before: Configuration, after: Configuration, ailing: Collection[NodeId]) -> bool:
+def _takes_away_too_many(before: Configuration, after: Configuration, faulty: Collection[NodeId]) -> bool:
     """Whether the remaining old voters can't decide, even if all new ones answer.
 
     An operator that removes all healthy servers causes this outage, with correct code too.
     """
     voting = {*before.voters, *before.outgoing}
-    answering = {node for node in after.members if node not in ailing or node not in voting}
+    answering = {node for node in after.members if node not in faulty or node not in voting}
     return after.election(answering) != "won"
 
 
@@ -137,7 +137,7 @@ class RecordedLog:
             self.runs.append((self.length, term))
 
     def holds(self, end: Compacted) -> bool:
-        """Whether the last entry of a snapshot stands in this log, and so all before it."""
+        """Whether this log has the last entry of a snapshot, and so all entries before it."""
         if end.index > self.length:
             return False
         return end.term == next(term for begin, term in reversed(self.runs) if begin <= end.index)

@@ -38,7 +38,7 @@ PROPERTIES = (
 
 
 quick_follow = None if os.environ.get("SPLITBRAIN_PURE") else compiled(f"{__package__}.quick_replay.follow")
-"""`Replay.follow`, compiled (`quick_replay.pyx`), if it is."""
+"""The compiled `Replay.follow` (`quick_replay.pyx`), or None."""
 
 
 def raft_safety(events: Iterable[Observed], topology: Topology, *, recent: int = RECENT) -> Verdict:
@@ -128,7 +128,7 @@ class Replay(InTurn):
                 handle = handlers[kind]
                 if handle is None or self.early:
                     self.take(Observed(time_ns, node, event))
-                else:  # as `take` does it where nothing waits
+                else:  # a shortcut for `take` when no events wait
                     handle(node, event)
 
     def verdict(self) -> Verdict:
@@ -199,14 +199,14 @@ class Replay(InTurn):
             if first is None:
                 placed[place] = Placed(entry, before, node)
             elif first.entry == entry and first.before == before:
-                entry = first.entry  # one object for all logs, of millions
+                entry = first.entry  # share one object among all logs; there are millions
             elif self.is_judged(node):
                 self.mismatch(index, first, Placed(entry, before, node))
             own.append(entry)
             before = entry[0]
 
     def cut(self, node: int, length: int) -> bool:
-        """Keep so many entries of a log; false if it has fewer, so that the recording has a hole."""
+        """Truncate a node's log to this length. False if it is shorter, which means that the recording has a hole."""
         log = self.logs[node]
         if length > len(log):
             self.hole = self.hole or f"{self.name(node)}'s log skips from {len(log)} to {length}"
@@ -340,7 +340,7 @@ class Replay(InTurn):
         self.leaders.clear()
 
     def judge_leaders(self) -> None:
-        """Leader completeness: what was committed in earlier terms stands in the log of each new leader.
+        """Leader completeness: the log of each new leader has all entries committed in earlier terms.
 
         When the commit became known plays no part: an entry of term 3 that a majority holds is in the log of the
         leader of term 4, even if the old leader counts the answers later than that election.

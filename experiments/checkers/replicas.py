@@ -29,7 +29,7 @@ def final_state(events: Iterable[Observed]) -> Final:
     """Follow `Held` events; a node that stops holds nothing until it reports again what its disk kept."""
     holds: dict[str, dict[NodeId, Held]] = defaultdict(dict)
     changed_ns = replicas = 0
-    members: int | None = None  # of the ring that was taken up last
+    members: int | None = None  # of the ring that was adopted last
     for observed in of_kinds(events, Held, NodeStopped, Configured, Owned):
         event = observed.event
         if isinstance(event, Held):
@@ -81,7 +81,7 @@ def replicas_agree(
     """
     final = final_state(events)
     if not final.holds:
-        return Verdict(valid="unknown", checked=0, reason="no replica told what it holds")
+        return Verdict(valid="unknown", checked=0, reason="no replica reported what it holds")
     disturbed_ns = last_disturbance_ns(history, faults)
     wrong = {key: why for key, held in sorted(final.holds.items()) if (why := _wrong(held, final.replicas, topology))}
     checked = len(final.holds)

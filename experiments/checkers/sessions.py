@@ -3,11 +3,11 @@
 Source: Terry, Demers, Petersen, Spreitzer, Theimer and Welch, "Session guarantees for weakly consistent replicated
 data", PDIS 1994.
 
-Each process has a view of its own: an order of the versions of a key in which the writes of every session stand in
-that session's order (and the items of a list in the list's). A guarantee is violated iff some process has no view in
-which the versions that it met only go forward. So PRAM implies these guarantees, and causal consistency all of them. A
-store may order concurrent writes of different sessions in any way, and the times of operations play no part
-(`staleness` is about those).
+Each process has a view of its own: an order of the versions of a key in which the writes of every session are in that
+session's order (and the items of a list in the list's). A guarantee is violated iff some process has no view in which
+the versions that it saw only go forward. So PRAM implies these guarantees, and causal consistency all of them. A store
+may order concurrent writes of different sessions in any way, and the times of operations play no part (`staleness` is
+about those).
 """
 
 from collections import defaultdict
@@ -26,11 +26,11 @@ METHOD = "cycles in what each process met of a key"
 
 
 class Edge(NamedTuple):
-    """One version is not newer than another, because a session met them in this order."""
+    """One version is not newer than another, because a session saw them in this order."""
 
     older: Version
     newer: Version
-    first: int  # place of the operation that met `older`
+    first: int  # place of the operation that saw `older`
     second: int
     guarantee: str
 
@@ -156,7 +156,7 @@ def _unwritten(accessed: Accesses) -> list[dict[str, Any]]:
 
 
 def why_unknown(accessed: Accesses, tested: bool, nothing: str) -> str:
-    """Why a history without violations has not passed all the same; empty if it has."""
+    """Why a history without violations still gets unknown; empty if it is valid."""
     if accessed.unclear:
         key, why = next(iter(sorted(accessed.unclear.items())))
         return f"{len(accessed.unclear)} keys can't be judged; {key or 'the only one'}: {why}"
@@ -255,7 +255,7 @@ def _cycle(edges: Sequence[Edge], base: Graph, *, needs_writers: bool) -> list[E
 
 
 def _path(graph: Graph, begin: Version, end: Version) -> list[Edge]:
-    """A shortest way from one version to another of its component."""
+    """A shortest path between two versions of one component."""
     came: dict[Version, Edge] = {}
     queue = [begin]
     for version in queue:

@@ -21,7 +21,7 @@ QUANTILES = (0.5, 0.9, 0.99, 0.999)
 
 
 class Stale(NamedTuple):
-    """The least that one read was behind."""
+    """A lower bound of the staleness of one read."""
 
     read: Step
     age_ns: int  # how long before the read a newer version had certainly been written; 0: not stale
@@ -106,7 +106,7 @@ def _first_return(ended: Sequence[tuple[int | None, int]], since_ns: int) -> int
 
 
 def quantiles(values: Sequence[float]) -> dict[str, float]:
-    """p50, p90, p99, p99.9 and max of a distribution; empty if it is."""
+    """p50, p90, p99, p99.9 and max of the values; empty if there are none."""
     if not values:
         return {}
     ordered = sorted(values)

@@ -1,4 +1,4 @@
-"""Whether the streams of an event store keep what was appended, each event at its place."""
+"""Checks that the streams of an event store keep every appended event at its version."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
@@ -19,15 +19,15 @@ Case: TypeAlias = tuple[str, dict[str, Any]]
 def streams(history: Sequence[Operation]) -> Verdict:
     """Each stream is one sequence without gaps, and so are the events of all streams together.
 
-    All who read a version of a stream see the same event there, and it has one writer: of two appends that expect the
-    same version one is refused. No event is there whose append was refused.
+    All readers of a version of a stream see the same event. Each version has one writer: of two appends that expect the
+    same version, one is refused. No event of a refused append is stored.
 
-    Sound: no two events of a store have the same time unless they were appended together, which the store sees to.
-    Complete for the events that were read, and for writers who were told the same version.
+    Sound, because the store gives two events the same time only if they were appended together. Complete for the events
+    that were read, and for appends that were acknowledged with the same version.
     """
     refuse_unknown(history, (APPENDS, *READS), "streams")
     found: dict[str, list[Any]] = defaultdict(list)
-    seen: dict[Any, Any] = {}  # (stream, version) or a position -> (time, what stands there)
+    seen: dict[Any, Any] = {}  # (stream, version) or a position -> (time, the event there)
     wanted = {
         (one.key, *event) for one in history if one.function in APPENDS and one.outcome != "fail" for event in told(one)
     }
@@ -54,25 +54,25 @@ def streams(history: Sequence[Operation]) -> Verdict:
 
 
 def told(append: Operation) -> list[tuple[Any, Any]]:
-    """(kind, data) of the events that somebody wants to append, as he writes them."""
+    """(kind, data) of the events in an append request."""
     asked = append_in(append.value)
     return list(zip(asked.kinds, asked.data, strict=True)) if asked else []
 
 
 def request_of(place: int, append: Operation) -> Any:
-    """What an append serves: copies of it may have expected other versions."""
+    """The request that an append belongs to. Retries of one request may expect different versions."""
     asked = append_in(append.value)
     return (append.key, asked.name) if asked and asked.name else place
 
 
 def hoped_for(append: Operation) -> int | None:
-    """The version that it leads to, if it is carried out; None if it expects no version."""
+    """The version after this append, if it succeeds; None if it expects no version."""
     asked = append_in(append.value)
     return asked.expected + len(asked.kinds) if asked and asked.expected is not None else None
 
 
 def acknowledged(seen: dict[Any, Any], led_to: set[Any], append: Operation) -> Iterator[tuple[str, str]]:
-    """What is wrong with the version that a writer was told, as (anomaly, words)."""
+    """What is wrong with the version that an append returned, as (anomaly, description)."""
     result: Any = append.result
     version, at_ns, refused = result[:3]
     if refused or not told(append):
@@ -83,9 +83,10 @@ def acknowledged(seen: dict[Any, Any], led_to: set[Any], append: Operation) -> I
 
 
 def taken_for_copies(history: Sequence[Operation]) -> Iterator[tuple[int, Operation]]:
-    """Appends that were told the version to which another request's events have led: their own are not there.
+    """Appends that were acknowledged with the version of another request, so that their own events are missing.
 
-    If a request had a copy without events it may have come to nothing, and its version is another one's by right.
+    Requests of which one copy had no events are left out: they may have appended nothing, and then rightly return
+    another request's version.
     """
     appends = [(place, one, request_of(place, one)) for place, one in enumerate(history) if one.function in APPENDS]
     without_events = {request for _, one, request in appends if not told(one)}
@@ -117,7 +118,7 @@ def page(seen: dict[Any, Any], wanted: set[tuple[Any, ...]], read: Operation) ->
 
 
 def at(seen: dict[Any, Any], place: Any, at_ns: int, event: Any) -> Iterator[tuple[str, str]]:
-    """Note the event at a place, of which a writer knows the time alone; another one there is an anomaly."""
+    """Record the event at a place; a different one there is an anomaly. An append supplies only the time."""
     before_ns, known = seen.get(place, (at_ns, None))
     if before_ns != at_ns or (event is not None and known not in (None, event)):
         where = f"position {place}" if isinstance(place, int) else f"version {place[1]} of {place[0]}"

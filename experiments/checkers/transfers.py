@@ -1,4 +1,4 @@
-"""Transfers between accounts at several places: each is there as a whole or not at all, at any time or in the end."""
+"""Transfers between accounts at several services are atomic, either in every read or in the end."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
@@ -17,7 +17,7 @@ MOST_OUTCOMES = 100_000  # of the transfers of one customer that were not answer
 UNREAD = "nobody read the accounts"
 TOO_SOON = "every last read came while something was under way; let the run end with seconds that only read (settle)"
 SETTLE_NS = 1_000_000_000
-"""The time after which a transfer that was given up has come to its end, if there are no faults any more."""
+"""The time within which an abandoned transfer ends, once there are no more faults."""
 
 Accounts: TypeAlias = tuple[str, ...]
 """The accounts of a customer, in order."""
@@ -40,7 +40,7 @@ class Read(NamedTuple):
         return sum(self.balances.values()) != FIRST_BALANCE * len(self.balances)
 
     def finding(self, what: str = "") -> dict[str, Any]:
-        """It as a case of an anomaly."""
+        """This read as a case of an anomaly."""
         return {"operation": self.place, "what": f"{self}{what}"}
 
 
@@ -62,8 +62,8 @@ def transfers_kept(history: Sequence[Operation]) -> Verdict:
     """The last read of a customer's accounts has each transfer that was acknowledged, once, and none that has failed.
 
     A transfer without an answer may have been carried out, as a whole. No account is ever below 0. A last read does not
-    count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless what
-    was given up takes longer to come to its end.
+    count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless an
+    abandoned transfer takes longer to end.
     """
     refuse_unknown(history, (READS, MOVES), "transfers-kept")
     reads = reads_of(history)
@@ -94,7 +94,7 @@ def transfers_kept(history: Sequence[Operation]) -> Verdict:
 
 
 def _meets(transfer: Operation, read: Read) -> bool:
-    """Whether a read may show a transfer half way, or before a part of it is taken back."""
+    """Whether a read may show a transfer half done, or before a part of it is undone."""
     end_ns = transfer.invoke_ns if transfer.return_ns is None else transfer.return_ns
     if transfer.outcome == "info":
         end_ns += SETTLE_NS
@@ -102,7 +102,7 @@ def _meets(transfer: Operation, read: Read) -> bool:
 
 
 def reads_of(history: Iterable[Operation]) -> list[Read]:
-    """The reads that were answered with accounts; a system that knows none has others."""
+    """The reads that returned accounts. A system without accounts returns something else."""
     return [
         Read(place, one, _mapping(one.result))
         for place, one in enumerate(history)
@@ -127,7 +127,7 @@ def outcomes(accounts: Accounts, moves: Iterable[Operation], read: Read) -> set[
             else:
                 open_ones.append(changes)
     possible = {certain}
-    for changes in open_ones:  # last, for each may double what is possible
+    for changes in open_ones:  # last, because each may double the set
         possible |= {tuple(map(add, balances, changes)) for balances in possible}
         if len(possible) > MOST_OUTCOMES:
             return None

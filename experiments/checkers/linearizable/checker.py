@@ -1,4 +1,4 @@
-"""Is a history linearizable? Split by key, decide each by the method that suits it, say what can't be ordered."""
+"""The linearizability checker: splits a history by key, decides each key, and explains what can't be ordered."""
 
 import time
 from collections.abc import Callable, Sequence
@@ -19,9 +19,9 @@ from splitbrain.experiments.checkers.picture import text_picture
 from splitbrain.experiments.checkers.verdict import Verdict
 
 TIMEOUT_S = 60.0
-CONFIGURATIONS = 2_000_000  # a key; about 250 bytes each
+CONFIGURATIONS = 2_000_000  # per key; about 250 bytes each
 ANOMALIES_LISTED = 10
-EXPLAINING_S = 10.0  # for the shortest failing prefix of a key, or as long as there was for judging
+EXPLAINING_S = 10.0  # to find a key's shortest failing prefix; at most the time left for judging
 SOON_S = 0.1
 SEARCH = "Wing-Gong search with Lowe's memoisation, just in time, key by key"
 ZONES = "zones of unique writes (Gibbons and Korach)"
@@ -29,7 +29,7 @@ NOTHING_TESTED = "no operation has a known outcome, so nothing was tested"
 
 
 class Anomaly(NamedTuple):
-    """A key that is not linearizable, and its facts for programs, `explanation` among them."""
+    """A key that is not linearizable, with machine-readable facts that include `explanation`."""
 
     key: str
     found_ns: int  # when the operation that shows it returned
@@ -51,21 +51,22 @@ def linearizable(
     Linearizability (Herlihy and Wing, TOPLAS 12(3), 1990) is local: the history is linearizable iff that of each key
     is. Operations of one process are ordered; others only if one's interval ended before the other's began, each
     widened by the clock bound on both sides. An info may take effect at any later time or never; a fail is left out,
-    unless it is an answer of the state (`answered` in `splitbrain.actors.errors`), which is held against the model.
+    unless it is an answer of the state (`answered` in `splitbrain.actors.errors`), which is checked against the model.
 
     Keys that are only read and written, each value once, are decided by their zones in O(n log n); others by search.
 
-    Sound: an invalid history has no such order under any clocks within the bound. Complete if the bound is 0: a
-    valid one has an order; else what only differs within the bound is let pass. Limits give unknown.
+    Sound: an invalid history has no such order under any clocks within the bound. Complete if the bound is 0: a valid
+    history has an order. With a larger bound, differences within it are accepted. A limit that is reached gives
+    unknown.
 
     Args:
         history: operations in order of invocation.
         model: a name in MODELS, `path/to/file.py:ClassName`, or a model.
-        timeout_s: for all keys together; what a quick key leaves over goes to the others.
+        timeout_s: for all keys together; time that one key does not use goes to the others.
         clock_bound_ns: how far a host's clock may be off the common time.
         configurations: how many the search may hold at once, which bounds its memory.
-        name: client node -> its name in sentences.
-        called: what sentences call the model, if it has no name.
+        name: client node -> its name in explanations.
+        called: the model's name in explanations, if it has none of its own.
 
     Returns: invalid with the operations that can't be ordered; unknown if a limit was met or nothing has an outcome.
     Raises: ValueError if there is no such model, or it does not understand an operation.
@@ -79,7 +80,7 @@ def linearizable(
 
 
 class Part(NamedTuple):
-    """What was found out about some keys of a history."""
+    """The result for some keys of a history."""
 
     checked: int  # operations
     tested: bool  # whether any has a known outcome
@@ -117,7 +118,7 @@ def judge_part(columns: Columns, rules: Model, bound_ns: int, limits: Limits, na
 
 
 def check_functions(model: Model, history: Columns, named: str) -> None:
-    """Raises UnknownFunction for the first operation that the model has no word for."""
+    """Raises UnknownFunction for the first operation whose function the model does not know."""
     unknown = [code for code, function in enumerate(history.functions) if not model.known(function)]
     rows = np.flatnonzero(np.isin(history.function, unknown))
     if len(rows):
@@ -125,14 +126,14 @@ def check_functions(model: Model, history: Columns, named: str) -> None:
 
 
 def check_function(model: Model, function: str, place: int, named: str) -> None:
-    """Raises UnknownFunction if the model has no word for the function of the operation at this place."""
+    """Raises UnknownFunction if the model does not know the function of the operation at this place."""
     if not model.known(function):
         known = ", ".join(model.functions)
         raise UnknownFunction(f"model {named} knows {known}, but no {function!r}", place=place)
 
 
 def zones_of(history: Columns, model: Model, bound_ns: int) -> Zones:
-    """What zones can decide: keys of a store or register."""
+    """Decide by zones what they can decide: keys of a store or register."""
     if not isinstance(model, KeyValue):
         return Zones(frozenset(), [], frozenset())
     return zones(history, initial=model.reads_at_first, bound_ns=bound_ns)

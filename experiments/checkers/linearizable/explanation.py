@@ -16,7 +16,7 @@ ASKING = ("read", "dequeue", "pop", "txn")  # functions whose result matters mor
 
 
 class Naming(NamedTuple):
-    """How sentences call operations: by client node, function, place in the history, process and time."""
+    """How explanations name operations: by client node, function, place in the history, process and time."""
 
     name: Callable[[NodeId], str] | None = None
     timed: bool = True  # whether times are ns; else they count events
@@ -86,7 +86,7 @@ def precedes(first: Placed, second: Placed, history: ObjectHistory) -> bool:
 
 
 def window(history: ObjectHistory, stuck: Placed) -> list[Placed]:
-    """The failing window: what ran beside `stuck`, and the last that it had to follow.
+    """The failing window: the operations concurrent with `stuck`, and the last ones that precede it.
 
     Those that returned before it can be ordered without it. Order of invocation; `stuck` is always among them.
     """
@@ -156,7 +156,7 @@ def left_by(operation: Placed) -> Any:
 
 
 def _never_or_stale(history: ObjectHistory, stuck: Placed, naming: Naming, start: Any) -> str | None:
-    """A value that nothing had written by then, or nothing again after something else had stood there."""
+    """Explain a value that was never written by then, or that was replaced and not written again."""
     everything, found = (*history.definite, *history.unknown), found_by(stuck)
     appended = any(one.function == "append" for one in everything)
     if isinstance(found, tuple) or (appended and (found is None or isinstance(found, str))):
@@ -234,7 +234,7 @@ def _unknown(operation: Placed, naming: Naming) -> str:
 
 
 def show(value: Any) -> str:
-    """A value in a sentence: as JSON would have it, long ones cut in the middle."""
+    """A value as text, much like JSON. Long values are cut in the middle."""
     if value is UNSEEN:
         text = "another value than it expected"
     elif value is None:

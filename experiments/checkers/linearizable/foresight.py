@@ -21,12 +21,12 @@ class Foresight:
             self.unknown[model.gives(operation)] |= 1 << number
 
     def lift(self, number: int) -> None:
-        """This one takes effect."""
+        """Count this operation as having taken effect."""
         self.needed[self.needs[number]] -= 1
         self.given[self.gives[number]] -= 1
 
     def put_back(self, number: int) -> None:
-        """It does not after all."""
+        """Undo `lift`."""
         self.needed[self.needs[number]] += 1
         self.given[self.gives[number]] += 1
 

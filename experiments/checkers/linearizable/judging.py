@@ -1,4 +1,4 @@
-"""Decide object after object: large histories on several processors, and timed-out objects again if time is left."""
+"""Decides all objects: large histories on several processors, and timed-out objects again if time is left."""
 
 import sys
 import time
@@ -18,7 +18,7 @@ WORTHWHILE = 20_000  # operations: with fewer, starting processes takes longer t
 
 
 class Judged(NamedTuple):
-    """One object with what was found out about it."""
+    """One object and its result."""
 
     history: ObjectHistory
     finding: Finding
@@ -45,7 +45,7 @@ def judge_objects(objects: Sequence[ObjectHistory], model: Model, limits: Limits
 
 
 class SearchTask(NamedTuple):
-    """What a process is sent to do."""
+    """A task for a worker process."""
 
     number: int  # of the object
     share_s: float
@@ -60,7 +60,7 @@ class _Serial:
         self.model = model
 
     def __call__(self, waiting: Sequence[int], share_s: float, limits: Limits) -> Iterator[tuple[int, Finding]]:
-        """Search those in turn; what a quick one leaves of its share goes to the others."""
+        """Search these objects in turn. Time that one does not use goes to the others."""
         end_s = time.monotonic() + share_s * len(waiting)
         for done, number in enumerate(waiting):
             now_s = time.monotonic()
@@ -70,7 +70,7 @@ class _Serial:
 
 
 class _Parallel:
-    """Searches on all processors, by processes that this one forks and that inherit what they search."""
+    """Searches on all processors, in forked processes that inherit the histories."""
 
     def __init__(self, workers: "Workers[SearchTask]") -> None:
         self.workers = workers
@@ -84,7 +84,7 @@ class _Parallel:
 
 @contextmanager
 def _searcher(objects: Sequence[ObjectHistory], model: Model) -> Iterator[tuple[_Serial | _Parallel, int]]:
-    """What searches, and on how many processors.
+    """The search function, and the number of processors that it uses.
 
     Forks only where that is safe: not beside Ray's threads.
     """
@@ -114,7 +114,7 @@ def _started(objects: Sequence[ObjectHistory], model: Model, count: int) -> "Wor
         try:
             return search(objects[task.number], model, task.limits._replace(deadline_s=deadline_s))
         except MemoryError:
-            return Finding(None, 0, "memory was not enough for its search")
+            return Finding(None, 0, "its search ran out of memory")
 
     try:
         return Workers(search_one, count)

@@ -1,4 +1,4 @@
-"""The linearizability of a history that is too long to hold: some keys at a time, and a large key window by window."""
+"""Linearizability of a history that does not fit in memory: a few keys at a time, and a large key window by window."""
 
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -29,8 +29,8 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.long_history import HELD, LongHistory, Piece
 
 TIMEOUT_S = 60.0
-US_AN_OPERATION = 500  # that a long history is given on top
-BYTES_AN_OPERATION = 1_500  # that a search needs which must hold a whole key
+US_AN_OPERATION = 500  # extra time for a long history
+BYTES_AN_OPERATION = 1_500  # memory of a search that must hold a whole key
 OPEN = "(outcome = 'info' OR return_ns IS NULL)"
 
 
@@ -39,8 +39,8 @@ def linearizable_long(
 ) -> Verdict:
     """See `linearizable`, whose verdict this is; operations are numbered by their places in the whole history.
 
-    What is held is as many keys as have HELD operations together. A larger key of a store without appends is judged in
-    windows; one of another kind needs all of its operations at once, and is undecided if they don't fit into memory.
+    Keys are loaded in batches of up to HELD operations. A larger key of a store without appends is judged in windows.
+    Any other large key needs all its operations at once, and is undecided if they don't fit into memory.
 
     Raises: as `linearizable`.
     """
@@ -61,7 +61,7 @@ def linearizable_long(
 
 
 def _judge_whole(piece: Piece, rules: Model, bound_ns: int, *, limits: Limits, naming: Naming) -> Part:
-    """Judge keys that may be held."""
+    """Judge keys that are small enough to load."""
     fields = piece.fields(FIELDS)
     columns = columns_from(fields, places=fields["place"])
     del fields  # the columns hold the same in a tenth of the memory
@@ -69,7 +69,7 @@ def _judge_whole(piece: Piece, rules: Model, bound_ns: int, *, limits: Limits, n
 
 
 def _judge_large(piece: Piece, rules: Model, bound_ns: int, *, limits: Limits, naming: Naming) -> Part:
-    """Judge a key that may not be held: in windows, or as a whole if nothing else is possible."""
+    """Judge a large key: in windows, or as a whole if windows don't apply."""
     key = LargeKey(piece, rules, bound_ns)
     if isinstance(rules, KeyValue) and not key.appends():
         return _judge_in_windows(key, rules, limits, naming)
@@ -83,12 +83,12 @@ def _judge_large(piece: Piece, rules: Model, bound_ns: int, *, limits: Limits, n
 
 
 def may_hold() -> int:
-    """How many operations may be searched at once where there is no other way: more than are held at other times."""
+    """How many operations may be searched at once if there is no other way; at least HELD."""
     return max(HELD, may_take_mb() * 1_000_000 // BYTES_AN_OPERATION)
 
 
 class LargeKey:
-    """A key of a long history, read as the model is to be asked."""
+    """A key of a long history, read in the model's terms."""
 
     def __init__(self, piece: Piece, rules: Model, bound_ns: int) -> None:
         self.piece = piece
@@ -135,7 +135,7 @@ def _judge_in_windows(key: LargeKey, rules: KeyValue, limits: Limits, naming: Na
 
 
 def _explained(key: LargeKey, rules: KeyValue, cut: Cut, place: int, *, naming: Naming) -> list[Anomaly]:
-    """Why no order exists from a settled cut on: by all that came before if that may be held, else from the cut on."""
+    """Explain why no order exists after a settled cut: from the whole prefix if that fits, else from the cut."""
     limits = Limits(time.monotonic() + EXPLAINING_S, CONFIGURATIONS)
     most = may_hold()
     before = key.until(place, most + 1)

@@ -25,7 +25,7 @@ def windows(invoke_ns: Sequence[int], return_ns: Sequence[int]) -> list[int]:
 
 
 class Memory:
-    """Configurations seen, and for each the masks of unknown operations that had taken effect; none holds another."""
+    """The configurations seen. Each has the masks of unknown operations that took effect; no mask contains another."""
 
     def __init__(self, window_of: Sequence[int]) -> None:
         self.held = 0  # configurations remembered

@@ -1,4 +1,4 @@
-"""The history of each object: linearizability is local, so that one after another can be judged (Herlihy and Wing)."""
+"""The history of each object. Linearizability is local, so objects can be judged one by one (Herlihy and Wing)."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
@@ -11,7 +11,7 @@ from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
 
 
 class Placed(Operation, frozen=True, gc=False, kw_only=True):
-    """An operation with its place in the whole history, which settles who came first within a process.
+    """An operation with its place in the whole history, which decides the order within a process.
 
     `function` and `value` are in the model's terms; `asked` and `given` are those of the history.
     """
@@ -26,7 +26,7 @@ class ObjectHistory(NamedTuple):
 
     key: str
     definite: Sequence[Placed]  # ok, or a fail that is an answer of the state; in order of invocation
-    unknown: Sequence[Placed]  # at any time after the invoke, or never; taken as info, whatever they say
+    unknown: Sequence[Placed]  # take effect any time after the invoke, or never; always treated as info
     bound_ns: int = 0  # each interval is widened by this on either side
 
 
@@ -67,7 +67,7 @@ def object_history(
 
 
 def is_answer(operation: Operation) -> bool:
-    """Whether a failed operation shows the state that it found. What a service refuses in its own words does not."""
+    """Whether a failed operation shows the state that it found. Errors that a service defines itself do not."""
     if operation.outcome != "fail":
         return False
     meaning = ERRORS.get(operation.error or "")

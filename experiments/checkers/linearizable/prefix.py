@@ -1,4 +1,4 @@
-"""How far a history that is not linearizable can be ordered."""
+"""Finds the shortest prefix of a history that is not linearizable."""
 
 from bisect import bisect_left
 from collections.abc import Sequence
@@ -51,10 +51,10 @@ def _prefix(history: ObjectHistory, by_return: Sequence[Placed], length: int) ->
 def shortest_prefix_that_clashes(
     history: Columns, key: int, model: Model, bound_ns: int, limits: Limits
 ) -> tuple[ObjectHistory, Placed]:
-    """The same for a key that zones have condemned, with no more operations than show it: two values and their writes.
+    """The shortest failing prefix of a key that zones found invalid, reduced to two values and their writes.
 
-    Where what comes before clashes too, but only by the order in which a process's operations touch, a search finds the
-    prefix: zones can't tell.
+    If an earlier prefix clashes only by the order of a process's operations that touch in time, zones can't decide it,
+    and a search finds the prefix.
 
     Args:
         key: a place in `history.keys`.

@@ -14,7 +14,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.workloads import WORKLOADS
 
-MODEL = "kv"  # of a workload that the table does not know by this name
+MODEL = "kv"  # for a workload whose name is not in the table
 
 
 def linearizable_run(

@@ -8,13 +8,13 @@ The search holds a *configuration*: which operations have taken effect, and the 
 take effect may be any that was invoked before the earliest return among those still to come (that operation is *due*).
 Five rules keep the number of configurations small, none of which loses a linearization:
 
-- Just in time: the due operation is tried first, others before it only where that leads to no end.
-- What only looks (a read, a failed compare) takes effect as soon as the state allows it: it changes nothing, and
-  had it come later, it could be moved to the front.
+- Just in time: the due operation is tried first; others are tried before it only if that fails.
+- A read-only operation (a read, a failed compare) takes effect as soon as the state allows it. It changes nothing, so
+  in any linearization it could be moved forward to that point.
 - An operation of unknown outcome may take effect at any time from its invoke on, or never.
 - A configuration seen before, or one that differs from it only in that more unknown ones took effect, is not entered
   again: whatever can follow it can follow the one seen before. Of unknown ones that are alike the earliest goes first.
-- A state is not left while one still to come needs it and nothing still to come could bring it back.
+- A state is not left while a remaining operation needs it and no remaining operation could restore it.
 """
 
 import time
@@ -34,7 +34,7 @@ NEVER_NS = 1 << 63
 LOOK_AT_CLOCK_EVERY = 256  # turns of the loop
 
 Question: TypeAlias = tuple[str, Value, Value, Outcome]
-"""function, value, result, outcome: what a model is asked"""
+"""function, value, result, outcome: the arguments of `Model.step`"""
 
 
 class Limits(NamedTuple):
@@ -45,7 +45,7 @@ class Limits(NamedTuple):
 
 
 class Finding(NamedTuple):
-    """What a method found out about one object."""
+    """The result of a method for one object."""
 
     linearizable: bool | None  # None: it gave up
     configurations: int
@@ -55,7 +55,7 @@ class Finding(NamedTuple):
 
 
 class Frame:
-    """A configuration on the way from the start to the present one, and what is still to be tried from it."""
+    """A configuration on the current search path, and the choices that remain to be tried from it."""
 
     __slots__ = ("candidates", "choices", "due", "expanded", "looked", "lowest", "mask", "state", "taken", "unknown")
 
@@ -64,11 +64,11 @@ class Frame:
         self.mask = mask
         self.unknown = unknown
         self.state = state
-        self.looked: list[int] = []  # operations that took effect on entering, for they only look
+        self.looked: list[int] = []  # read-only operations that took effect on entering
         self.candidates: list[int] = []  # definite ones that may come next
         self.due = -1
         self.choices: list[tuple[int, State]] = []  # tried from the end; ~n is the n-th unknown one
-        self.expanded = False  # whether `choices` has had all that there are
+        self.expanded = False  # whether all choices have been listed
         self.taken = -1  # the definite operation that is being tried, -1 if none
 
 
@@ -103,7 +103,7 @@ class Search:
         self.last: Frame | None = None  # the configuration in which nothing was left to order
 
     def run(self, initial: State, limits: Limits) -> Finding:
-        """Search from this state. Depth first, on a stack of its own: the length of a history is no limit."""
+        """Search from this state, depth first. An explicit stack allows histories of any length."""
         if time.monotonic() > limits.deadline_s:
             return self.give_up("time was up before it began", timed_out=True)
         turns = 0
@@ -169,9 +169,9 @@ class Search:
         return False
 
     def look(self, frame: Frame) -> None:
-        """Let everything take effect that only looks and may; find the candidates and which one is due.
+        """Apply every read-only operation that can take effect; find the candidates and the due operation.
 
-        One pass is enough: only those invoked earlier hold an operation up, and these have been passed.
+        One pass is enough: only operations invoked earlier can block one, and those come earlier in the pass.
         """
         invoke, due_ns, before, waits, after = self.invoke, self.due_ns, self.before, self.waits, self.after
         limit_ns = NEVER_NS
@@ -191,7 +191,7 @@ class Search:
             number = after[number]
 
     def expand(self, frame: Frame) -> None:
-        """List all that may take effect next, but the due one if it has been tried; the most promising last."""
+        """List all operations that may take effect next, the most promising last. Skip the due one if it was tried."""
         frame.expanded = True
         tried = not self.looks[frame.due] and self.step(frame.state, *self.asked[frame.due]) is not REFUSED
         writers = [number for number in frame.candidates if not self.looks[number]]
@@ -259,7 +259,7 @@ class Search:
             self.put_back(number)
 
     def lift(self, number: int) -> None:
-        """Take an operation out of the list of those to come."""
+        """Remove an operation from the list of remaining ones."""
         ahead, after = self.ahead[number], self.after[number]
         self.after[ahead] = after
         self.ahead[after] = ahead
@@ -297,7 +297,7 @@ def _process_order(history: ObjectHistory) -> list[int]:
     before = []
     for number, operation in enumerate(history.definite):
         former = last.get(operation.process, -1)
-        if former >= 0 and not _only_process_tells(history.definite[former], operation, history):
+        if former >= 0 and not _ordered_only_by_process(history.definite[former], operation, history):
             former = -1
         before.append(former)
         last[operation.process] = number
@@ -313,13 +313,13 @@ def _process_order_of_unknown(history: ObjectHistory) -> list[list[int]]:
         [
             number
             for number in by_process.get(operation.process, ())
-            if _only_process_tells(history.definite[number], operation, history)
+            if _ordered_only_by_process(history.definite[number], operation, history)
         ]
         for operation in history.unknown
     ]
 
 
-def _only_process_tells(former: Placed, operation: Placed, history: ObjectHistory) -> bool:
+def _ordered_only_by_process(former: Placed, operation: Placed, history: ObjectHistory) -> bool:
     """Whether `former` ended before `operation` in the order of their process, but not by widened times."""
     end_ns, bound_ns = return_ns(former), history.bound_ns
     if end_ns + bound_ns < operation.invoke_ns - bound_ns or end_ns > operation.invoke_ns:
@@ -330,10 +330,10 @@ def _only_process_tells(former: Placed, operation: Placed, history: ObjectHistor
 def search(history: ObjectHistory, model: Model, limits: Limits) -> Finding:
     """Decide whether the operations on one object have a linearization.
 
-    Sound: "not linearizable" only after all orders have been excluded, and "linearizable" only with one in hand.
+    Sound: "not linearizable" only after all orders have been excluded, and "linearizable" only if one was found.
     Complete but for the limits: beyond them the outcome is None. The problem is NP-complete (Gibbons and Korach, 1997):
-    time and memory grow linearly with histories of real systems, and exponentially with the number of writers that
-    are open at once in the worst case.
+    time and memory grow linearly with histories of real systems, and exponentially with the number of writers that are
+    open at once in the worst case.
     """
     unknown = model.simplify(history.unknown, history.definite).visible(history.unknown, history.definite)
     rules = model.simplify(unknown, history.definite)

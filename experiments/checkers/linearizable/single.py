@@ -1,4 +1,4 @@
-"""Transactions taken apart: what each did to each key, as operations on single objects."""
+"""Splits transactions into their reads and writes, as operations on single objects."""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
@@ -9,17 +9,17 @@ import msgspec
 from splitbrain.actors.history import Operation
 
 APART = {"list-append": "kv", "rw-register": "kv"}
-"""Model of transactions -> that of what they do to one key."""
+"""Model of transactions -> model of a single key."""
 OTHERS = 1 << 50  # more than there are processes
 NAMES = {"r": "read", "w": "write", "append": "append"}
 
 
 def taken_apart(history: Iterable[Operation]) -> list[Operation]:
-    """Every read and write of every transaction, as an operation that took as long.
+    """Every read and write of every transaction, as an operation with the transaction's interval.
 
-    So nothing is asked of what a transaction did together. One that failed did nothing, and what one of unknown outcome
-    had read is unknown. A process keeps its order, in which each key counts once a transaction: when it comes again,
-    that is another process's.
+    So atomicity is not checked. A failed transaction has no steps, and one of unknown outcome has no reads. A process
+    keeps its order, but only for the first step on each key in a transaction; further steps on that key get other
+    process numbers.
     """
     return list(_steps(one for one in history if one.outcome != "fail"))
 
@@ -27,7 +27,7 @@ def taken_apart(history: Iterable[Operation]) -> list[Operation]:
 def _steps(history: Iterable[Operation]) -> Iterator[Operation]:
     for one in history:
         steps: Any = one.result if one.outcome == "ok" and one.result is not None else one.value
-        times = Counter[Any]()  # that a key has come
+        times = Counter[Any]()  # how often each key has occurred
         for f, key, value in steps:
             process = one.process + OTHERS * times[key]
             times[key] += 1

@@ -1,9 +1,8 @@
 """One key of a history that is too long to hold, searched a window at a time.
 
-A window is searched together with what follows it, as far as that is read; then the first part of the linearization
-that was found is kept, and its operations are forgotten. Should the next window not go on from there, the choice may
-have been wrong, and a longer stretch is searched from an earlier *cut*; so a key is found valid only with a
-linearization in hand.
+A window is searched together with the operations after it that are loaded. The first part of the linearization is then
+kept, and its operations are dropped. If the next window can't continue from there, that choice may have been wrong, and
+a longer stretch is searched from an earlier *cut*. So a key is valid only if a linearization was found.
 
 It is found invalid only from a cut that leaves no choice. Such a cut is *settled*: no operation is open there, the last
 one shows the state and began when all changes had ended, and the effect of every unknown one had been seen before. So
@@ -34,19 +33,19 @@ class Unknown(NamedTuple):
 
 
 class Cut(NamedTuple):
-    """A configuration on the way: all that returned before it has taken effect."""
+    """A configuration in the search: all operations that returned before it have taken effect."""
 
     place: int  # of the first operation that was not read
     state: State
     waiting: tuple[Placed, ...]  # read, and not yet in effect
     unknown: tuple[Unknown, ...]  # that have not taken effect
-    ended_ns: int  # when the last of those returned that took effect
-    changed_ns: int  # when the last of those returned that change the state
+    ended_ns: int  # the last return of an operation that took effect
+    changed_ns: int  # the last return of one that changed the state
     settled: bool
 
 
 class Judged(NamedTuple):
-    """What was found out about a key."""
+    """The result for a key."""
 
     finding: Finding
     windows: int
@@ -64,7 +63,7 @@ class Window(NamedTuple):
 
 
 def seen_unknown(unknown: Sequence[Placed], definite: Iterable[Placed], model: KeyValue) -> list[Unknown]:
-    """Those whose effect may have been seen, without holding the others; see `Model.visible`."""
+    """The unknown operations whose effect may have been seen (see `Model.visible`); streams the definite ones."""
     if not unknown:
         return []
     gives = [model.gives(one) for one in unknown]
@@ -141,7 +140,7 @@ class Windows:
             settled = cut if cut.settled else settled
 
     def fill(self, cut: Cut, stream: Iterator[Placed]) -> Window:
-        """Read on from a cut."""
+        """Read the next window after a cut."""
         read = list(cut.waiting)
         for fresh, one in enumerate(stream, start=1):
             read.append(one)
@@ -150,9 +149,9 @@ class Windows:
         return self.closed(cut, read, read[-1].place + 1 if read else 0, is_last=True)
 
     def closed(self, cut: Cut, read: list[Placed], place: int, *, is_last: bool) -> Window:
-        """What is still open when the first operation that was not read may begin counts as unknown.
+        """Close a window. Operations that are still open when the first unread one may begin count as unknown.
 
-        If it only looks it changes nothing before that; if it changes the state, its effect is all that matters.
+        Open read-only operations are left out, since they change nothing. Of the others only the effect matters.
         """
         unknown = [one.operation for one in cut.unknown]
         if is_last:
@@ -197,7 +196,7 @@ class Windows:
         return Judged(Finding(False, self.configurations), self.windows, (tried, failed.place))
 
     def next_cut(self, cut: Cut, window: Window, search: Search) -> Cut:
-        """Keep the first part of what was found."""
+        """Keep the first part of the linearization that was found."""
         returns = sorted(return_ns(one) + self.bound_ns for one in window.definite)
         at_ns = returns[int(len(returns) * KEPT_SHARE)] if returns else LONG_AGO_NS
         settled_ns = self.settled_at(cut, window, at_ns)
@@ -221,21 +220,21 @@ class Windows:
     def settled_at(self, cut: Cut, window: Window, until_ns: int) -> int | None:
         """The last moment up to then at which a cut is settled; None if there is none."""
         found = None
-        ended_ns, changed_ns, tells = cut.ended_ns, cut.changed_ns, False
+        ended_ns, changed_ns, fixes_state = cut.ended_ns, cut.changed_ns, False
         for one in window.read:
             begin_ns = one.invoke_ns - self.bound_ns
             if begin_ns > until_ns:
                 break
-            if tells and ended_ns + self.bound_ns < begin_ns and self.nothing_unknown_before(begin_ns):
+            if fixes_state and ended_ns + self.bound_ns < begin_ns and self.nothing_unknown_before(begin_ns):
                 found = begin_ns
             looks = self.model.only_looks(one.function, one.outcome)
-            tells = changed_ns + self.bound_ns < begin_ns and (not looks or self.model.needs(one) is not NOTHING)
+            fixes_state = changed_ns + self.bound_ns < begin_ns and (not looks or self.model.needs(one) is not NOTHING)
             ended_ns = max(ended_ns, return_ns(one))
             if not looks:
                 changed_ns = max(changed_ns, return_ns(one))
         return found
 
     def nothing_unknown_before(self, moment_ns: int) -> bool:
-        """Whether all of unknown outcome that had begun by then had certainly taken effect."""
+        """Whether all operations of unknown outcome that had begun by then had certainly taken effect."""
         begun = (one for one in self.unknown if one.operation.invoke_ns - self.bound_ns < moment_ns)
         return all(one.met_ns is not None and one.met_ns + self.bound_ns < moment_ns for one in begun)

@@ -1,6 +1,6 @@
-"""Processes that this one forks, which inherit what they work on, and end with it, however it ends.
+"""Forked worker processes that inherit their data, and end whenever the parent ends.
 
-There is no thread in it: where memory is short none can start, and a pool that counts on one waits for ever.
+No threads are used: if memory is short no thread can start, and a pool that relies on one waits forever.
 """
 
 import gc
@@ -13,7 +13,7 @@ from multiprocessing.connection import Connection, Pipe, wait
 from typing import Any, Generic, NoReturn, TypeVar, cast
 
 Task = TypeVar("Task")
-LOOK_EVERY_S = 0.5  # for the process that started it, while a worker is busy
+LOOK_EVERY_S = 0.5  # how often a busy worker checks that its parent is alive
 
 
 class Workers(Generic[Task]):
@@ -46,7 +46,7 @@ class Workers(Generic[Task]):
         self._processes[here] = process
 
     def results(self, tasks: Iterable[Task]) -> Iterator[tuple[Task, Any]]:
-        """Each task with its result, in the order in which they end; None for one whose process died of it."""
+        """Each task with its result, in order of completion. The result is None if the task's process died."""
         left = iter(tasks)
         going: dict[Connection, Task] = {}
         while True:
@@ -67,7 +67,7 @@ class Workers(Generic[Task]):
         yield from ((task, None) for task in left)  # no worker is left
 
     def begin(self, task: Task) -> Callable[[], Any]:
-        """Give a task to the first process. Returns what waits for its result, which is None if the process died."""
+        """Give a task to the first process. Returns a function that waits for its result (None if it died)."""
         connection = next(iter(self._processes))
         connection.send(task)
 
@@ -80,14 +80,14 @@ class Workers(Generic[Task]):
         return result
 
     def _replace(self, dead: Connection) -> None:
-        """Start another one in place of one that died, if that can be."""
+        """Replace a worker that died, if possible."""
         os.waitpid(self._processes.pop(dead), 0)
         dead.close()
         with suppress(OSError):
             self._start()
 
     def close(self) -> None:
-        """End them at once, whatever they do."""
+        """Kill all workers at once."""
         for connection, process in self._processes.items():
             os.kill(process, signal.SIGKILL)
             connection.close()
@@ -108,7 +108,7 @@ def _work(function: Callable[[Task], Any], there: Connection, parent: int) -> No
             signal.signal(number, signal.SIG_DFL)
         signal.signal(signal.SIGALRM, look)
         signal.setitimer(signal.ITIMER_REAL, LOOK_EVERY_S, LOOK_EVERY_S)
-        gc.freeze()  # what it inherited stays, and is shared as long as it is not changed
+        gc.freeze()  # inherited objects stay shared with the parent unless they are changed
         while True:
             there.send(function(there.recv()))
     except (EOFError, OSError, MemoryError):

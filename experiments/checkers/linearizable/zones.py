@@ -2,9 +2,9 @@
 
 Source: Gibbons and Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997, theorem 4.5 and section 4.2.
 
-The *cluster* of a value is its write and its reads. Its *zone* lies between its least return f and its greatest call g:
-*forward*, [f, g], if f < g, for then the value stood there all the time from f to g; else *backward*, [g, f]: there is
-a moment that lies inside all its operations. A history is linearizable iff
+The *cluster* of a value is its write and its reads. Its *zone* lies between its earliest return f and its latest call
+g: *forward*, [f, g], if f < g, because the register then held the value all the time from f to g; else *backward*, [g,
+f]: there is a moment that lies inside all its operations. A history is linearizable iff
 
 - no read finds a value that was never written, nor returns before the write of its value was called,
 - no two forward zones overlap, and
@@ -37,11 +37,11 @@ class Clash(NamedTuple):
 
 
 class Zones(NamedTuple):
-    """What was found out about the keys that this method can decide."""
+    """The result for the keys that this method can decide."""
 
     decided: frozenset[int]
     clashes: list[Clash]  # one a key at most
-    disputed: frozenset[int]  # decided only if ties, or the clock's bound, are left aside: a search has to
+    disputed: frozenset[int]  # the result depends on ties or on the clock bound, so a search must decide
 
 
 class Operations(NamedTuple):
@@ -78,7 +78,8 @@ def zones(history: Columns, *, initial: object = None, bound_ns: int = 0) -> Zon
     strict = _clashes(_ranks(history, operations) if ranked else operations, start)
     if not ranked or not strict:
         return Zones(frozenset(codes), _named(strict, operations), frozenset())
-    # Judged by an order that is stricter than the real one: valid there is valid. Where not, by one that is looser.
+    # The order above is stricter than the real one, so keys that are valid by it are valid. The others are judged again
+    # by a looser order.
     condemned = {clash.key for clash in strict}
     suspects = operations.row[np.isin(operations.key, sorted(condemned))]
     part = operations.pick(np.isin(operations.row, suspects))
@@ -120,12 +121,12 @@ def _suitable(history: Columns, initial: object) -> tuple[Operations, NDArray[np
 
 
 def _clustered(operations: Operations) -> Ints:
-    """The order in which each cluster's operations stand together, its write first."""
+    """The sort order that groups each cluster's operations, its write first."""
     return np.lexsort((~operations.writes, operations.value, operations.key))
 
 
 def _repeated(operations: Operations, start: int | None) -> NDArray[np.bool_]:
-    """Which operations write a value that another one wrote too, or that stood there at first."""
+    """Which operations write a value that another one wrote too, or the initial value."""
     again = np.zeros(len(operations.row), dtype=bool)
     if len(again):
         same = (operations.key[1:] == operations.key[:-1]) & (operations.value[1:] == operations.value[:-1])
@@ -150,8 +151,8 @@ def _process_order_matters(history: Columns, operations: Operations, bound_ns: i
 def _ranks(history: Columns, operations: Operations) -> Operations:
     """The same operations with calls and returns as places in one order that respects times and processes.
 
-    At one moment first return those that began earlier; then those of no length come and go, in the history's order;
-    then begin those that end later.
+    Within one moment, the returns of earlier operations come first, then operations of zero length in the history's
+    order, then the calls of operations that end later.
     """
     call, end, row = operations.call, operations.end, operations.row
     instant = call == end

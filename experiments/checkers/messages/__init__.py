@@ -1,1 +1,4 @@
-"""Judges of partitioned logs, whose messages have offsets: `log.py` has the checker."""
+"""Checkers of partitioned logs, whose messages have offsets.
+
+Read `log.py` first; `kafka.py` is for Jepsen's histories.
+"""

@@ -1,4 +1,4 @@
-"""Offsets that consumers commit, and what the log says of them later."""
+"""Checks the offsets that consumers commit against those that the log reports later."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -20,7 +20,7 @@ class Commit(NamedTuple):
 
 
 class Listed(NamedTuple):
-    """What a partition's committed offset was said to be."""
+    """The committed offset that the log reported for a partition."""
 
     invoke_ns: int
     return_ns: int
@@ -29,7 +29,7 @@ class Listed(NamedTuple):
 
 
 def committed_offsets(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Offsets that are lower than all that may have been committed last, or higher than all that ever were.
+    """Reported offsets that are lower than any that may have been committed last, or higher than any ever committed.
 
     It makes no difference whether a log keeps the last offset that was committed or the highest.
     """
@@ -42,15 +42,15 @@ def committed_offsets(history: Sequence[Operation]) -> Iterator[tuple[str, dict[
                 commits[str(partition)].append(Commit(one.invoke_ns, return_ns, offset))
         elif one.function in LISTS and one.outcome == "ok":
             result: Any = one.result
-            told = {str(partition): offset for partition, offset in result or ()}
+            reported = {str(partition): offset for partition, offset in result or ()}
             for partition in map(str, value or ()):
-                listed[partition].append(Listed(one.invoke_ns, one.return_ns or 0, told.get(partition), place))
+                listed[partition].append(Listed(one.invoke_ns, one.return_ns or 0, reported.get(partition), place))
     for partition, those in sorted(listed.items()):
         yield from _judge(partition, commits[partition], those)
 
 
 def _judge(partition: str, commits: Sequence[Commit], listed: Iterable[Listed]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Hold what was said against what may be, in order of time."""
+    """Compare each reported offset with the possible ones, in order of time."""
     begun = sorted(commits)
     ended = sorted(commits, key=lambda one: one.return_ns)
     last = list[Commit]()  # those that may be the last one

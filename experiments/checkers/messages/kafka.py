@@ -30,21 +30,22 @@ from splitbrain.experiments.checkers.transactions.graph import PROCESS, REALTIME
 from splitbrain.experiments.checkers.transactions.judging import cycles_of
 from splitbrain.experiments.checkers.verdict import Verdict
 
-OTHERS = ("crash", "debug-topic-partitions")  # of which nothing follows
+OTHERS = ("crash", "debug-topic-partitions")  # functions that the checker ignores
 KNOWN = (*((name,) for name in (*STEPS, ASSIGN, SUBSCRIBE)), COMMITS, LISTS, OTHERS)
 
 
 def kafka(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """Transactions of `send` and `poll` on a log's partitions: each partition is one sequence, for writers and readers.
 
-    Records are lost (nobody gets what was acknowledged, though somebody read beyond it), skipped (others got it), sent
-    once and there twice, out of thin air, or of a transaction that failed (`G1a`). A process that picked its partitions
-    by `assign` reads on where it was; what it got by `subscribe` may move at any time. Transactions take effect at one
-    moment, so that none reads what a later one sent (`G1c`), nor what it sent itself. Their records may be interleaved.
-    What was committed as the next offset is listed later.
+    A record can be lost (acknowledged but never polled, although a later offset was), skipped (only other readers got
+    it), duplicated, never sent, or sent by a failed transaction (`G1a`). A process that picked its partitions with
+    `assign` continues where it stopped; with `subscribe` its position may move at any time. Transactions take effect at
+    one moment, so none reads what a later one sent (`G1c`), or what it sent itself. Their records may be interleaved. A
+    committed offset must be listed later.
 
-    Nobody gets again what a committed transaction of the system `log-client` polled: its group is done with that. Other
-    histories do not say whether offsets were committed with transactions: there, as in Jepsen's test, it is no fault.
+    Records that a committed transaction of the system `log-client` polled are not delivered again: its group has
+    consumed them. Other histories do not say whether offsets were committed with transactions, so there, as in Jepsen's
+    test, this is not an anomaly.
 
     Sound, if each value is sent to a partition once, and polls show only what was committed. Complete for the offsets
     that were polled. Operations are those of Jepsen's and Maelstrom's kafka tests.
@@ -62,7 +63,7 @@ def kafka(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
 
 
 def back(traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Polls that show what their process had got before, or records in another order than that of their offsets."""
+    """Polls that return records which their process already got, or records out of offset order."""
     for read in traffic.reads:
         offsets = [read.begin - 1, *(offset for offset, _ in read.records)]
         for before, offset in pairwise(offsets):
@@ -74,7 +75,7 @@ def back(traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
 
 
 def taken_twice(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Records that a group got twice, though it was done with them once the first transaction was committed."""
+    """Records that a group consumed in two committed transactions."""
     takers = defaultdict[tuple[str, int], list[int]](list)
     for place, one in enumerate(history):
         for record in taken_by(one):
@@ -97,7 +98,7 @@ def own_reads(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any
 
 
 def circles(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Transactions each of which came before the next, by what was read and by time, and the last before the first."""
+    """Cycles of transactions, in which each precedes the next by a read or by time."""
     senders = defaultdict[tuple[str, Any], list[int]](list)
     for place, one in enumerate(history):
         for partition, _, value in sends_of(one):
@@ -114,9 +115,9 @@ def circles(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]
     columns = columns_of(history)
     for kind, cycles in cycles_of(columns, (graph, len(columns))).cycles.items():
         for cycle in cycles:
-            told = [_hop(hop, history, shown[hop.row][2]) for hop in cycle]
+            reasons = [_hop(hop, history, shown[hop.row][2]) for hop in cycle]
             operations = sorted({hop.source for hop in cycle})
-            yield kind, {"operations": operations, "what": ", ".join(told[:-1]) + f", but {told[-1]}"}
+            yield kind, {"operations": operations, "what": ", ".join(reasons[:-1]) + f", but {reasons[-1]}"}
 
 
 def _hop(hop: Hop, history: Sequence[Operation], record: tuple[str, Any]) -> str:

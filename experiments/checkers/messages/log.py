@@ -1,4 +1,4 @@
-"""Whether a partitioned log keeps what it was given, in order, and shows nothing else."""
+"""Checks that a partitioned log keeps all acknowledged records, in order, and returns no others."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -19,10 +19,10 @@ HARMLESS = ("copied", "unseen")
 def messages(history: Sequence[Operation]) -> Verdict:
     """Each partition of a log is one sequence: all readers see the same record at an offset, and each acknowledged one.
 
-    A batch that was written again under its number is there once; one without a number may be there twice (`copied`,
-    which is no fault). What was acknowledged before another write began stands before that. Who reads only what was
-    committed sees nothing of a transaction that was aborted (`G1a`). Nobody may have come to the last records yet
-    (`unseen`), which is no fault either.
+    A batch that is resent with its sequence number is stored once. One without a number may be stored twice (`copied`,
+    which is harmless). A record that was acknowledged before another write began precedes that write. A reader of
+    committed records sees nothing of an aborted transaction (`G1a`). The last records may not have been read yet
+    (`unseen`), which is harmless too.
 
     Sound, if values are unique. Complete for the offsets that were read.
     """
@@ -51,7 +51,7 @@ def by_partition(traffic: Traffic, *, in_real_time: bool = True) -> dict[str, li
     """The anomalies of all partitions by kind.
 
     Args:
-        in_real_time: whether the writes of different processes stand in the order in which they were acknowledged.
+        in_real_time: whether writes of different processes must be in the order of their acknowledgements.
     """
     found: dict[str, list[dict[str, Any]]] = defaultdict(list)
     writes, reads = defaultdict[str, list[Written]](list), defaultdict[str, list[Read]](list)
@@ -82,7 +82,7 @@ def judge_partition(
 
 
 def two_values(writes: Sequence[Written], reads: Sequence[Read], seen: dict[int, Value]) -> Iterator[Any]:
-    """Offsets that had one value for somebody, and another one for somebody else. Fills `seen`."""
+    """Offsets at which two different values were seen. Fills `seen`."""
     for read in reads:
         for offset, value in read.records:
             if seen.setdefault(offset, value) != value:
@@ -96,7 +96,7 @@ def two_values(writes: Sequence[Written], reads: Sequence[Read], seen: dict[int,
 
 
 def foreign(writes: Sequence[Written], reads: Sequence[Read], traffic: Traffic) -> Iterator[Any]:
-    """Records that nobody wrote, or whose writers were refused or took them back."""
+    """Records that were never written, or whose write was refused or aborted."""
     there = [one for one in writes if one.operation.outcome != "fail"]
     perhaps = {value for one in there for value in one.values}
     committed = {value for one in there if one.transaction not in traffic.aborted for value in one.values}
@@ -113,7 +113,7 @@ def foreign(writes: Sequence[Written], reads: Sequence[Read], traffic: Traffic) 
 
 
 def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[Any]:
-    """Values that stand there more often than they were written."""
+    """Values that occur more often than they were written."""
     places: dict[Value, list[int]] = defaultdict(list)
     if len({*seen.values()}) < len(seen):
         for offset, value in sorted(seen.items(), key=itemgetter(0)):
@@ -132,7 +132,7 @@ def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[An
 
 
 def reordered(writes: Iterable[Written]) -> Iterator[Any]:
-    """Records that stand before those that were acknowledged before they were written."""
+    """Records that precede others which were acknowledged before they were written."""
     done = sorted((one for one in writes if one.first is not None), key=lambda one: one.operation.return_ns or 0)
     latest, place = -1, 0
     latest_write: Written | None = None

@@ -1,4 +1,4 @@
-"""Acknowledged records that readers did not get, and which of them a log may have removed."""
+"""Acknowledged records that readers did not get, except those that the log was allowed to remove."""
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
@@ -15,9 +15,9 @@ from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic
 def missing(
     writes: Sequence[Written], reads: Sequence[Read], seen: Mapping[int, Value], traffic: Traffic
 ) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Records that a reader passed by without seeing them, and how many of a partition nobody came to.
+    """Records that a read passed over without returning them, and the number of records that no read reached.
 
-    Nobody ever saw those that are `lost`. Others saw those that were `skipped`.
+    A `lost` record was never seen by any reader. A `skipped` one was seen by another read.
     """
     certain = (
         one for one in writes if one.is_kept and (one.transaction is None or one.transaction in traffic.committed)
@@ -38,11 +38,11 @@ def missing(
             yield kind, {"operation": write.place, "read": passed[offset].place, "what": what}
     unseen = sum(offset not in passed and offset not in seen for offset in offsets)
     if unseen:
-        yield "unseen", {"records": unseen, "what": f"nobody came to {unseen:,} acknowledged records"}
+        yield "unseen", {"records": unseen, "what": f"no read reached {unseen:,} acknowledged records"}
 
 
 class Removable:
-    """Which records of a partition its log may have removed, by its policy. In doubt it may."""
+    """Which records of a partition the log's policy allows it to remove. In doubt, removal is allowed."""
 
     def __init__(self, writes: Sequence[Written], traffic: Traffic) -> None:
         self.policy = traffic.policy
@@ -51,7 +51,7 @@ class Removable:
             sizes.setdefault(write.name, (write.begun_ns, size_of(write.keys, write.values)))
             if write.first is not None:
                 firsts[write.name] = write.first
-        self.is_measured = all(len(name) > 1 for name in sizes)  # any other may be there more than once
+        self.is_measured = all(len(name) > 1 for name in sizes)  # else a batch may be stored more than once
         begun = sorted(sizes.values())
         self.begun_ns = [invoke_ns for invoke_ns, _ in begun]
         self.sizes = [0, *accumulate(size for _, size in begun)]  # of all that was written before each of them
@@ -81,7 +81,7 @@ class Removable:
         return any(other > offset and invoke_ns <= now_ns for other, invoke_ns in self.by_key[key])
 
     def behind(self, offset: int, now_ns: int) -> float:
-        """The most bytes that may have been written behind a record until now."""
+        """An upper bound of the bytes written after a record until now."""
         if not self.is_measured:
             return float("inf")
         written = self.sizes[bisect_right(self.begun_ns, now_ns)]

@@ -1,9 +1,9 @@
-"""What Jepsen's and Maelstrom's kafka tests write to a log and read from it.
+"""Reads the sends and polls of Jepsen's and Maelstrom's kafka tests.
 
-Operations are lists of steps: `[:send k v]` is answered with `[:send k [offset v]]`, and `[:poll]` with
-`[:poll {k [[offset v] ...]}]`. Before, a process says which partitions `k` it reads: by itself (`assign`), or with
-others (`subscribe`), and then they may change at any time. The system `log-client` answers with
-`[:poll k [[offset v] ...]]`: its servers are one group, which commits with each transaction how far it has read.
+Operations are lists of steps: `[:send k v]` is answered with `[:send k [offset v]]`, and `[:poll]` with `[:poll {k
+[[offset v] ...]}]`. A process first chooses its partitions `k`, alone (`assign`) or in a group (`subscribe`); in a
+group they may change at any time. The system `log-client` answers with `[:poll k [[offset v] ...]]`: its servers are
+one group, which commits with each transaction how far it has read.
 """
 
 from collections.abc import Iterator, Sequence
@@ -18,14 +18,14 @@ FROM_BEGINNING = "beginning"  # the key of an `assign` that begins to read at th
 
 
 class Position:
-    """Where a process reads on."""
+    """The next offsets that a process reads."""
 
     def __init__(self) -> None:
-        self.is_alone = False  # whether it picks its partitions by itself, so that nobody else moves it on
+        self.is_alone = False  # whether it used `assign`, so that no other process moves its position
         self.next: dict[str, int] = {}  # partition -> offset, as far as that is known
 
     def take(self, one: Operation) -> None:
-        """The process is given other partitions. Those that it keeps by `assign` it reads on."""
+        """Apply a change of partitions. Those that the process keeps by `assign` keep their position."""
         self.is_alone = one.function == ASSIGN and one.outcome == "ok"
         value: Any = one.value or ()
         keys = [str(key) for key in value] if self.is_alone else []
@@ -43,13 +43,13 @@ class Poll(NamedTuple):
 
 
 def steps_of(one: Operation) -> tuple[Any, ...]:
-    """What an operation did, or was asked to do if nobody knows."""
+    """The steps of an operation: from its result, or from its request if there is no result."""
     steps: Any = one.result if one.outcome == "ok" and one.result is not None else one.value
     return steps if one.function in STEPS and steps else ()
 
 
 def sends_of(one: Operation) -> Iterator[tuple[str, int | None, Any]]:
-    """(partition, offset, value) of what an operation sent; an offset is None if nobody knows it."""
+    """(partition, offset, value) of what an operation sent; an offset is None if it is unknown."""
     for step in steps_of(one):
         if step[0] == "send":
             offset, value = step[2] if one.outcome == "ok" and isinstance(step[2], tuple) else (None, step[2])
@@ -58,22 +58,22 @@ def sends_of(one: Operation) -> Iterator[tuple[str, int | None, Any]]:
 
 def polls_of(one: Operation) -> Iterator[Poll]:
     """What an operation read."""
-    for name, *told in steps_of(one) if one.outcome == "ok" else ():
-        if name == "poll" and told:
-            for partition, records in (told,) if len(told) == 2 else told[0] or ():
+    for name, *arguments in steps_of(one) if one.outcome == "ok" else ():
+        if name == "poll" and arguments:
+            for partition, records in (arguments,) if len(arguments) == 2 else arguments[0] or ():
                 if records:
                     yield Poll(str(partition), records)
 
 
 def taken_by(one: Operation) -> Iterator[tuple[str, int]]:
-    """(partition, offset) of the records that a group is done with, because this transaction was committed."""
-    for name, *told in steps_of(one) if one.outcome == "ok" else ():
-        if name == "poll" and len(told) == 2:
-            yield from ((str(told[0]), offset) for offset, _ in told[1] or ())
+    """(partition, offset) of the records that a group consumed in this committed transaction."""
+    for name, *arguments in steps_of(one) if one.outcome == "ok" else ():
+        if name == "poll" and len(arguments) == 2:
+            yield from ((str(arguments[0]), offset) for offset, _ in arguments[1] or ())
 
 
 def traffic_of(history: Sequence[Operation]) -> Traffic:
-    """All sends, and the polls as reads of stretches: each begins where the last one of its process ended, if known."""
+    """All sends, and the polls as reads of offset ranges. Each starts where its process's last one ended, if known."""
     writes, reads, positions = list[Written](), list[Read](), dict[int, Position]()
     for place, one in enumerate(history):
         position = positions.setdefault(one.process, Position())
@@ -88,6 +88,6 @@ def traffic_of(history: Sequence[Operation]) -> Traffic:
             reads.append(Read(place, one, partition, position.next.get(partition, records[0][0]), end, records, True))
             if position.is_alone:
                 position.next[partition] = end
-        if one.outcome != "ok":  # it may have moved on, and nobody has what it read
+        if one.outcome != "ok":  # its position may have moved by an unknown amount
             position.next = {}
     return Traffic(writes, reads, frozenset(), frozenset())

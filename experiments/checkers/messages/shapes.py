@@ -28,10 +28,10 @@ def refuse_misshapen(history: Sequence[Operation]) -> None:
             if wrong is not None:
                 raise BadOperation(f"kafka knows the steps {STEP}, but no {_shown(wrong)}", place=place)
         elif one.function in (ASSIGN, SUBSCRIBE, *LISTS) and not _fits(one.value, tuple[Any, ...] | None):
-            raise BadOperation(f"{one.function}: {_shown(one.value)} is no list of partitions", place=place)
+            raise BadOperation(f"{one.function}: {_shown(one.value)} is not a list of partitions", place=place)
         offsets = one.value if one.function in COMMITS else one.result if one.function in LISTS else None
         if not _fits(offsets, OFFSETS | None):
-            raise BadOperation(f"{one.function}: {_shown(offsets)} is no map of partitions to offsets", place=place)
+            raise BadOperation(f"{one.function}: {_shown(offsets)} is not a map of partitions to offsets", place=place)
 
 
 def _is_step(step: Any) -> bool:

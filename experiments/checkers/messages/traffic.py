@@ -1,4 +1,4 @@
-"""What was written to the partitions of a log and read from them, whatever the operations are called."""
+"""The writes and reads of a log's partitions, in one form for all kinds of histories."""
 
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple, TypeAlias
@@ -9,7 +9,7 @@ from splitbrain.actors.services.log.removal import Policy
 from splitbrain.experiments.checkers.functions import refuse_unknown
 
 NUMBERLESS = -1
-"""The producer of batches that nobody can tell from their copies."""
+"""The producer id of batches without a sequence number, whose copies can't be recognised."""
 
 Name: TypeAlias = tuple[Any, ...]
 """The name of a batch, the same in all attempts to write it."""
@@ -22,12 +22,12 @@ class Written(NamedTuple):
     operation: Operation
     partition: str
     name: Name
-    keys: tuple[str | None, ...]  # () where nobody knows them
+    keys: tuple[str | None, ...]  # () if unknown
     values: tuple[Value, ...]
-    first: int | None  # offset, if the writer heard of it
-    is_kept: bool  # whether that may not be lost any more
+    first: int | None  # first offset, if the writer got it
+    is_kept: bool  # whether the log must keep it
     transaction: Name | None
-    begun_ns: int  # when the batch was first tried, perhaps by an earlier attempt: it may stand there since
+    begun_ns: int  # when the batch was first tried, maybe by an earlier attempt; it may be in the log since then
 
 
 class Read(NamedTuple):
@@ -43,11 +43,11 @@ class Read(NamedTuple):
 
 
 class Traffic(NamedTuple):
-    """All that a history has of it."""
+    """All writes, reads and transaction outcomes of a history."""
 
     writes: list[Written]
     reads: list[Read]
-    committed: frozenset[Name]  # transactions that certainly were
+    committed: frozenset[Name]  # transactions that certainly committed
     aborted: frozenset[Name]
     policy: Policy = Policy()  # what the log may remove
 
@@ -72,10 +72,10 @@ def calls_of(history: Sequence[Operation]) -> Traffic:
         elif one.outcome != "ok":
             continue
         elif one.function == "leads":
-            told: Any = one.result
-            if isinstance(told[0], tuple):  # the logs of release 0.3.0 told only who leads: they removed nothing
-                policy = Policy(*told[1])
-        elif one.function == "bounds":  # who is told where a log begins knows that all before is gone
+            answer: Any = one.result
+            if isinstance(answer[0], tuple):  # logs of release 0.3.0 returned only the leaders, and removed nothing
+                policy = Policy(*answer[1])
+        elif one.function == "bounds":  # the start offset implies that all earlier records are gone
             start: Any = one.result
             reads.append(Read(place, one, one.key, 0, start[0], (), only_committed=True))
         elif one.function == "read":
@@ -98,5 +98,5 @@ def placed(write: Written) -> Iterator[tuple[int, Value]]:
 
 
 def told(write: Written, value: Value, offset: int) -> str:
-    """A record in a sentence."""
+    """Describe an acknowledged record."""
     return f"{value} was acknowledged at offset {offset} of partition {write.partition}"

@@ -19,7 +19,7 @@ NAMES = ("txn", "transaction")
 
 
 class Acts(NamedTuple):
-    """Rows are micro-operations, in the order of the history; those of one transaction stand together."""
+    """Rows are micro-operations, in the order of the history; those of one transaction are adjacent."""
 
     history: Columns
     store: Transactions
@@ -38,7 +38,7 @@ class Acts(NamedTuple):
         return self.store.steps().values
 
     def step(self, row: int | np.integer[Any]) -> tuple[str, Any, Any]:
-        """A micro-operation as it was."""
+        """A micro-operation, decoded."""
         return self.store.step(int(self.place[row]))
 
     def of(self, node: int) -> tuple[tuple[str, Any, Any], ...]:
@@ -48,12 +48,12 @@ class Acts(NamedTuple):
 
 
 def acts_of(history: Sequence[Operation], kinds: Sequence[str], checker: str) -> Acts:
-    """What a history's transactions did: as they were answered, or else as they were asked.
+    """The micro-operations of a history's transactions: from their results, or else from their requests.
 
-    One that failed may have written what it was asked and not answered: there both count. One that succeeded without an
-    answer shows nothing of what it read.
+    A failed transaction may have done writes that its result lacks, so both count. The reads of one that succeeded
+    without a result are left out.
 
-    Raises: UnknownFunction, BadOperation for what is no transaction of these kinds of micro-operations.
+    Raises: UnknownFunction; BadOperation for a value that is not a transaction of these kinds of micro-operations.
     """
     columns = columns_of(history)
     _refuse_others(columns, checker)
@@ -72,8 +72,8 @@ def acts_of(history: Sequence[Operation], kinds: Sequence[str], checker: str) ->
         place, node = place[order], node[order]
     silent = (columns.outcome == OK) & (answered == 0)
     if silent.any():
-        told = ~silent[node] | (steps.kind[place] != READ) | (steps.length[place] != NOTHING)
-        place, node = place[told], node[told]
+        known = ~silent[node] | (steps.kind[place] != READ) | (steps.length[place] != NOTHING)
+        place, node = place[known], node[known]
     kind = steps.kind[place]
     wrong = np.flatnonzero(~np.isin(kind, [KINDS.index(name) for name in kinds]))
     if len(wrong):

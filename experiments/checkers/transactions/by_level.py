@@ -31,8 +31,8 @@ NAMED = {
 def checker_of(history: Sequence[Operation]) -> Callable[..., Verdict]:
     """The checker for a history's transactions, chosen by the first `append`, `range` or list that was read."""
     for one in history:
-        told: tuple[Any, ...] = (one.value, one.result)
-        steps = [step for value in told if _is_list(value) for step in value if _is_list(step) and step]
+        values: tuple[Any, ...] = (one.value, one.result)
+        steps = [step for value in values if _is_list(value) for step in value if _is_list(step) and step]
         kinds = {step[0] for step in steps}
         if "range" in kinds:
             return PREDICATE.function
@@ -52,7 +52,7 @@ def _level(name: str) -> Checker:
         return checker_of(history)(history, consistency=name, clock_bound_ns=clock_bound_ns, initial=initial)
 
     def of_run(run: Recording) -> Verdict:
-        """Transactions of each model by themselves: they have no keys in common. The worst verdict is the run's."""
+        """Judge the transactions of each model separately, since they share no keys. Returns the worst verdict."""
         parts: dict[str, list[Operation]] = {}
         for one in run.history:
             parts.setdefault(run.models.get(one.workload, ""), []).append(one)

@@ -32,13 +32,13 @@ from splitbrain.experiments.checkers.transactions.levels import SUFFIXES, broken
 from splitbrain.experiments.checkers.transactions.store import Ints
 
 STEPS = 500_000  # edges that the searches for one kind may follow
-MANY = 100_000  # edges on cycles: with more, no kind is looked for that would break no further level
+MANY = 100_000  # with more edges on cycles, skip kinds that would break no further level
 ANY, ONE, APART = "any", "one", "apart"
 """How many read-write edges a cycle has: any number, one, or none next to another one."""
 
 
 class Rule(NamedTuple):
-    """A kind of cycles: its edges, those that it can't do without, and how many of them are read-write edges."""
+    """A kind of cycle: the edges that it allows, those that it needs, and how many are read-write edges."""
 
     kind: str
     allowed: tuple[int, ...]
@@ -53,11 +53,11 @@ BY_RANGES = {
     "G-nonadjacent": "predicate-G-nonadjacent",
     "G2-item": "predicate-G2",
 }
-"""What cycles are called that only ranges show. They have a read-write edge each."""
+"""The names of cycles that only ranges show. Each has a read-write edge."""
 
 
 def named(kind: str, rests_on: int) -> str:
-    """What a kind of cycles is called, by what these rest on."""
+    """The name of a kind of cycle, by what its edges rest on."""
     return BY_RANGES[kind] if rests_on == RANGES else kind + SUFFIX[rests_on]
 
 
@@ -86,7 +86,7 @@ class Hop(NamedTuple):
 
 
 def kind_of(cycle: Sequence[Hop]) -> str:
-    """What a cycle is called."""
+    """The name of a cycle."""
     kinds = [hop.kind for hop in cycle]
     rests_on = max(hop.rests_on for hop in cycle)
     reads = kinds.count(RW)
@@ -101,11 +101,11 @@ def kind_of(cycle: Sequence[Hop]) -> str:
 
 
 class Found(NamedTuple):
-    """Cycles by kind, and what is known of kinds whose search came to the end of its budget."""
+    """Cycles by kind, and what is known of kinds whose search ran out of budget."""
 
     cycles: dict[str, list[list[Hop]]]
     proven: dict[str, int]  # kind -> transactions of a component that holds such a cycle or a worse one, not shown
-    unfinished: tuple[str, ...]  # kinds of which nobody knows whether there are any
+    unfinished: tuple[str, ...]  # kinds for which it is unknown whether such cycles exist
 
 
 class Times(NamedTuple):
@@ -131,7 +131,7 @@ def find_cycles(graph: Edges, nodes: int, times: Times) -> Found:
     for rule in RULES:
         if rule.rests_on and not (graph.rests_on == rule.rests_on).any():
             continue
-        # Cycles that rest on ranges are always counted: no other figure tells of them.
+        # Cycles that rest on ranges are always searched for, because no other count covers them.
         breaks_more = rule.rests_on == RANGES or not broken_by([rule.kind]) <= broken_by(found.cycles)
         if len(graph.source) > MANY and not breaks_more:
             continue
@@ -154,8 +154,8 @@ def find_cycles(graph: Edges, nodes: int, times: Times) -> Found:
 def _groups(part: Edges, nodes: int, rule: Rule) -> Ints:
     """For each edge the component in which it lies on a closed walk of the rule; -1 if there is none.
 
-    Where reads stand apart, a node is there twice: reached by a read-write edge or not. From the former only other
-    edges go on; passages keep what it was.
+    If read-write edges must not be adjacent, each node has two copies: reached by a read-write edge, or not. From the
+    first copy only other edges continue. Passages keep the copy.
     """
     if rule.reads == ANY:
         found = components(part, nodes)
@@ -205,11 +205,11 @@ class Search:
 
     @property
     def is_cut_off(self) -> bool:
-        """Whether the budget came to its end, so that there may be cycles that were not found."""
+        """Whether the budget ran out, so that cycles may have been missed."""
         return self._steps <= 0
 
     def _back_in_time(self, starts: Ints, group: Ints, source: Ints, target: Ints) -> None:
-        """Look for ways to a transaction that had ended when the first one began: from the longest way back on."""
+        """Search for paths to a transaction that ended before the first one began, the largest step back first."""
         starts = starts[~np.array(self._is_passage)[target[starts]]]
         apart = self._ended[target[starts]].astype(float) - self._began[source[starts]]
         starts = starts[np.argsort(apart, kind="stable")]

@@ -1,10 +1,10 @@
-"""Orders of writes that are forced, for the other order would leave a cycle.
+"""Infers the order of two writes where the opposite order would make a cycle.
 
 Two transactions write a key, and a third one reads what the first wrote. If the first comes before the second, so does
 the reader; if the second comes before the reader, it also comes before the first. Both add edges, from which others
 follow: this goes on until nothing new is found (after Papadimitriou's polygraphs, J. ACM 26(4), 1979).
 
-Long histories are looked at in windows of time: what is found holds in the whole, but less is found.
+Long histories are searched in windows of time. Every finding holds for the whole history, but some are missed.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from splitbrain.experiments.checkers.transactions.graph import (
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Read, Registers, Write
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 
-FIRST_PASSAGE = AT_FIRST - 1  # and from there on down two for each key, which are no transactions
+FIRST_PASSAGE = AT_FIRST - 1  # from here down, two nodes for each key that are not transactions
 WINDOW, STEP = 1_000, 700  # transactions of a window, and from its beginning to that of the next one
 STAGES = tuple((rests_on, everything) for rests_on in (DATA, RANGES, SESSIONS, TIME) for everything in (False, True))
 """What edges may rest on, and whether all transactions need one order, as in serializable histories. Otherwise only
@@ -85,7 +85,7 @@ class Window:
         self._edges += _in_time(registers.acts.history, begin, end, registers.nodes, clock_bound_ns)
 
     def _of_first_values(self) -> Iterator[Edge]:
-        """Who read what stood there at first comes before all writes."""
+        """A reader of the initial value precedes all writers of that key."""
         readers: dict[int, dict[int, None]] = defaultdict(dict)
         for read in self._reads:
             if read.writer == AT_FIRST:
@@ -93,7 +93,7 @@ class Window:
         return self._before_writes(readers, FIRST_PASSAGE, DATA)
 
     def _of_gaps(self, registers: Registers, begin: int, end: int) -> Iterator[Edge]:
-        """So does who read a range that lacked a key."""
+        """A reader of a range that lacked a key precedes all writers of that key."""
         readers = readers_of(registers.gaps, self._writes, begin, end)
         return self._before_writes(readers, FIRST_PASSAGE - registers.acts.keys, RANGES)
 
@@ -104,7 +104,7 @@ class Window:
             first: the node for key 0; those for the others follow it downwards.
         """
         writes = [write for write in self._writes if write.key in readers]
-        # Who did both comes behind all other readers, and before all other writers.
+        # A transaction that did both follows all other readers and precedes all other writers.
         both = {write.key: write.node for write in writes if write.node in readers[write.key]}
         for key, nodes in readers.items():
             passage = first - key
@@ -153,7 +153,7 @@ class Window:
         return found, order.is_cyclic
 
     def _new(self, order: Order, everything: bool, rests_on: int) -> Iterator[Edge]:
-        """Edges that follow from what comes before what: the next write behind a read, the last one before it."""
+        """Edges that the order implies: to the next write after a read, and from the last write before it."""
         place, before, after = order.place, order.before, order.after
         writers: dict[int, int] = defaultdict(int)
         rows = {}
@@ -180,7 +180,7 @@ class Window:
 
 
 class Order:
-    """What comes before what, as sets of bits; places are those of one possible order."""
+    """A transitive order as bit sets. Positions are those of one topological order."""
 
     def __init__(self, found: Sequence[Edge]) -> None:
         following: dict[int, list[int]] = defaultdict(list)
@@ -211,7 +211,7 @@ class Order:
             self.after[bit] = reached
 
     def add(self, source: int, target: int) -> None:
-        """Put one node before another one, and with it all that comes before or behind them."""
+        """Put one node, with its predecessors, before another node and its successors."""
         one, other = self.place[source], self.place[target]
         if self.after[one] >> other & 1:
             return
@@ -234,7 +234,7 @@ Step = TypeVar("Step", Read, Write)
 
 
 def _between(steps: Sequence[Step], begin: int, end: int) -> list[Step]:
-    """Those of some transactions, of steps in the order of these."""
+    """The steps of the transactions from `begin` to before `end`. The steps are sorted by transaction."""
     first = bisect_left(steps, begin, key=_node)
     return list(steps[first : bisect_left(steps, end, first, key=_node)])
 

@@ -1,7 +1,7 @@
-"""Ranges that lacked keys: who read one comes before all who wrote a key that it did not show.
+"""Edges from range reads: a transaction precedes all writers of a key that its range did not return.
 
-Between two keys that a range showed lies a gap. It is held by its ends, not key by key, so that a range over a thousand
-keys that do not exist yet costs no more than one over none.
+A gap lies between two keys that a range returned. It is stored by its ends, so a range over a thousand keys that do not
+exist yet costs no more than an empty one.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ class Gap(NamedTuple):
 
     node: int
     first: int  # the rank of its first key
-    end: int  # that of the first key behind it
+    end: int  # the rank of the first key after it
 
 
 class Gaps(NamedTuple):
@@ -41,7 +41,7 @@ def gap_edges(gaps: Gaps, writes: Sequence[Write], nodes: int) -> tuple[Edges, i
     """From each transaction to all others that wrote a key in one of its gaps.
 
     The writes, in the order of their keys, are the leaves of a binary tree of passages. A gap is covered by a few of
-    its nodes; what the transaction itself wrote there parts it.
+    its nodes; the transaction's own writes split the gap.
 
     Args:
         nodes: how many there are so far.

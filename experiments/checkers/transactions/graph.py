@@ -1,4 +1,4 @@
-"""What must come before what: transactions, and edges between them, after Adya (1999), figure 4-1."""
+"""The dependency graph of transactions, after Adya (1999), figure 4-1."""
 
 from __future__ import annotations
 
@@ -13,11 +13,12 @@ if TYPE_CHECKING:
     from numpy.typing import NDArray
 
 WW, WR, RW, FORCED, PROCESS, REALTIME, THROUGH = range(7)
-"""Overwrites; reads; reads what the other overwrites; must, or no order of all transactions is left; comes later in the
-same process; began after the other's end.
+"""Kinds of edges. WW: the target overwrites the source. WR: it reads from the source. RW: it overwrites what the source
+read. FORCED: otherwise no order of all transactions exists. PROCESS: it comes later in the same process. REALTIME: it
+began after the source ended.
 
-The last one leaves a passage: many edges with one meaning lead through a node that is no transaction, where each before
-it comes before each behind it.
+THROUGH leaves a *passage*: a node that is not a transaction, and replaces the edges from each of its predecessors to
+each of its successors.
 """
 DATA, RANGES, SESSIONS, TIME = range(4)
 """What an edge rests on: keys that were read and written; also those that ranges lacked; the order of each process as
@@ -37,7 +38,7 @@ class Edges(NamedTuple):
 def edges(
     source: Ints, target: Ints, kind: int | NDArray[np.int8], row: Ints | None = None, rests_on: int = DATA
 ) -> Edges:
-    """Some edges, but for those from a node to itself."""
+    """Build edges, without those from a node to itself."""
     count = len(source)
     found = Edges(
         source,
@@ -62,7 +63,7 @@ def only(all_edges: Edges, kept: NDArray[np.bool_] | Ints) -> Edges:
 
 
 def on_cycles(graph: Edges, nodes: int) -> NDArray[np.bool_]:
-    """Which nodes may lie on a cycle: all others have nothing before or nothing behind them, once such are gone.
+    """Which nodes may lie on a cycle: those left after repeatedly removing nodes without predecessor or successor.
 
     Between two cycles nodes may be left that are on none.
     """

@@ -1,6 +1,6 @@
-"""Transactions that contradict themselves: they read something else than they had read or written before.
+"""Transactions that contradict themselves: a read differs from what they read or wrote before.
 
-Columns find those whose reads do not fit their other micro-operations; these are then looked at one by one.
+Array operations find the suspects, which are then checked one by one.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ def problem_with(steps: Sequence[tuple[str, Any, Any]], repeated: Container[tupl
     """What is wrong with a transaction on lists in itself: the anomaly, and the end of a sentence.
 
     Args:
-        repeated: keys and elements that were appended more than once: whose they are nobody can tell.
+        repeated: keys and elements that were appended more than once, so that their writer is unknown.
     """
     known: dict[Any, tuple[Any, ...]] = {}  # what it had read
     added: dict[Any, tuple[Any, ...]] = {}  # what it appended since

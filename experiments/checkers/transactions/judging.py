@@ -44,7 +44,7 @@ def judge(
     """The verdict by one level, with all others in the evidence.
 
     Args:
-        anomalies: all that are no cycles.
+        anomalies: all anomalies other than cycles.
         steps: what pictures show of a transaction; None: what `acts` have.
     """
     level = level_named(level)
@@ -59,7 +59,7 @@ def judge(
     answered = int((acts.history.outcome == OK).sum())
     unknown = "" if answered else "no transaction succeeded"
     if level in unsure:
-        unknown = f"the search for {', '.join(found.unfinished)} came to the end of its budget"
+        unknown = f"the search for {', '.join(found.unfinished)} ran out of budget"
     evidence = ladder(acts, cases, broken, unsure, level, steps or acts.of)
     if not unknown and level not in certain(evidence["keeps"]):  # if it is broken, that is what the verdict says
         unknown = f"what was found does not break {level}, but that forbids more than was looked for"
@@ -103,8 +103,10 @@ def ladder(
     lost = weakest([level for level in LEVELS if level in broken])
     if not lost:
         return {"keeps": kept, "breaks": lost, "ladder": f"it keeps {' and '.join(kept)}" if kept else ""}
-    told = certain([level]).intersection(lost) or lost
-    breaking = [(kind, one) for kind, some in cases.items() if not broken_by([kind]).isdisjoint(told) for one in some]
+    shown_levels = certain([level]).intersection(lost) or lost
+    breaking = [
+        (kind, one) for kind, some in cases.items() if not broken_by([kind]).isdisjoint(shown_levels) for one in some
+    ]
     kind, shown = min(breaking, key=lambda pair: len(pair[1]["operations"]) or len(acts.history))
     words = f"it keeps {' and '.join(kept)}, but not" if kept else "it does not even keep"
     shown_as = window(acts, shown["operations"], steps)
@@ -124,8 +126,8 @@ def window(acts: Acts, nodes: Sequence[int], steps: Callable[[int], Steps] | Non
     Args:
         steps: what is shown of each; None: what `acts` have.
     """
-    told = steps or acts.of
-    return [_facts(acts.history[node], node, told(node)) for node in nodes]
+    steps_of = steps or acts.of
+    return [_facts(acts.history[node], node, steps_of(node)) for node in nodes]
 
 
 def _facts(one: Operation, node: int, steps: Steps) -> dict[str, Any]:

@@ -28,20 +28,24 @@ LEVELS: dict[str, Level] = {
     "read-committed": Level(
         ("read-uncommitted",),
         ("G1a", "G1b", "G1c", "dirty-update", "incompatible-order", "unwritten-read"),
-        "nothing is read that was taken back or is not final",
+        "no aborted or intermediate value is read",
     ),
     "monotonic-atomic-view": Level(("read-committed",), (), "once an effect of a transaction is seen, all are"),
     "monotonic-view": Level(("read-committed",), (), "what was seen does not vanish"),
     "monotonic-snapshot-read": Level(("read-committed",), (), "each read sees a snapshot no older than the one before"),
-    "read-atomic": Level(("monotonic-atomic-view",), ("internal", "future-read"), "a transaction is seen whole or not"),
-    "cursor-stability": Level(("read-committed",), ("lost-update",), "nobody overwrites what he has not seen"),
+    "read-atomic": Level(
+        ("monotonic-atomic-view",), ("internal", "future-read"), "all effects of a transaction are seen, or none"
+    ),
+    "cursor-stability": Level(
+        ("read-committed",), ("lost-update",), "no transaction overwrites a value that it has not seen"
+    ),
     "ROLA": Level(("read-atomic",), ("lost-update",), "read atomic, without lost updates"),
     "causal-cerone": Level(("read-atomic",), (), "an effect is seen only with its causes"),
     "prefix": Level(("causal-cerone",), (), "all see the same transactions first"),
     "consistent-view": Level(
         ("cursor-stability", "monotonic-view"), ("G-single", "predicate-many-preceders"), "reads fit together"
     ),
-    # It forbids G-single: who wrote before a transaction is visible to it, and so is all that was visible to him.
+    # It forbids G-single: an earlier writer is visible to a transaction, and so is all that this writer saw.
     "parallel-snapshot-isolation": Level(
         ("causal-cerone", "ROLA", "consistent-view"), (), "snapshots whose order differs by place"
     ),
@@ -56,7 +60,7 @@ LEVELS: dict[str, Level] = {
             "prefix",
         ),
         ("G-nonadjacent", "predicate-G-nonadjacent"),
-        "all reads see one moment, and of two writers of a key one gives up",
+        "all reads see one moment, and of two writers of a key one aborts",
     ),
     "repeatable-read": Level(
         ("cursor-stability", "monotonic-atomic-view"), ("G2-item",), "what was read does not change until the end"
@@ -95,7 +99,7 @@ LEVELS: dict[str, Level] = {
         "serializable, in the order of real time",
     ),
 }
-"""Level -> what it adds to weaker ones; a level stands behind all that it implies."""
+"""Level -> what it adds to weaker ones. A level is listed after all levels that it implies."""
 
 RUNGS = (
     "read-uncommitted",
@@ -110,7 +114,7 @@ RUNGS = (
     "strong-snapshot-isolation",
     "strict-serializable",
 )
-"""Levels of which a history without their anomalies is known to keep them; the other ones forbid more than is found."""
+"""The levels that can be confirmed by the absence of their anomalies. The others forbid more than is searched for."""
 
 OTHER_NAMES = {
     "PL-1": "read-uncommitted",
@@ -157,7 +161,7 @@ ALSO = {
     "predicate-G-nonadjacent": ("predicate-G2", "G2"),
     "predicate-G2": ("G2",),
 }
-"""Anomalies that are no cycles, and cycles that are there with them."""
+"""Anomalies other than plain cycles -> the anomalies and cycles that they imply."""
 
 
 def implied(anomaly: str) -> set[str]:

@@ -1,6 +1,6 @@
-"""What is wrong with single transactions on lists, or with two of them: all but cycles.
+"""Anomalies of one or two transactions on lists: all except cycles.
 
-Columns find the few that may be wrong; these are then looked at one by one.
+Array operations find the few suspects, which are then checked one by one.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ MOST = 1_000  # cases of a kind that are looked at
 
 
 def duplicates(lists: Lists) -> Iterator[Case]:
-    """An element that was appended once stands twice in one read: one case for each key."""
+    """An element that was appended once occurs twice in one read: one case for each key."""
     acts, reads, versions, appends = lists.acts, lists.reads, lists.versions, lists.appends
     longest = np.isin(reads.key, versions.key[versions.again]) & reads.fits & (reads.length == _sizes(lists)[reads.key])
     some = np.concatenate((np.flatnonzero(~reads.fits), np.array(_one_a_key(lists, longest), np.int64)))
@@ -42,7 +42,7 @@ def duplicates(lists: Lists) -> Iterator[Case]:
 
 
 def incompatible_orders(lists: Lists) -> Iterator[Case]:
-    """Two reads that can't be of one list, for neither is the beginning of the other: one case for each key."""
+    """Two reads of a key of which neither is a prefix of the other: one case for each key."""
     acts, reads = lists.acts, lists.reads
     wrong = _one_a_key(lists, ~reads.fits)
     whole = reads.fits & np.isin(reads.key, reads.key[wrong]) & (reads.length == _sizes(lists)[reads.key])
@@ -117,12 +117,12 @@ def intermediate_reads(lists: Lists) -> Iterator[Case]:
 
 
 def unwritten_reads(lists: Lists) -> Iterator[Case]:
-    """A read shows what nobody appended, behind what somebody did: else it may have stood there at first."""
+    """A read has an element that was never appended, after one that was; at the front it could be an initial one."""
     acts, reads, versions, appends = lists.acts, lists.reads, lists.versions, lists.appends
     unknown = (versions.row < 0) & ~versions.aborted & ~versions.again
     written = np.concatenate(([0], np.cumsum(versions.row >= 0)))
     unknown &= written[:-1] > written[versions.first[versions.key]]
-    repeated = set(appends.key[appends.twice].tolist())  # keys of which nobody can tell who wrote what
+    repeated = set(appends.key[appends.twice].tolist())  # keys whose writers are ambiguous
     for version in np.flatnonzero(unknown)[:MOST].tolist():
         code = int(versions.key[version])
         length = version - int(versions.first[code]) + 1
@@ -134,7 +134,7 @@ def unwritten_reads(lists: Lists) -> Iterator[Case]:
 
 
 def dirty_updates(lists: Lists) -> Iterator[Case]:
-    """A transaction that succeeded appended behind what one that failed had left: one case for each key."""
+    """A successful transaction appended after an element of a failed one: one case for each key."""
     acts, versions = lists.acts, lists.versions
     answered = (versions.row >= 0) & (acts.outcome[versions.row] == OK)
     lost = np.flatnonzero(versions.aborted)

@@ -27,12 +27,13 @@ def list_append(
     twice. The longest read of a key shows the order of its appends; from it follows which transactions came before
     which. A cycle among them, or a read that no order allows, breaks a level.
 
-    Sound: what is called broken is. Complete for what was read: appends that nobody read have no order.
+    Sound: a level that is reported as broken is broken. Complete for what was read: appends that were never read have
+        no known order.
 
     Args:
-        consistency: the level, in LEVELS; the others are judged as well, and stand in the evidence.
+        consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: not needed: what stands at the beginning of a list is known from its reads.
+        initial: not needed: the reads show the initial elements of a list.
     """
     lists = lists_of(acts_of(history, ("append", "r"), "list-append"))
     inside: dict[str, list[Case]] = {"internal": [], "future-read": []}

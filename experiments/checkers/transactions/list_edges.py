@@ -1,4 +1,4 @@
-"""What the versions of lists say of the order of transactions."""
+"""The edges between transactions that follow from the versions of lists."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from splitbrain.experiments.checkers.transactions.passages import Group, Sources
 
 
 def list_edges(lists: Lists) -> tuple[Edges, int]:
-    """Who overwrote whom, who read from whom, and who read what another one overwrote.
+    """The write-write, write-read and read-write edges.
 
     Returns: the edges, and how many nodes there are: transactions, unknown ones, passages.
     """
@@ -18,7 +18,7 @@ def list_edges(lists: Lists) -> tuple[Edges, int]:
     one, two = known[:-1], known[1:]
     same = versions.key[one] == versions.key[two]
     parts = [edges(versions.writer[one[same]], versions.writer[two[same]], WW, versions.row[two[same]])]
-    # What orders nobody is passed by: what counts is the version before, and the one behind.
+    # Versions that imply no order are skipped: the previous and the next version count instead.
     places, count = np.arange(len(versions.key)), len(versions.key)
     before = np.maximum.accumulate(np.where(versions.passed, -1, places))
     behind = np.append(np.minimum.accumulate(np.where(versions.passed, count, places)[::-1])[::-1], count)
@@ -46,7 +46,7 @@ def list_edges(lists: Lists) -> tuple[Edges, int]:
 
 
 def _of_misfits(lists: Lists) -> Edges:
-    """Reads that are no prefix of the longest one still show who wrote their last element."""
+    """Reads that are not a prefix of the longest one still show the writer of their last element."""
     acts, reads = lists.acts, lists.reads
     rows = np.flatnonzero(~reads.fits)
     if not len(rows):

@@ -31,16 +31,16 @@ class Reads(NamedTuple):
 
 
 class Versions(NamedTuple):
-    """The versions of all keys that were read, one behind the other: each is known by the element that it ends with."""
+    """The versions of all keys that were read, concatenated. Each is identified by its last element."""
 
-    first: Ints  # of each key, and behind the last
+    first: Ints  # start of each key's versions, and the end of the last
     key: Ints
     element: Ints
     writer: Ints  # a transaction, or a node that stands for one that is unknown
     row: Ints  # the append; -1: unknown
     aborted: NDArray[np.bool_]  # whether only a transaction that failed appended it
-    again: NDArray[np.bool_]  # whether the element stands further in front too
-    passed: NDArray[np.bool_]  # whether it orders nobody: it stands there again, was taken back, or several appended it
+    again: NDArray[np.bool_]  # whether the element also occurs earlier in the list
+    passed: NDArray[np.bool_]  # whether it implies no order: it is repeated, aborted, or has several writers
     nodes: int  # transactions and unknown ones
 
 
@@ -51,7 +51,7 @@ class Appends(NamedTuple):
     node: Ints
     key: Ints
     version: Ints  # that it made; -1: none that was read
-    twice: NDArray[np.bool_]  # whether an equal element was appended to the same list, so that nobody can tell them
+    twice: NDArray[np.bool_]  # whether an equal element was appended to the same list
     last: NDArray[np.bool_]  # whether it is unread, and so comes after all versions
 
 
@@ -118,7 +118,7 @@ class _Elements:
 
 
 def _joined(acts: Acts, reads: Reads, first: Ints, element: Ints) -> Lists:
-    """Who wrote which version."""
+    """Match each version with the append that made it."""
     alive = np.flatnonzero((acts.kind == APPEND) & (acts.outcome != FAIL))
     failed = np.flatnonzero((acts.kind == APPEND) & (acts.outcome == FAIL))
     misfits = reads.row[~reads.fits]
@@ -154,7 +154,7 @@ def _joined(acts: Acts, reads: Reads, first: Ints, element: Ints) -> Lists:
 
 
 def _find(known: Ints, order: Ints, sought: Ints) -> Ints:
-    """Where each number first stands among the known ones, which `order` sorts; -1 if it does not."""
+    """The first position of each sought number in `known`, which `order` sorts; -1 if it is absent."""
     if not len(known):
         return np.full(len(sought), -1)
     place = order[np.minimum(np.searchsorted(known, sought, sorter=order), len(known) - 1)]

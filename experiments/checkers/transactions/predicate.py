@@ -1,7 +1,7 @@
 """Transactions that read ranges of keys, in which others create keys.
 
-A range that is read shows each key in it: also that it is not there. The keys that it returned were read as any others.
-Who lacked a key comes before all who wrote it, and an anomaly that only this shows is one of predicates.
+A range read also shows which keys are absent. The keys that it returns count as ordinary reads. A transaction that
+missed a key precedes all writers of that key. An anomaly that only such edges show is a predicate anomaly.
 """
 
 from bisect import bisect_left
@@ -48,20 +48,20 @@ class Seen(NamedTuple):
 def predicate(
     history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = None
 ) -> Verdict:
-    """Transactions with ranges keep a level of isolation, and how often each anomaly of predicates shows.
+    """Transactions with range reads keep a level of isolation; predicate anomalies are counted.
 
     Beside `r` and `w` of registers there is `range`, with the key [low, high]: it returns [key, value] of all keys from
-    low up to high, without that. Counted are P1 (dirty reads), P2 (a key that changes while it is in use), P3
-    (phantoms: a range in which keys appear), predicate-many-preceders (two ranges of one transaction that overlap and
-    differ there, or a range that lacks what a transaction wrote that is seen elsewhere) and predicate-G2 (transactions
-    that each lack in a range what another one created).
+    low up to but not including high. The counted anomalies are P1 (dirty reads), P2 (a key that changes while it is in
+    use), P3 (phantoms: a range in which keys appear), predicate-many-preceders (two ranges of one transaction that
+    overlap and differ there, or a range that lacks what a transaction wrote that is seen elsewhere) and predicate-G2
+    (transactions that each lack in a range what another one created).
 
-    Sound: what is called broken is. Most is found where transactions read keys before they write them.
+    Sound: a level that is reported as broken is broken. Most is found if transactions read keys before they write them.
 
     Args:
-        consistency: the level, in LEVELS; the others are judged as well, and stand in the evidence.
+        consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: what registers hold at first; None: nothing.
+        initial: the initial value of registers; None: they start empty.
     """
     _refuse(history)
     history = sorted(history, key=attrgetter("invoke_ns"))  # as columns are, whose rows number the transactions
@@ -76,8 +76,8 @@ def predicate(
     for kind in ("unwritten-read", "future-read"):
         anomalies[kind] = list(registers.wrong.get(kind, ()))
     found = cycles_of(registers.acts.history, register_edges(registers, clock_bound_ns), clock_bound_ns)
-    told = {node for kind in ("P3", MANY) for one in anomalies[kind] for node in one["operations"]}
-    found = _without_told(found, told)
+    reported = {node for kind in ("P3", MANY) for one in anomalies[kind] for node in one["operations"]}
+    found = _without_reported(found, reported)
     return judge(
         registers.acts, anomalies, found, level=consistency, method=METHOD, steps=lambda node: _steps(history[node])
     )
@@ -85,22 +85,22 @@ def predicate(
 
 def _steps(one: Operation) -> Sequence[Step]:
     """What a transaction did, as far as it is known."""
-    told: Any = one.result or one.value or ()
-    if one.outcome == "ok" and not one.result:  # without an answer nobody knows what it read
-        told = [step for step in told if step[0] == "w" or step[2] is not None]
-    return hashable(told)
+    steps: Any = one.result or one.value or ()
+    if one.outcome == "ok" and not one.result:  # without a result its reads are unknown
+        steps = [step for step in steps if step[0] == "w" or step[2] is not None]
+    return hashable(steps)
 
 
 def _refuse(history: Sequence[Operation]) -> None:
-    """Raises UnknownFunction or BadOperation for what is no transaction of these micro-operations."""
+    """Raises UnknownFunction or BadOperation for anything but a transaction of these micro-operations."""
     for place, one in enumerate(history):
         if one.function not in NAMES:
             raise UnknownFunction(f"predicate knows txn, but no {one.function!r}", place=place)
         value: Any = one.value
         wrong = [step for step in value or () if not _is_known(step)] if isinstance(value, tuple | list) else [value]
         if wrong and wrong != [None]:
-            told = "predicate knows [r key value], [w key value] and [range [low high] [[key value] ...]]"
-            raise BadOperation(f"{told}, but no {show(wrong[0])}", place=place)
+            known = "predicate knows [r key value], [w key value] and [range [low high] [[key value] ...]]"
+            raise BadOperation(f"{known}, but no {show(wrong[0])}", place=place)
 
 
 def _is_known(step: Any) -> bool:
@@ -113,7 +113,7 @@ def _is_known(step: Any) -> bool:
 
 
 def _order(key: Any) -> tuple[int, Any]:
-    """Numbers come before texts, and all else behind these."""
+    """A sort key: numbers, then strings, then everything else."""
     return (1, key) if isinstance(key, str) else (0, key) if isinstance(key, int | float) else (2, show(key))
 
 
@@ -131,10 +131,10 @@ def _only_registers(history: Sequence[Operation], initial: Any) -> list[Operatio
     )
     done = []
     for one, steps in zip(history, shown, strict=True):
-        told = tuple(steps)
+        singles = tuple(steps)
         if expected and one.outcome == "ok":
-            told = tuple(_singles(one, expected))
-        done.append(msgspec.structs.replace(one, value=told, result=told if one.outcome == "ok" else None))
+            singles = tuple(_singles(one, expected))
+        done.append(msgspec.structs.replace(one, value=singles, result=singles if one.outcome == "ok" else None))
     return done
 
 
@@ -162,7 +162,7 @@ def _within(between: Sequence[Any], keys: Sequence[Any]) -> Sequence[Any]:
 
 
 def _gaps_of(history: Sequence[Operation], registers: Registers) -> Gaps:
-    """Where ranges found nothing, though somebody wrote there. Of a key that was deleted nobody can tell why."""
+    """The parts of ranges that lacked a written key. Deleted keys are left out: their absence is ambiguous."""
     acts = registers.acts
     names = {write.key: write.row for write in registers.writes}
     code = {acts.step(row)[1]: key for key, row in names.items()}
@@ -224,13 +224,13 @@ def _changes(history: Sequence[Operation]) -> Iterator[tuple[str, Case]]:
                 before = sights.look(key, now)
                 changed += [] if before is None else [(key, before, now)]
             for at, before, now in changed:
-                told = f"txn {place} saw {show(before.value)} in {show(at)}, and later {show(now.value)}"
-                found.setdefault(_kind(before, now), case(told, place))
+                what = f"txn {place} saw {show(before.value)} in {show(at)}, and later {show(now.value)}"
+                found.setdefault(_kind(before, now), case(what, place))
         yield from found.items()
 
 
 def _kind(before: Seen, now: Seen) -> str:
-    """What it is called that a transaction sees a key in two ways."""
+    """The name of the anomaly in which a transaction sees a key in two ways."""
     if before.between == OWN:
         return "internal"
     if before.between is not None and now.between is not None and before.between != now.between:
@@ -239,9 +239,9 @@ def _kind(before: Seen, now: Seen) -> str:
     return "P3" if by_range and None in (before.value, now.value) else "P2"
 
 
-def _without_told(found: Found, told: Container[int]) -> Found:
-    """The cycles without those that a transaction shows by itself, whose ranges differ."""
-    left = [cycle for cycle in found.cycles.get(MANY, ()) if not any(hop.source in told for hop in cycle)]
+def _without_reported(found: Found, reported: Container[int]) -> Found:
+    """Drop the predicate-many-preceders cycles through transactions that were already reported by themselves."""
+    left = [cycle for cycle in found.cycles.get(MANY, ()) if not any(hop.source in reported for hop in cycle)]
     others = {kind: cycles for kind, cycles in found.cycles.items() if kind != MANY}
     return found._replace(cycles=others | ({MANY: left} if left else {}))
 

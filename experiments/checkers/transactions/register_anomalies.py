@@ -15,8 +15,8 @@ def intermediate_reads(registers: Registers) -> Iterator[Case]:
     for read in registers.reads:
         if (read.key, read.value) in registers.overwritten:
             _, key, value = registers.acts.step(read.row)
-            told = f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which then wrote again"
-            yield case(told, read.node, read.writer)
+            what = f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which then wrote again"
+            yield case(what, read.node, read.writer)
 
 
 def _updates(registers: Registers) -> Iterator[tuple[Read, int]]:
@@ -39,12 +39,12 @@ def lost_updates(registers: Registers) -> Iterator[Case]:
         if len(reads) > 1:
             one, other = reads[:2]
             _, key, value = registers.acts.step(one.row)
-            told = f"txn {one.node} and txn {other.node} both read {show(value)} in {show(key)} and wrote"
-            yield case(told, one.node, other.node)
+            what = f"txn {one.node} and txn {other.node} both read {show(value)} in {show(key)} and wrote"
+            yield case(what, one.node, other.node)
 
 
 def cyclic_versions(registers: Registers) -> Iterator[Case]:
-    """Values of a key of which each was written by who had read the one before."""
+    """Cycles of values of a key, in which the writer of each value had read the previous one."""
     following: dict[tuple[int, Any], list[tuple[int, Any]]] = defaultdict(list)
     writer: dict[tuple[int, Any], int] = {}
     for read, value in _updates(registers):
@@ -55,5 +55,7 @@ def cyclic_versions(registers: Registers) -> Iterator[Case]:
         cycles[component].append(writer[version])
     for nodes in cycles.values():
         row = next(write.row for write in registers.writes if write.node == nodes[0])
-        told = " and ".join(f"txn {node}" for node in sorted(nodes)[:4])
-        yield case(f"{told} each wrote to {show(registers.acts.step(row)[1])} over what another of them wrote", *nodes)
+        writers = " and ".join(f"txn {node}" for node in sorted(nodes)[:4])
+        yield case(
+            f"{writers} each wrote to {show(registers.acts.step(row)[1])} over what another of them wrote", *nodes
+        )

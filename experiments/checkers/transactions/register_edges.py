@@ -1,4 +1,4 @@
-"""What reads of registers say of the order of transactions."""
+"""The edges between transactions that follow from reads of registers."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Rea
 
 
 def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges, int]:
-    """Who read from whom, who read what another one certainly overwrote, and what is forced.
+    """The write-read edges, the certain read-write edges, and the forced edges.
 
-    The value at first comes before all writes. A transaction that reads a value and then writes overwrites it. A write
+    The initial value comes before all writes. A transaction that reads a value and then writes overwrites it. A write
     that began after another one had ended is the later one: that rests on real time.
 
     Returns: the edges, and how many nodes there are: transactions, unknown ones, passages.

@@ -1,6 +1,6 @@
-"""What a history shows of registers: who wrote each value, who read it, and what stood there at first.
+"""The registers of a history: the writer and the readers of each value, and the initial values.
 
-Each value is written to a register once. Reads name their writer then, but the order of writes is mostly unknown.
+Each value is written to a register once. So a read identifies its writer, but the order of writes is mostly unknown.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ class Registers(NamedTuple):
     writes: list[Write]  # the last of each transaction to each key
     overwritten: dict[tuple[int, int], Write]  # key and value -> the next write of the same transaction
     nodes: int  # transactions, and unknown ones
-    wrong: Mapping[str, list[Case]]  # anomalies that are no cycles
+    wrong: Mapping[str, list[Case]]  # anomalies other than cycles
     gaps: Gaps = NO_GAPS  # in the ranges that were read
 
 
@@ -67,7 +67,7 @@ def registers_of(acts: Acts, initial: Any = None) -> Registers:
     """The registers of a history. Raises BadOperation if one holds a list.
 
     Args:
-        initial: what a register holds at first; None: nothing, or the one value that was read and never written.
+        initial: the initial value of registers; None: empty, or the one value that was read and never written.
     """
     steps = _steps(acts)
     writers: dict[tuple[int, int], list[_Step]] = defaultdict(list)
@@ -83,8 +83,8 @@ def registers_of(acts: Acts, initial: Any = None) -> Registers:
 def _steps(acts: Acts) -> list[_Step]:
     lists = (acts.length >= 0).nonzero()[0]
     if len(lists):
-        told = f"{acts.step(lists[0])!r} holds a list; list-append may know it"
-        raise BadOperation(told, place=int(acts.node[lists[0]]))
+        message = f"{acts.step(lists[0])!r} holds a list; list-append may know it"
+        raise BadOperation(message, place=int(acts.node[lists[0]]))
     values = acts.values[np.minimum(acts.begin, len(acts.values) - 1)].tolist() if len(acts.values) else None
     columns = zip(
         range(len(acts.node)),
@@ -120,7 +120,7 @@ class _Reading:
         self.at_first = self._at_first(initial)
 
     def _at_first(self, initial: Any) -> dict[int, Any]:
-        """What each key holds at first: if only one value of it was read and never written, that one."""
+        """The initial value of each key: `initial`, or else its only value that was read and never written."""
         if initial is not None:
             values = {one.value for one in self.steps if one.value is not None}
             known = next((one for one in values if self.acts.store.values.decode_one(one) == initial), NOWHERE)
@@ -159,10 +159,10 @@ class _Reading:
         return Registers(self.acts, reads, list(writes.values()), overwritten, self.nodes, self.wrong)
 
     def _read(self, one: _Step) -> list[Read]:
-        """Who wrote what was read; nothing if the transaction did so itself, or nobody can tell."""
+        """The read with its writer; empty if the transaction wrote the value itself, or the writer is ambiguous."""
         pair = one.key, one.value
         if one.value == self.at_first.get(one.key):
-            # What stood there at first may have been written again: then nobody can tell which one was read.
+            # The initial value may have been written again; then the writer is ambiguous.
             return [] if pair in self.writers else [Read(one.row, one.node, one.key, one.value, AT_FIRST)]
         written = self.writers.get(pair, ())
         if len(written) == 1:
@@ -183,8 +183,8 @@ class _Reading:
 
     def _add(self, kind: str, one: _Step, what: str, *others: int) -> None:
         _, key, value = self.acts.step(one.row)
-        told = f"txn {one.node} read {show(value)} in {show(key)}{'' if what.startswith('from') else ','} {what}"
-        self.wrong[kind].append(case(told, one.node, *others))
+        message = f"txn {one.node} read {show(value)} in {show(key)}{'' if what.startswith('from') else ','} {what}"
+        self.wrong[kind].append(case(message, one.node, *others))
 
     def _shown(self, code: Any) -> str:
         return show(None if code is None else self.acts.store.values.decode_one(code))

@@ -24,12 +24,12 @@ def rw_register(
     Values are micro-operations [f, key, value]; no value is written to a register twice. A read names its writer, but
     most writes have no known order, so that less is found than with `list-append`.
 
-    Sound: what is called broken is.
+    Sound: a level that is reported as broken is broken.
 
     Args:
-        consistency: the level, in LEVELS; the others are judged as well, and stand in the evidence.
+        consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: what registers hold at first; None: nothing, or the one value that was read and never written.
+        initial: the initial value of registers; None: empty, or the one value that was read and never written.
     """
     registers = registers_of(acts_of(history, ("r", "w"), "rw-register"), initial)
     anomalies = {

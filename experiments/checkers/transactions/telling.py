@@ -1,4 +1,4 @@
-"""Anomalies in sentences."""
+"""Describes anomalies in sentences."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -25,10 +25,10 @@ def txn(node: int, acts: Acts) -> str:
 
 
 def cycle_case(cycle: Sequence[Hop], acts: Acts) -> Case:
-    """A cycle as a sentence that goes round: each transaction comes before the next, and the last before the first."""
-    told = [_hop(hop, acts) for hop in cycle]
+    """A cycle as a sentence: each transaction comes before the next, and the last before the first."""
+    reasons = [_hop(hop, acts) for hop in cycle]
     nodes = [hop.source for hop in cycle if hop.source < len(acts.history)]
-    return case(", ".join(told[:-1]) + f", but {told[-1]}", *nodes, cycle=[*nodes, nodes[0]])
+    return case(", ".join(reasons[:-1]) + f", but {reasons[-1]}", *nodes, cycle=[*nodes, nodes[0]])
 
 
 def _hop(hop: Hop, acts: Acts) -> str:
@@ -54,7 +54,7 @@ def _hop(hop: Hop, acts: Acts) -> str:
 
 
 def _last_of(steps: Sequence[tuple[str, Any, Any]], key: Any, value: Sequence[Any]) -> Any:
-    """The last element of a list that a transaction had appended; the last one of all if nobody knows."""
+    """The last element of a list that this transaction appended; if there is none, the list's last element."""
     own = [one for function, where, one in steps if (function, where) == ("append", key)]
     return next((one for one in reversed(value) if one in own), value[-1])
 

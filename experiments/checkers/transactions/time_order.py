@@ -19,7 +19,7 @@ from splitbrain.experiments.checkers.transactions.graph import (
 def process_order(history: Columns) -> Edges:
     """From the last answered transaction of a process to its next ones.
 
-    Nobody knows when one of unknown outcome takes effect: it comes before none.
+    A transaction of unknown outcome may take effect at any time, so it precedes no other.
     """
     order = np.lexsort((np.arange(len(history)), history.process))
     process, answered = history.process[order], history.outcome[order] == OK

@@ -92,12 +92,12 @@ def test_lenient_reading_says_how_much_was_left_out(tmp_path: Path) -> None:
         (WRITE, ["--model", "register", "--timeout", "soon"], "--timeout soon: write a time"),
         (WRITE, ["--model", "x.py:Model"], "there is no file"),
         ("nonsense", ["--model", "register"], "not recognised"),
-        (WRITE.replace("write", "cas"), ["--model", "cas-register"], "no pair [expected, new]"),
-        (WRITE.replace("write", "add"), ["--model", "linearizable-counter", "--initial", "x"], "no number"),
+        (WRITE.replace("write", "cas"), ["--model", "cas-register"], "not a pair [expected, new]"),
+        (WRITE.replace("write", "add"), ["--model", "linearizable-counter", "--initial", "x"], "not a number"),
         ("f\rvalue", ["--model", "register"], "not recognised"),
         (TXN % '["sned", 1, 7]', ["--model", "kafka"], "but no ('sned', 1, 7)"),
         (TXN % '["poll", {"2": 5}]', ["--model", "kafka"], "but no ('poll', (('2', 5),))"),
-        (TXN.replace("txn", "commit") % "7", ["--model", "kafka"], "no map of partitions to offsets"),
+        (TXN.replace("txn", "commit") % "7", ["--model", "kafka"], "not a map of partitions to offsets"),
     ],
 )
 def test_what_is_wrong_is_one_line_and_exit_code_2(tmp_path: Path, text: str, options: list[str], words: str) -> None:
@@ -130,8 +130,8 @@ def test_control_characters_and_markup_are_shown_as_text(tmp_path: Path) -> None
 @pytest.mark.parametrize(
     ("text", "options", "note"),
     [
-        (ZERO, [], "objects hold nothing at first; if they hold 0, say --initial 0"),
-        (ZERO.replace(": 0,", ': "",'), [], "if they hold an empty text, say --initial ''"),
+        (ZERO, [], "objects start empty; if they start with 0, give --initial 0"),
+        (ZERO.replace(": 0,", ': "",'), [], "if they start with an empty text, give --initial ''"),
         (ZERO.replace(": 0,", ': 0, "nod": 1,'), ["--initial", "0"], "fields that are not known were left out: nod"),
         (
             WRITE + WRITE.replace("write", "cas").replace('1, "call": 0', '[1, 2], "type": "fail", "call": 5'),

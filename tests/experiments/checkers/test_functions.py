@@ -64,4 +64,4 @@ def test_usual_names_are_known(model, done, valid):
 def test_the_initial_value_that_is_proposed_is_the_one_that_was_read(read, option):
     history = one_after_another(("read", None, read))
     notes = assumed(history, judge(history, "register", Options()), "register", Options())
-    assert notes[-1].endswith(f"say --initial {option}")
+    assert notes[-1].endswith(f"give --initial {option}")

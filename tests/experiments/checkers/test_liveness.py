@@ -153,7 +153,7 @@ def test_an_operator_that_keeps_only_who_does_not_answer_gets_what_was_asked_for
     bounds = {**BOUNDS, "deciders": (0, 1, 2)}
     history, ails = [read(at_s, at_s + 0.5, "info") for at_s in (4.0, 5.0, 6.0)], [fault(1, 10, 2)]
     kept = liveness(history, ails, events=[members(2, 7, 2, outgoing=(0, 1, 2))], **bounds)
-    unable = "n3 ails to the end, and the others are no majority of the voters n3 and of n1,n2,n3"
+    unable = "n3 is faulty to the end, and the others are not a majority of the voters n3 and of n1,n2,n3"
     assert (kept.valid, kept.reason) == ("unknown", unable)
     assert liveness(history, ails, events=[members(2, 7, 0, 1, outgoing=(0, 1, 2))], **bounds).valid is False
 

@@ -1,4 +1,6 @@
-"""The models that `--model` can name. To add one: a class in one of these files, and its line in MODELS."""
+"""Sequential models of objects, which `--model` can name. Read `base.py` first. To add one, write a class in one of
+these files and add its line to MODELS.
+"""
 
 from collections.abc import Callable
 from difflib import get_close_matches

@@ -1,4 +1,4 @@
-"""What a sequential model is: what one object answers when operations come one after another."""
+"""The class `Model`: a sequential specification, which says what one object answers to one operation at a time."""
 
 import enum
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
@@ -14,13 +14,13 @@ One = TypeVar("One", bound=Operation)
 
 
 class UnusableModel(ValueError):
-    """There is no such model, it isn't one, or it can't begin with a value. Says which, and what to do."""
+    """The model does not exist, is not a model, or can't start with a value. The message says which, and the remedy."""
 
 
 class BadOperation(ValueError):
-    """A checker does not understand an operation. Says what is wrong with it.
+    """A checker does not understand an operation. The message says what is wrong with it.
 
-    Attributes: place: the operation's, in the history; message: the text without it.
+    Attributes: place: the operation's position in the history; message: the text without that position.
     """
 
     def __init__(self, message: str, *, place: int) -> None:
@@ -30,7 +30,7 @@ class BadOperation(ValueError):
 
 
 class UnknownFunction(BadOperation, UnusableModel):
-    """An operation has a function that a checker has no word for."""
+    """An operation has a function that the checker does not know."""
 
 
 class Refused(enum.Enum):
@@ -43,7 +43,7 @@ REFUSED: Final = Refused.REFUSED
 
 
 class Nothing(enum.Enum):
-    """No particular value; None would be one."""
+    """No particular value. None can't be used for this, because it is a valid value."""
 
     NOTHING = "nothing"
 
@@ -63,10 +63,10 @@ COMPARE_DIFFERED: Final = "compare-differed"
 
 
 class Model:
-    """One kind of object, as a sequential specification, and what helps to search its histories.
+    """The sequential specification of one kind of object, with hints that speed up the search.
 
-    A model has to have `functions`, `initial` and `step`. The other methods make the search faster; as they stand
-    here they are right for every model.
+    A model must define `functions`, `initial` and `step`. The other methods make the search faster; their defaults are
+    correct for every model.
     """
 
     functions: ClassVar[tuple[str, ...]] = ()  # what it understands
@@ -78,8 +78,8 @@ class Model:
         """The state after an operation that takes effect in `state`.
 
         Args:
-            value: what the operation was given.
-            result: what it was answered; not looked at if `outcome` is "info", for nothing was.
+            value: the operation's argument.
+            result: its answer; ignored if `outcome` is "info", which has no answer.
             outcome: "ok"; "fail" for an answer of the state (a compare that failed: `result` is what was found, or
                 UNSEEN); "info" for one that takes effect though its client got no answer.
 
@@ -97,7 +97,7 @@ class Model:
         return operation
 
     def problem(self, operation: Operation) -> str | None:
-        """What is wrong with the values of an operation, which this model understands by its name; None if nothing."""
+        """What is wrong with the values of an operation whose function is known; None if nothing is."""
         return None
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
@@ -105,9 +105,9 @@ class Model:
         return outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """Of operations of unknown outcome those whose effect some definite one may have met.
+        """The operations of unknown outcome whose effect some definite operation may have seen.
 
-        To leave out any of the others must never turn a linearizable history into one that is not.
+        Leaving out any of the others must never make a linearizable history non-linearizable.
         """
         return list(unknown)
 
@@ -116,22 +116,22 @@ class Model:
         return self
 
     def needs(self, operation: Operation) -> Hashable:
-        """What a definite operation must be shown by the state in which it takes effect; NOTHING if that varies."""
+        """The value that the state must show when this definite operation takes effect; NOTHING if that varies."""
         return NOTHING
 
     def gives(self, operation: Operation) -> Hashable:
-        """What the state after an operation shows; NOTHING if it shows NOTHING, or what was never shown before."""
+        """The value that the state shows after an operation; NOTHING if it shows none, or one never shown before."""
         return NOTHING
 
     def shows(self, state: State) -> Hashable:
-        """What this state shows; two that show the same may still differ. NOTHING if operations can't need it."""
+        """The value that this state shows; NOTHING if no operation can need it. Different states may show the same."""
         return NOTHING
 
-    prefixes: ClassVar[bool] = False  # whether states grow by appends, so that `begins` says what may become of them
+    prefixes: ClassVar[bool] = False  # whether states grow by appends; then `begins` says what they can become
 
     @staticmethod
     def begins(state: State, needed: Any) -> bool:
-        """Whether a state that shows this may still become, or is, one that shows what is needed; by appends alone."""
+        """Whether a state shows the needed value, or can reach it by appends alone."""
         return bool(state == needed)
 
     def starting_from(self, value: Any) -> "Model":
@@ -146,7 +146,7 @@ class Model:
 
 
 def elements_of(initial: Any, checker: str) -> Collection[Any]:
-    """The initial elements of a collection. Raises UnusableModel if `initial` is no list of elements."""
+    """The initial elements of a collection. Raises UnusableModel if `initial` is not a list of elements."""
     if initial is None or isinstance(initial, tuple | list | set | frozenset):
         return initial or ()
-    raise UnusableModel(f"{checker} can't begin with {initial!r}, which is no list of elements")
+    raise UnusableModel(f"{checker} can't begin with {initial!r}, which is not a list of elements")

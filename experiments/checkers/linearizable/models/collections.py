@@ -38,20 +38,20 @@ class Counter(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: reads go."""
+        """See `Model.visible`: reads are dropped."""
         return [one for one in unknown if one.function != "read"]
 
     def starting_from(self, value: Any) -> Model:
         """See `Model.starting_from`."""
         if not _is_number(value):
-            raise UnusableModel(f"a counter can't begin with {value!r}, which is no number")
+            raise UnusableModel(f"a counter can't begin with {value!r}, which is not a number")
         return super().starting_from(value)
 
     def problem(self, operation: Operation) -> str | None:
         """See `Model.problem`."""
         if operation.function == "read" or operation.value is None or _is_number(operation.value):
             return None
-        return f"its amount is {operation.value!r}, which is no number"
+        return f"its amount is {operation.value!r}, which is not a number"
 
 
 def _is_number(value: Any) -> bool:
@@ -66,7 +66,7 @@ class Set(Model):
     initial: State = frozenset()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`. A read that lists an element twice is none of a set."""
+        """See `Model.step`. A read that lists an element twice is refused."""
         assert isinstance(state, frozenset)
         if function == "read":
             items = result or ()
@@ -78,7 +78,7 @@ class Set(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: reads go, and so do adds of what no read found: every read needs that they were not."""
+        """See `Model.visible`: drops reads, and adds of elements that no read found unless there are removes."""
         found = {item for one in definite if one.function == "read" for item in _items(one.result)}
         removed = any(one.function == "remove" for some in (unknown, definite) for one in some)
         return [one for one in unknown if one.function != "read" and (removed or one.value in found)]
@@ -87,7 +87,7 @@ class Set(Model):
         """See `Model.problem`."""
         if operation.function != "read" or operation.outcome != "ok" or isinstance(operation.result, tuple | None):
             return None
-        return f"it read {operation.result!r}, which is no list of elements"
+        return f"it read {operation.result!r}, which is not a list of elements"
 
     def starting_from(self, value: Any) -> Model:
         """See `Model.starting_from`."""
@@ -99,7 +99,7 @@ def _items(value: Any) -> tuple[Any, ...]:
 
 
 class FifoQueue(Model):
-    """A queue: enqueue, and dequeue of the oldest; a dequeue that returned nothing met an empty queue."""
+    """A queue: enqueue, and dequeue of the oldest element; a dequeue returns nothing only if the queue is empty."""
 
     functions: ClassVar[tuple[str, ...]] = ("enqueue", "dequeue")
     aliases: ClassVar[Mapping[str, str]] = {
@@ -125,7 +125,7 @@ class FifoQueue(Model):
 
 
 class Stack(Model):
-    """A stack: push, and pop of the youngest; a pop that returned nothing met an empty stack."""
+    """A stack: push, and pop of the newest element; a pop returns nothing only if the stack is empty."""
 
     functions: ClassVar[tuple[str, ...]] = ("push", "pop")
     aliases: ClassVar[Mapping[str, str]] = {}
@@ -173,7 +173,7 @@ class UnorderedQueue(Model):
         return [_changed(state, item, -1) for item, _ in sorted(state, key=repr)]
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: a dequeue can only help one that met an empty queue, an enqueue one that met it."""
+        """See `Model.visible`: a dequeue matters if one found the queue empty, an enqueue if its item was seen."""
         taken = {one.result for one in definite if one.function == "dequeue"}
         return [one for one in unknown if (None in taken if one.function == "dequeue" else one.value in taken)]
 

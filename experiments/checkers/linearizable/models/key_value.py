@@ -34,7 +34,7 @@ class Absent(enum.Enum):
 class KeyValue(Model):
     """One key of `splitbrain.actors.state.key_value`: read, write, cas (compare-and-set), append, and delete.
 
-    What is appended to is a list; it is a text (`Text`) where all that is appended are texts and nobody found a list.
+    Appends build a list. They build a string (`Text`) if all appended values are strings and no read found a list.
     """
 
     functions: ClassVar[tuple[str, ...]] = ("read", "write", "cas", "append", "delete")
@@ -75,18 +75,18 @@ class KeyValue(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`. Reads go; a write, cas or append goes if what it would leave was never met.
+        """See `Model.visible`. Reads are dropped, and so is a write, cas or append whose value was never seen.
 
-        An unmet value stays until the next write or cas, and nothing that needs a state can come in between (an
-        append leaves a list, in which the unmet item would stay), so that leaving it out changes no answer. But a
-        compare that met something unnamed may have met any value.
+        An unseen value stays until the next write or cas, and no operation that needs a state can come in between (an
+        append leaves a list that would still hold the unseen item). So dropping it changes no answer. But a failed
+        compare that did not record what it found may have seen any value.
         """
         met = _met(definite, unknown)
         appends = _uses((*definite, *unknown), "append")
         return [operation for operation in unknown if _may_be_met(operation, met, appends)]
 
     def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> Model:
-        """See `Model.simplify`: what only grows is the longest that was found, as far as it has grown."""
+        """See `Model.simplify`: a value that only grows is kept as the length of a prefix of the longest read."""
         everything = (*definite, *unknown)
         if not any(operation.function == "append" for operation in everything):
             return self
@@ -126,7 +126,7 @@ class KeyValue(Model):
         """See `Model.problem`."""
         if operation.function != "cas" or (isinstance(operation.value, tuple) and len(operation.value) == 2):
             return None
-        return f"its value is {operation.value!r}, which is no pair [expected, new]"
+        return f"its value is {operation.value!r}, which is not a pair [expected, new]"
 
 
 class Register(KeyValue):
@@ -150,7 +150,7 @@ class Lost(enum.Enum):
 
 
 class Text(KeyValue):
-    """A key whose values are texts, and appends make them longer. An absent key is an empty text to them."""
+    """A key whose values are strings, which appends extend. An append treats an absent key as an empty string."""
 
     prefixes: ClassVar[bool] = True
 
@@ -169,7 +169,7 @@ class Text(KeyValue):
         return text if begins else Lost.LOST
 
     def append(self, state: State, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """Put a text behind the one that is there."""
+        """Append to the current string."""
         if state is Lost.LOST:
             return state if isinstance(value, str) and outcome != "fail" else REFUSED
         found = "" if state is Absent.ABSENT or state is None else state
@@ -179,7 +179,7 @@ class Text(KeyValue):
         return f"{found}{value}" if fits else REFUSED
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: all but reads, for any text may be met as the beginning of a longer one."""
+        """See `Model.visible`: all but reads, because any string may be seen as the prefix of a longer one."""
         return [operation for operation in unknown if operation.function != "read"]
 
     def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> Model:
@@ -197,13 +197,13 @@ class Text(KeyValue):
 class Growing(Model):
     """A key that is only read and appended to. The state is the length; -1 where nothing was ever appended.
 
-    While it is not longer than the longest value that a definite operation found, it is the beginning of that one;
-    once it is longer nothing finds it any more, so that all longer ones are one state.
+    Up to the length of the longest value that a definite operation found, the value is a prefix of that one. No
+    operation finds a longer value, so all longer values are one state.
     """
 
     functions: ClassVar[tuple[str, ...]] = ("read", "append")
     longest: Any
-    start: Any  # what stands there at first
+    start: Any  # the initial value
     kind: ClassVar[Any]  # tuple or str
 
     def __init__(self, definite: Sequence[Operation], start: Any) -> None:
@@ -248,11 +248,11 @@ class Growing(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: an append of what nobody found leaves what nobody finds any more."""
+        """See `Model.visible`: an append whose item no read found leaves a state that no read finds."""
         return [one for one in unknown if one.function == "append" and self.was_found(one.value)]
 
     def was_found(self, value: Any) -> bool:
-        """Whether what an append adds stands in the longest value."""
+        """Whether the appended value occurs in the longest value."""
         return self.may_append(value) and value in self.longest
 
     def needs(self, operation: Operation) -> Hashable:
@@ -283,7 +283,7 @@ class GrowingList(Growing):
 
 
 class GrowingText(Growing):
-    """Texts: an append puts one behind the other."""
+    """Strings: an append concatenates."""
 
     kind: ClassVar[Any] = str
 
@@ -324,9 +324,9 @@ def _may_be_met(operation: Operation, met: set[Any], appends: bool) -> bool:
     if UNSEEN in met:
         return True
     if operation.function == "delete":
-        return appends or None in met  # what is appended afterwards begins a new list
+        return appends or None in met  # a later append starts a new list
     left = change_of(operation)[1] if operation.function == "cas" else operation.value
-    return isinstance(left, tuple) or left in met  # what is appended to a written list is met as a longer one
+    return isinstance(left, tuple) or left in met  # a written list may be seen with items appended
 
 
 def change_of(operation: Operation) -> tuple[Value, Value]:

@@ -31,8 +31,8 @@ class Mutex(Model):
 class FencingLock(Model):
     """A lock whose every acquire is answered with a token greater than all before (Kleppmann, 2016).
 
-    The state: (held, the greatest token so far, whether that is only the least which it can be). A release may name
-    its token, and then is right only for the holder's.
+    The state is (held, the largest token so far, whether that is only a lower bound). A release may name its token,
+    which must then be the holder's.
     """
 
     functions: ClassVar[tuple[str, ...]] = ("acquire", "release")
@@ -61,22 +61,22 @@ class FencingLock(Model):
         if operation.outcome != "ok" or type(token) is int:
             return None
         if operation.function == "release":
-            return None if token is None else f"its token is {token!r}, which is no integer"
-        return f"it was answered with the token {token!r}, which is no integer"
+            return None if token is None else f"its token is {token!r}, which is not an integer"
+        return f"it was answered with the token {token!r}, which is not an integer"
 
     def starting_from(self, value: Any) -> Model:
         """See `Model.starting_from`: the largest token given out before."""
         if value is not None and type(value) is not int:
-            raise UnusableModel(f"a fencing lock can't begin with the token {value!r}, which is no integer")
+            raise UnusableModel(f"a fencing lock can't begin with the token {value!r}, which is not an integer")
         return super().starting_from((False, value, False))
 
 
 class Lease(Model):
-    """A lock that lapses by itself (Gray and Cheriton, SOSP 1989): acquire and renew for so many ns, release.
+    """A lock that expires (Gray and Cheriton, SOSP 1989): acquire and renew for a time in ns, and release.
 
-    It may be acquired by another only after it was released, or its time had passed since the moment of its last
-    grant; by its holder at any time. The state: (holder, the earliest time that it may lapse, the time now), each
-    operation taking effect as early as the order allows, which lets the next one happen as early as can be.
+    Another process may acquire it only after it was released, or after its time has passed since the last grant. The
+    holder may acquire it at any time. The state is (holder, earliest expiry, current time). Each operation takes effect
+    as early as the order allows, which leaves the most room for the next one.
     """
 
     functions: ClassVar[tuple[str, ...]] = ("acquire", "renew", "release")
@@ -84,7 +84,7 @@ class Lease(Model):
     initial: State = (None, 0, -(1 << 62))
 
     def prepare(self, operation: Operation) -> Operation:
-        """See `Model.prepare`: who asks, for how long, and when is part of the question."""
+        """See `Model.prepare`: the value becomes (process, lease time, invoke time, return time)."""
         end_ns = NEVER_NS if operation.return_ns is None else operation.return_ns
         question: Any = (operation.process, ttl_ns(operation.value), operation.invoke_ns, end_ns)
         return msgspec.structs.replace(operation, value=question)
@@ -113,10 +113,10 @@ class Lease(Model):
         time_ns = ttl_ns(operation.value)
         if operation.function == "release" or time_ns is None or (type(time_ns) is int and time_ns >= 0):
             return None
-        return f"its time is {operation.value!r}, which is no number of ns"
+        return f"its time is {operation.value!r}, which is not a number of ns"
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`: there is none but free."""
+        """See `Model.starting_from`: a lease always starts free."""
         raise UnusableModel("a lease is free at first; it has no initial value")
 
 

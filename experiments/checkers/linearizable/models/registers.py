@@ -25,11 +25,11 @@ class MultiRegister(Model):
     initial: State = frozenset()
 
     def __init__(self) -> None:
-        self.first: dict[Any, Any] = {}  # values at first, where not `rest`
-        self.rest: Any = None  # what all other registers hold at first
+        self.first: dict[Any, Any] = {}  # initial values that differ from `rest`
+        self.rest: Any = None  # the initial value of all other registers
 
     def prepare(self, operation: Operation) -> Operation:
-        """See `Model.prepare`: what was done is what came back, and where nothing did, what was asked."""
+        """See `Model.prepare`: the steps are taken from the result, or from the request if there is no result."""
         done = operation.result if operation.outcome == "ok" and operation.result is not None else operation.value
         steps: Any = tuple(micro_operations(operation.function, done))
         return msgspec.structs.replace(operation, value=steps)
@@ -57,7 +57,7 @@ class MultiRegister(Model):
         """See `Model.problem`."""
         for value in (operation.value, operation.result if operation.outcome == "ok" else None):
             if value is not None and not _well_formed(operation.function, value):
-                return f"{value!r} is no list of micro-operations [f, register, value] with f r or w"
+                return f"{value!r} is not a list of micro-operations [f, register, value] with f r or w"
         return None
 
     def starting_from(self, value: Any) -> Model:
@@ -71,7 +71,7 @@ class MultiRegister(Model):
 
 
 def micro_operations(function: str, value: Any) -> Iterable[MicroOperation]:
-    """What a value says is read and written."""
+    """The reads and writes that a value lists."""
     if function in ("read", "write"):
         return [(function, pair[0], pair[1]) for pair in value or () if len(pair) == 2]
     return [(step[0], step[1], step[2] if len(step) > 2 else None) for step in value or ()]
