@@ -1,4 +1,6 @@
-"""All metrics of a run, in one table. To add one: its row in the file of its topic.
+"""Metrics: the numbers that are computed from the recording of a run, such as latency, availability and recovery time.
+Read `sample.py` first: it defines `Metric` and its input, `Sample`. `operations.py` has the most common metrics.
+`METRICS` lists all of them and `measure` computes them. To add one, add a row to the file of its topic.
 
 Metrics with labels are also given for each client region and function, and each pair of them, or for each kind of
 fault or type of message: `latency_p99_ms[region=eu-west-1,op=write]`, `recovery_max_ms[fault=crash]`,
@@ -80,7 +82,7 @@ KEY_METRICS = (
     "recovery_max_ms",
     "elections",
 )
-"""The metrics that are shown first, as far as a run has them."""
+"""The metrics that are shown first, if a run has them."""
 
 
 def measure(recording: Recording, views: Mapping[str, Recording] | None = None) -> dict[str, float | None]:
@@ -134,7 +136,7 @@ def _of_groups(recording: Recording, label: str = "") -> dict[str, float | None]
 
 
 def _of_service(view: Recording, label: str) -> dict[str, float | None]:
-    """Every metric of a recording as one service sees it, and those of operations by function too."""
+    """Every metric for one service's view of a recording; metrics of operations also by function."""
     counted = after_warm_up(view)
     unsent = [one for one in view.abandoned if one.intended_ns >= view.warm_up_ns]
     shared = SharedCounts(view)
@@ -167,7 +169,7 @@ def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, float | N
     """The metrics that have all labels of a text such as region=eu-west-1,op=write.
 
     Args:
-        more: the label of a service, with a comma before it, which every metric has.
+        more: the label of a service, with a leading comma; it is added to every metric.
     """
     given = {part.partition("=")[0] for part in label.split(",")}
     having = {name: metric for name, metric in METRICS.items() if given <= set(metric.labels)}

@@ -1,4 +1,4 @@
-"""What a cache spares its database, and what it costs when a value's lifetime ends."""
+"""Metrics of caches: database queries when a cached value expires, and stale answers."""
 
 from collections import Counter
 from collections.abc import Callable
@@ -9,7 +9,7 @@ from splitbrain.experiments.recording import of_kinds
 
 
 def _herds(sample: Sample) -> list[Counter[int]]:
-    """For each value that was replaced in the cache: how often each web server asked the database in its place."""
+    """For each value that was replaced in the cache: how many database queries each web server made to refill it."""
     herds: dict[tuple[str, int], Counter[int]] = {}
     begins_ns: dict[tuple[str, int], int] = {}
     for seen in of_kinds(sample.recording.events, Refill):
@@ -43,7 +43,7 @@ CACHES = (
         "lower",
         0.05,
         events=(Refill,),
-        more="A herd that never ends is one expiry.",
+        more="A stampede that never ends counts as one expiry.",
     ),
     Metric(
         "queries_per_expiry_max",
@@ -66,7 +66,7 @@ CACHES = (
     Metric(
         "stale_answers_share",
         "share",
-        "answers of web servers with a value whose lifetime was over / operations",
+        "answers of web servers with an expired value / operations",
         _stale_answers,
         "lower",
         0.001,

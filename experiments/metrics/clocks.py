@@ -1,4 +1,4 @@
-"""What wrong clocks do to a store in which the write with the latest stamp wins."""
+"""Metrics of clock errors in a last-writer-wins store."""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -22,14 +22,14 @@ def lost_to_older(history: Sequence[Operation]) -> int:
 
 
 def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step]) -> int:
-    """The writes between the end of an older one and the beginning of a read that still shows that one."""
+    """The number of writes that began after an older write ended, and ended before a read that still returns it."""
     ends = [
         (read.invoke_ns, shown.return_ns)
         for read in steps
         if not read.writes and (shown := writers.get(read.version)) is not None and shown.return_ns is not None
     ]
     ends.sort()
-    lost, oldest_ns = 0, 1 << 62  # when the oldest value was written that a read since then has shown
+    lost, oldest_ns = 0, 1 << 62  # earliest end of a write whose value a later read returned
     writes = (step for step in steps if step.writes and step.return_ns is not None)
     for write in sorted(writes, key=lambda step: -(step.return_ns or 0)):
         while ends and ends[-1][0] > (write.return_ns or 0):
@@ -57,7 +57,7 @@ CLOCKS = (
     Metric(
         "stamp_error_max_ms",
         "ms",
-        "how far the stamp of a write was off the true time, at most",
+        "largest difference between the timestamp of a write and the true time",
         _most_off_ms,
         "lower",
         0.1,

@@ -1,6 +1,6 @@
-"""A history as columns: what metrics need of each operation, in arrays. One is made for a run, and all labels share it.
+"""A history as arrays, one for each field that metrics need. It is built once a run and shared by all labels.
 
-Times are ns since the start of the run; NEVER stands for one that did not come.
+Times are ns since the start of the run; NEVER marks a missing time.
 """
 
 from collections.abc import Iterator, Sequence
@@ -16,11 +16,11 @@ if TYPE_CHECKING:
     import numpy as np
     from numpy.typing import NDArray
 
-NEVER = 1 << 62  # a time, or a place in the history, behind all others
+NEVER = 1 << 62  # larger than any time or position in the history
 MOST = 1_500_000
-"""Operations whose columns are held: about 60 MB, and as much while they are sorted. DuckDB counts longer histories."""
+"""The most operations kept as columns: about 60 MB, and as much again for sorting. DuckDB counts longer histories."""
 
-AT_ONCE = 4_096  # rows that become objects
+AT_ONCE = 4_096  # rows converted to Python objects at a time
 OUTCOMES = ("ok", "fail", "info")
 
 
@@ -43,7 +43,7 @@ class Columns:
         return len(self.node)
 
     def where(self, chosen: "NDArray[np.bool_]") -> "Columns":
-        """The operations for which this holds."""
+        """The operations that the mask selects."""
         if chosen.all():
             return self
         return Columns(self.functions, *(getattr(self, name)[chosen] for name in ARRAYS))
@@ -138,6 +138,6 @@ def _made(functions: tuple[str, ...], **columns: Any) -> Columns:
 
 
 def is_rejection(error: str | None) -> bool:
-    """Whether a server refused an operation that failed by this error: it shows nothing about the state."""
+    """Whether this error means that a server refused the operation, which then shows nothing about the state."""
     meaning = meaning_of(error)
     return meaning is not None and not meaning.answered

@@ -42,11 +42,11 @@ class Counted(Protocol):
 
     @property
     def in_flight_max(self) -> int:
-        """How many were open at once at most."""
+        """The largest number of operations that were open at once."""
 
     @property
     def open_ns(self) -> int:
-        """For how long they were open, all together; without those that never ended."""
+        """The total time that they were open, without those that never ended."""
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
         """A percentile of the latencies of answered ones; see `metrics/percentiles.py`."""
@@ -83,7 +83,7 @@ class CountedColumns:
         import numpy as np
 
         begun, ended = np.sort(self._operations.invoke_ns), np.sort(self._operations.ended_ns)
-        over = np.searchsorted(ended, begun, side="right")  # when each of them began
+        over = np.searchsorted(ended, begun, side="right")  # how many had ended when each one began
         return int((np.arange(1, len(begun) + 1) - over).max(initial=0))
 
     @property
@@ -119,7 +119,7 @@ class Grid:
     def __init__(self, history: LongHistory) -> None:
         self.history = history
         self.ends: dict[Cell, Counter[tuple[str, str | None, bool]]] = {}  # (outcome, error, answered)
-        self._groups: dict[tuple[Cell, ...], CountedGroup] = {}  # those of the same cells are counted once
+        self._groups: dict[tuple[Cell, ...], CountedGroup] = {}  # cached by their cells
         query = "SELECT region, function, outcome, error, answered, count(*) FROM history GROUP BY ALL"
         for region, function, outcome, error, answered, count in self.history.ask(query):
             cell = Cell(region, function)

@@ -1,4 +1,4 @@
-"""What transactions over several services cost and show: blocked participants, half transfers, lost events."""
+"""Metrics of transactions over several services: blocked participants, partial transfers, lost events."""
 
 from collections.abc import Callable
 from functools import partial
@@ -11,7 +11,7 @@ from splitbrain.experiments.recording import of_kinds
 
 
 def _blocked_max(sample: Sample) -> float | None:
-    """A promise that is open when the run ends has lasted until then."""
+    """The longest time from a promise to its decision. An open promise counts until the end of the run."""
     promised: dict[tuple[int, str], int] = {}
     longest_ns = None
     for one in of_kinds(sample.recording.events, Promised, Decided):
@@ -34,7 +34,7 @@ def _compensations(sample: Sample) -> int:
 
 
 def _lags_ns(sample: Sample) -> list[int]:
-    """From each order to the effect of its event, in order of length."""
+    """The time from each order to the effect of its event, sorted."""
     kept: dict[str, int] = {}
     lags = []
     for one in of_kinds(sample.recording.events, OrderKept, EventTaken):
@@ -51,8 +51,8 @@ def _lag(sample: Sample, place: Callable[[list[int]], int]) -> float | None:
     return in_ms(place(lags)) if lags else None
 
 
-def _told(anomaly: str) -> Callable[[Sample], int | None]:
-    """How many orders the last read shows to have this fate; None if nobody read them."""
+def _orders_with(anomaly: str) -> Callable[[Sample], int | None]:
+    """The number of orders with this anomaly in the last read; None if there was no read."""
 
     def measure(sample: Sample) -> int | None:
         operations = sample.of_model("orders")
@@ -71,12 +71,12 @@ DISTRIBUTED = (
     _of_transfers(
         "blocked_max_ms",
         "ms",
-        "longest time for which a participant of a two-phase commit had promised, and did not know the decision",
+        "longest time that a participant of a two-phase commit waited for the decision after it had promised",
         _blocked_max,
     ),
     _of_transfers("partial_reads", "count", "reads that show a part of a transfer", _partial_reads),
     _of_transfers(
-        "compensations", "count", "steps of sagas that were carried out and taken back", _compensations, better=""
+        "compensations", "count", "steps of sagas that were carried out and then undone", _compensations, better=""
     ),
     _of_orders(
         "event_lag_p50_ms",
@@ -84,8 +84,17 @@ DISTRIBUTED = (
         "median time from an order to the effect of its event at another service",
         lambda sample: _lag(sample, lambda lags: lags[len(lags) // 2]),
     ),
-    _of_orders("event_lag_max_ms", "ms", "the longest such time", lambda sample: _lag(sample, lambda lags: lags[-1])),
-    _of_orders("events_lost", "count", "orders of which no event tells in the end", _told("event-lost")),
-    _of_orders("events_phantom", "count", "events of orders that are not there in the end", _told("event-phantom")),
-    _of_orders("events_doubled", "count", "orders whose event had its effect more than once", _told("event-doubled")),
+    _of_orders(
+        "event_lag_max_ms",
+        "ms",
+        "longest time from an order to the effect of its event at another service",
+        lambda sample: _lag(sample, lambda lags: lags[-1]),
+    ),
+    _of_orders("events_lost", "count", "orders that have no event in the end", _orders_with("event-lost")),
+    _of_orders(
+        "events_phantom", "count", "events whose order does not exist in the end", _orders_with("event-phantom")
+    ),
+    _of_orders(
+        "events_doubled", "count", "orders whose event had its effect more than once", _orders_with("event-doubled")
+    ),
 )

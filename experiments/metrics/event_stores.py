@@ -1,4 +1,4 @@
-"""What it costs to know the present from events: those that are read again, and the lag of read models."""
+"""Metrics of event stores: replayed events, and the lag and cost of read models."""
 
 from bisect import bisect_right
 from collections.abc import Iterator
@@ -21,7 +21,7 @@ def _replayed(sample: Sample) -> int | None:
 def _lags_ns(sample: Sample) -> Iterator[int]:
     """For each append and each copy of a read model: from the append until that copy shows it.
 
-    What a new read model does before it answers is left out.
+    Events that a new read model processes before it starts to answer are left out.
     """
     events = sample.recording.events
     answers_ns = _replaced_ns(sample)
@@ -30,7 +30,7 @@ def _lags_ns(sample: Sample) -> Iterator[int]:
     for one in of_kinds(events, EventsKept, EventsShown):
         event = one.event
         if isinstance(event, EventsKept):
-            if not positions or event.position > positions[-1]:  # a new leader may have lost what nobody heard of
+            if not positions or event.position > positions[-1]:  # a new leader may have lost unacknowledged events
                 positions.append(event.position)
                 kept_ns.append(one.time_ns)
         elif isinstance(event, EventsShown):
@@ -42,7 +42,7 @@ def _lags_ns(sample: Sample) -> Iterator[int]:
 
 
 def _replaced_ns(sample: Sample) -> dict[tuple[int, str], int]:
-    """When each new copy of a read model began to answer in place of another one, by node and model."""
+    """When each rebuilt read model replaced the old one, by node and model."""
     seen = of_kinds(sample.recording.events, ModelReplaced)
     return {(one.node, one.event.model): one.time_ns for one in seen if isinstance(one.event, ModelReplaced)}
 
@@ -57,7 +57,7 @@ def _rebuild_max(sample: Sample) -> float | None:
 
 
 def _break_even(sample: Sample) -> float | None:
-    """None unless both kinds of reads are there, and a read model saves anything."""
+    """None unless both kinds of reads occur and the read model saves work."""
     rows_ns, events, positions = 0, 0, dict[tuple[int, str], int]()
     reads_ns: dict[str, list[int]] = {"read": [], "look": []}
     for one in of_kinds(sample.recording.events, Worked, EventsShown):
@@ -92,7 +92,7 @@ EVENT_STORES = (
     Metric(
         "replayed_max",
         "count",
-        "most events that a service read behind a snapshot, or from the first one on, to know what they come to",
+        "most events that a service replayed to compute a state, from a snapshot or from the first event",
         _replayed,
         "lower",
         events=(Replayed,),
@@ -105,28 +105,28 @@ EVENT_STORES = (
     ),
     _of_models(
         "model_lag_max_ms",
-        formula="the longest such time",
+        formula="longest time from an append to an event store until a read model shows it",
         measure=lambda sample: _lag(sample, 1000),
         events=(EventsShown,),
     ),
     _of_models(
         "rebuild_max_ms",
-        formula="longest time that a new read model took to make its rows from all old events, until it answered",
+        formula="longest time that a new read model took to build its rows from all old events and start to answer",
         measure=_rebuild_max,
         events=(ModelReplaced,),
     ),
     Metric(
         "break_even_reads",
         "count",
-        "reads for each write from which on a read model saves work: what its rows take for each event, "
-        "divided by what a `read` of a database takes more than a `look` at the read model",
+        "reads per write above which a read model saves work: its work per event / the extra work of a `read` of the "
+        "database over a `look` at the read model",
         _break_even,
         "lower",
         0.1,
         events=(EventsShown,),
         of_run=True,
-        more="Both services need `workers`, so that they tell how long they work. If their cores are all busy, "
-        "that is more than the CPU time.",
+        more="Both services need `workers`, so that they report their working time. If all their cores are busy, that "
+        "time exceeds the CPU time.",
     ),
     Metric(
         "overdrawn",

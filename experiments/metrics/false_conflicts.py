@@ -1,4 +1,4 @@
-"""False conflicts: gets that show a value beside one that had taken its place.
+"""False conflicts: gets that return a value together with one that had replaced it.
 
 A put names the values that its process had seen. It replaces those, and all that their writes had seen in turn. Clocks
 that lose part of this history show such values side by side, as if the writes were concurrent.
@@ -29,7 +29,7 @@ def false_conflicts(history: Sequence[Operation]) -> int | None:
 
 
 def _is_false(shown: tuple[Value, ...], writes: Mapping[Value, Operation]) -> bool:
-    """Whether one of these values had been seen on the way to another."""
+    """Whether one of these values had been seen, directly or indirectly, by the write of another."""
     oldest_ns = min((writes[value].invoke_ns for value in shown if value in writes), default=0)
     met: set[Value] = set()
     ahead = list(shown)

@@ -1,4 +1,4 @@
-"""Keys that most requests are for: who finds them, and how old the counts are that readers get."""
+"""Metrics of hot keys: how many are detected, and how stale the counts are that readers get."""
 
 from bisect import bisect_left
 from collections import defaultdict
@@ -14,7 +14,7 @@ def _found(sample: Sample) -> int:
 
 
 def _missing(sample: Sample) -> list[int]:
-    """For each answered read: how many likes it does not count that were acknowledged before it began."""
+    """For each answered read: how many likes it misses that were acknowledged before it began."""
     operations = sample.recording.history  # with the warm-up, whose likes count too
     if isinstance(operations, LongHistory):
         operations = operations.only("function = ? or function = ?", "like", "read")
@@ -57,7 +57,7 @@ HOT_KEYS = (
     Metric(
         "missing_likes_max",
         "count",
-        "most likes that one read missed so",
+        "most acknowledged likes that one read missed",
         lambda sample: max(_missing(sample), default=None),
         "lower",
         0.1,

@@ -1,4 +1,4 @@
-"""What became of messages, and of those who read them."""
+"""Metrics of message delivery and of consumers."""
 
 from collections.abc import Callable
 
@@ -78,7 +78,7 @@ MESSAGES = (
     Metric(
         "rebalances",
         "count",
-        "how often partitions were dealt anew, because a consumer came or went",
+        "times that partitions were reassigned because a consumer joined or left",
         _number_of(Rebalanced),
         "lower",
         events=(Rebalanced,),
@@ -86,7 +86,7 @@ MESSAGES = (
     Metric(
         "evictions",
         "count",
-        "consumers that were out of their group: silent for too long, or too slow to ask for more",
+        "consumers that were removed from their group: silent for too long, or too slow to poll",
         _number_of(Evicted),
         "lower",
         events=(Evicted,),
@@ -94,7 +94,7 @@ MESSAGES = (
     Metric(
         "lag_max",
         "count",
-        "most records that a consumer lacked in a partition when it committed",
+        "most records that a consumer was behind in a partition when it committed",
         _lag_max,
         "lower",
         events=(Lagged,),
@@ -102,7 +102,7 @@ MESSAGES = (
     Metric(
         "lag",
         "count",
-        "records that consumers lacked at their last commits, for all groups and partitions together or for each",
+        "records that consumers were behind at their last commits, in total or by group and partition",
         _lag,
         "lower",
         labels=("group", "partition"),
@@ -112,7 +112,7 @@ MESSAGES = (
     Metric(
         "missed_records",
         "count",
-        "offsets that consumers passed by, since what they were to read next had been removed",
+        "offsets that consumers skipped because the records had been removed before they read them",
         _missed,
         "lower",
         events=(Missed,),

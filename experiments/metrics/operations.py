@@ -119,7 +119,7 @@ OPERATIONS = (
     Metric(
         "in_flight_mean",
         "count",
-        "operations that were open at once, on average: the connections that they take",
+        "mean number of operations that were open at once, and so of connections in use",
         _in_flight_mean,
         "lower",
         0.05,
@@ -128,7 +128,7 @@ OPERATIONS = (
     Metric(
         "throughput_ops_s",
         "ops/s",
-        "operations that ended with ok while clients asked, a second; after the warm-up",
+        "operations per second that ended with ok, from the end of the warm-up until clients stopped asking",
         _throughput,
         "higher",
         0.05,
@@ -141,7 +141,7 @@ OPERATIONS = (
     Metric(
         "latency_p99_ms",
         "ms",
-        f"99th percentile {LATENCY}; 100 of them at least",
+        f"99th percentile {LATENCY}; needs at least 100 of them",
         _latency_ms(990, P99_NEEDS),
         "lower",
         0.1,
@@ -151,7 +151,7 @@ OPERATIONS = (
     Metric(
         "latency_p99_9_ms",
         "ms",
-        f"99.9th percentile {LATENCY}; 1,000 at least",
+        f"99.9th percentile {LATENCY}; needs at least 1,000 of them",
         _latency_ms(999, P99_9_NEEDS),
         "lower",
         0.1,

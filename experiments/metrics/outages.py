@@ -66,7 +66,7 @@ class Outage(NamedTuple):
 
 
 class Served(Protocol):
-    """Whether operations were answered, over time. It needs those from before the span too."""
+    """Whether operations were answered, over time. It also needs the operations from before the span."""
 
     def oks(self, span: Span) -> int:
         """How many operations ended with ok in that time, whenever they began."""
@@ -78,7 +78,7 @@ class Served(Protocol):
         """The longest time in which no client at all was answered; None without operations."""
 
     def outages(self, span: Span) -> list[Outage]:
-        """The long ones of each client node, in order of their begin."""
+        """The long outages of each client node, sorted by start."""
 
     def unasked(self, span: Span) -> list[Span]:
         """The long times in which no client at all waited for an answer, in order."""
@@ -101,7 +101,7 @@ class Served(Protocol):
 
 
 class Ends(NamedTuple):
-    """Each moment at which operations ended, in order, and what that says of the time after it."""
+    """Each moment at which operations ended, in order, with the data that outages are computed from."""
 
     at_ns: "NDArray[np.int64]"
     answered: "NDArray[np.bool_]"  # whether one of them was answered
@@ -111,7 +111,7 @@ class Ends(NamedTuple):
 class ServedColumns:
     """`Served` for operations in memory, as columns.
 
-    `tests/support/histories/one_by_one.py` has the same for one operation after another.
+    `tests/support/histories/one_by_one.py` has a reference implementation that takes one operation at a time.
     """
 
     def __init__(self, asked: Iterable[Asked]) -> None:
@@ -126,7 +126,7 @@ class ServedColumns:
 
     @classmethod
     def of(cls, operations: Columns) -> "ServedColumns":
-        """The service to these operations."""
+        """Build it from the columns of these operations."""
         made = cls(())
         made._node, made._intended_ns, made._ended_ns = operations.node, operations.intended_ns, operations.ended_ns
         made._answered, made._ok = operations.answered, operations.outcome == OUTCOMES.index("ok")
@@ -134,7 +134,7 @@ class ServedColumns:
 
     @cached_property
     def _of_node(self) -> dict[NodeId, "ServedColumns"]:
-        """The service to each client node."""
+        """The operations of each client node."""
         nodes = sorted(set(self._node.tolist()))  # np.unique imports numpy.ma, which takes longer than a short run
         return {nodes[0]: self} if len(nodes) == 1 else {node: self._where(self._node == node) for node in nodes}
 
@@ -201,21 +201,21 @@ class ServedColumns:
             served_ns, whole_ns = served_ns + of_node[0], whole_ns + of_node[1]
         return served_ns / whole_ns if whole_ns else None
 
-    def _served_ns(self, in_vain: Sequence[int], span: Span) -> tuple[int, int]:
-        """Of one client node: how long its last operation was answered, and for how long that is known."""
+    def _served_ns(self, unsent_ns: Sequence[int], span: Span) -> tuple[int, int]:
+        """For one client node: the time that counts as up, and the time that counts at all (without lulls)."""
         import numpy as np
 
         lulls = self._lulls(span.end_ns)
         silent = [*(gap for gap in self._long(span.end_ns) if gap[1] - gap[0] >= LONG_NS), *lulls]
         silent.sort(key=itemgetter(0))
-        at_ns = np.concatenate((self._intended_ns, np.array([*in_vain, *chain(*silent)], dtype=np.int64)))
-        asked, edges = len(self._node) + len(in_vain), 2 * len(silent)
-        answers = np.concatenate((self._answered, np.zeros(len(in_vain) + edges, dtype=np.bool_)))
+        at_ns = np.concatenate((self._intended_ns, np.array([*unsent_ns, *chain(*silent)], dtype=np.int64)))
+        asked, edges = len(self._node) + len(unsent_ns), 2 * len(silent)
+        answers = np.concatenate((self._answered, np.zeros(len(unsent_ns) + edges, dtype=np.bool_)))
         silences = np.zeros(asked + edges, dtype=np.bool_)
         silences[asked::2] = True
         order = np.argsort(at_ns, kind="stable")
-        at_ns, tells = at_ns[order], order < asked  # a moment tells whether one was answered, or of a silence
-        now = _last(answers[order], tells) & ~_last(silences[order], ~tells)
+        at_ns, is_operation = at_ns[order], order < asked  # else it is the start or end of a silence
+        now = _last(answers[order], is_operation) & ~_last(silences[order], ~is_operation)
         until_ns = np.minimum(np.append(at_ns[1:], span.end_ns), span.end_ns)
         lasts_ns = np.maximum(until_ns - np.maximum(at_ns, span.begin_ns), 0)
         return int(lasts_ns[now].sum()), int(lasts_ns.sum()) - sum(span.cut(*lull) for lull in lulls)
@@ -255,7 +255,7 @@ class ServedColumns:
         return list(zip(ends.at_ns[found].tolist(), waits_ns[found].tolist(), strict=True))
 
     def _long(self, stop_ns: int) -> list[tuple[int, int]]:
-        """The long gaps without the lulls, each of which lies in one of them. A run has room for few."""
+        """The long gaps, with the lulls cut out; each lull lies inside a gap. A run has only a few."""
         begin_ns, end_ns = self._gaps(stop_ns)
         long = end_ns - begin_ns >= LONG_NS
         gaps = zip(begin_ns[long].tolist(), end_ns[long].tolist(), strict=True)
@@ -276,7 +276,7 @@ class ServedColumns:
 
 
 def _last(values: "NDArray[np.bool_]", known: "NDArray[np.bool_]") -> "NDArray[np.bool_]":
-    """At each place the last value up to there that is known; false before the first."""
+    """For each position, the last known value up to there; false before the first."""
     import numpy as np
 
     places = np.maximum.accumulate(np.where(known, np.arange(len(known)), -1))

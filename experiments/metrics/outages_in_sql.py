@@ -25,7 +25,7 @@ GAPS = f"""
         SELECT node, greatest(ended_ns, waits_ns) AS begin_ns, least(coalesce(next_ns, {{stop}}), {{stop}}) AS end_ns
         FROM answers WHERE waits_ns IS NOT NULL)
 """
-"""`ServedColumns._gaps` in SQL. An invented answer at -1 stands before the first one."""
+"""`ServedColumns._gaps` in SQL. A dummy answer at -1 precedes the first one."""
 
 LULLS = f"""
     SELECT node, ended_ns, waits_ns FROM (
@@ -71,7 +71,7 @@ class ServedTable:
         return [one for one in self._long("node", span) if one.end_ns - one.begin_ns >= LONG_NS]
 
     def _long(self, node: str, span: Span) -> list[Outage]:
-        """The long gaps without the lulls inside them, in order of their begin; a run has room for few."""
+        """The long gaps with the lulls cut out, sorted by start. A run has only a few."""
         lulls, gaps = self._lulls(node, span), defaultdict[NodeId, list[tuple[int, int]]](list)
         query = f"SELECT node, begin_ns, end_ns FROM gaps WHERE end_ns - begin_ns >= {LONG_NS} ORDER BY begin_ns DESC"
         for whose, *gap in self._gaps(node, span, query):

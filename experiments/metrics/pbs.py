@@ -34,7 +34,7 @@ class Quorum(NamedTuple):
 
 
 def one_way_ns(trips_ns: Sequence[int]) -> Floats:
-    """One-way delays by round trips, if both ways are alike and independent: half the mean, deviation over sqrt 2."""
+    """One-way delays from round trips: half the mean, deviation / sqrt 2. Assumes equal, independent directions."""
     trips = np.asarray(trips_ns, dtype=np.float64)
     mean = float(trips.mean())
     return np.maximum(0.0, mean / 2 + (trips - mean) / sqrt(2))

@@ -17,7 +17,7 @@ from splitbrain.experiments.metrics.shared_counts import SharedCounts
 from splitbrain.experiments.recording import FaultRecord, Recording
 
 STAY_NS = 5_000_000_000
-"""Trouble counts for a fault until operations have gone well for so long after it was healed."""
+"""An outage counts for a fault until operations have gone well for this long after the fault was healed."""
 
 
 class Recovery(msgspec.Struct, frozen=True, kw_only=True):
@@ -28,7 +28,7 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     nodes: tuple[NodeId, ...]
     injected_ns: int
     recovery_ns: int
-    open: bool  # they did not before clients stopped asking; recovery_ns is the time until then
+    open: bool  # no recovery before clients stopped asking; recovery_ns is the time until then
     asked: bool = True  # False: no client sent an operation afterwards, so the recovery is unknown
 
 
@@ -58,7 +58,7 @@ def recoveries(recording: Recording, shared: SharedCounts | None = None) -> list
 
 
 def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple[int, int | None]]) -> list[Recovery]:
-    """`recoveries`, from the clients' service and the answers instead of the history.
+    """Like `recoveries`, but from `Served` and the answers instead of the history.
 
     Args:
         answers: (invoke, return) of each operation that was answered, in order of invocation.
@@ -115,7 +115,7 @@ def _is_before(trouble: Downtime, next_ns: int) -> bool:
 
 
 def _well_ns(fault: FaultRecord, first_ns: int | None, troubles: Sequence[Downtime], stop_ns: int) -> int | None:
-    """From when on operations went well and stayed so; None if they did not before clients stopped asking.
+    """The time from which operations went well for good; None if that was not before clients stopped asking.
 
     Args:
         first_ns: the first return of an operation that began after the injection.

@@ -1,4 +1,4 @@
-"""What it means to serve users from several regions: conflicts, lag, and how long a lost region is missed."""
+"""Metrics of several regions: conflicts, replication lag, and failover times."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator
@@ -38,7 +38,7 @@ def _ways(recording: Recording) -> dict[tuple[NodeId, int], dict[NodeId, int]]:
 
 
 def _lag(sample: Sample, permille: int) -> float | None:
-    """From the server where a change was made to each other one."""
+    """A percentile of the time that a change took from its origin to each other server."""
     since_ns = sample.recording.warm_up_ns
     lags_ns = [
         held_ns - way[origin]
@@ -50,7 +50,7 @@ def _lag(sample: Sample, permille: int) -> float | None:
 
 
 def _rpo(sample: Sample) -> float | None:
-    """How far back the changes go that a stopped server alone had; what was on its way to others counts as theirs."""
+    """The age of the oldest change that only a stopped server had. Changes in flight count as replicated."""
     run = sample.recording
     lives = [seen for seen in of_kinds(run.events, NodeStarted, NodeStopped) if seen.node in run.topology.servers]
     back_ns: dict[NodeId, int] = {}
@@ -70,7 +70,7 @@ def _rpo(sample: Sample) -> float | None:
 
 
 def _found_down(run: Recording) -> Iterator[tuple[str, int, FaultRecord]]:
-    """Each region that the directory took for down, when that was, and the last fault that had hit it."""
+    """Each region that the directory marked as down, the time of that, and the last fault that had hit the region."""
     for seen in of_kinds(run.events, RegionMarked):
         if isinstance(seen.event, RegionMarked) and seen.event.state == "down":
             region = seen.event.region
@@ -109,13 +109,13 @@ REGIONS = (
     _of_items(
         "items_lost",
         "count",
-        "items that were added to carts for certain, and are not there in the end",
+        "items whose add to a cart was acknowledged, and that are missing in the end",
         _of_carts(lambda fates: len(fates.lost)),
     ),
     _of_items(
         "items_returned",
         "count",
-        "items that were taken out of carts for certain, and are there in the end",
+        "items whose removal from a cart was acknowledged, and that are back in the end",
         _of_carts(lambda fates: len(fates.returned)),
     ),
     _of_items(
@@ -144,20 +144,21 @@ REGIONS = (
     _of_changes(
         "rpo_ms",
         "ms",
-        "the age of the oldest change that a server alone had when it stopped; the longest over all stops",
+        "age of the oldest change that only one server had when it stopped; the maximum over all stops",
         _rpo,
-        more="Recovery point objective: had its disk been lost as well, so much would be gone.",
+        more="Recovery point objective: the changes of this period would be gone if the server's disk had been lost "
+        "as well.",
     ),
     _of_failover(
         "detection_ms",
         "ms",
-        "from a fault that hits a region until the directory takes it for down; the longest",
+        "longest time from a fault that hits a region until the directory marks the region as down",
         _detection,
     ),
     _of_failover(
         "rto_ms",
         "ms",
-        "from a fault that hits a region until its users send the last request that nobody answers; the longest",
+        "longest time from a fault that hits a region until its users send their last unanswered request",
         _rto,
         more="Recovery time objective: from then on another region serves all of them.",
     ),

@@ -12,11 +12,11 @@ from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
 
 MS = 1e6  # ns
-PAUSE_NS = 100_000_000  # without a batch: then no keys are moving
+PAUSE_NS = 100_000_000  # after this long without a batch, no keys are moving
 
 
 def judged(history: Sequence[Operation]) -> Judged | None:
-    """The fates of writes, if the history is one of gets and puts."""
+    """Lost, stale and resurrected writes, if the history has gets and puts."""
     asked = of_functions(history, *JUDGED)
     found = judge_siblings(asked) if asked else None
     return found if found is not None and found.writes else None

@@ -42,13 +42,13 @@ class Sample:
     messages: Sequence[Observed] | None = None  # those of one type; None: all
     region: str | None = None  # of the clients; None: all
     function: str | None = None
-    recovered: Sequence[Recovery] | None = None  # from all faults, if computed already
-    shared: SharedCounts | None = None  # of the recording, if there are any; the operations are then a part of its own
+    recovered: Sequence[Recovery] | None = None  # recoveries from all faults, if computed already
+    shared: SharedCounts | None = None  # the recording's counts; `operations` is then a part of its history
 
     def of_model(self, model: str) -> Sequence[Operation] | None:
         """The operations of the workloads that have this model; None if there is no such workload.
 
-        Functions of others may have the same names and mean something else.
+        Other workloads may use the same function names with another meaning.
         """
         names = [name for name, one in self.recording.models.items() if one == model]
         if not names or len(names) == len(self.recording.models):
@@ -80,7 +80,7 @@ class Sample:
 
     @cached_property
     def recoveries(self) -> list[Recovery]:
-        """From all faults, or those of one kind, if clients sent operations afterwards."""
+        """The recoveries from all faults, or from one kind, after which clients sent operations."""
         rows = recoveries(self.recording, self.shared) if self.recovered is None else self.recovered
         return [row for row in rows if row.asked and self.fault in (None, row.fault)]
 
@@ -120,7 +120,7 @@ class Sample:
 
     @cached_property
     def siblings(self) -> Judged | None:
-        """The fates of writes that name the values they had seen; over the whole run, warm-up included."""
+        """Lost, stale and resurrected writes of a store with siblings, over the whole run, warm-up included."""
         return replication.judged(self.recording.history)
 
     def measured_s(self) -> float:
@@ -155,12 +155,12 @@ class Metric(NamedTuple):
 
     @property
     def of_performance(self) -> bool:
-        """Whether it measures speed, availability or a herd, which a machine that is too small distorts."""
+        """Whether it measures speed, availability or a cache stampede, which a machine that is too small distorts."""
         return self.unit in ("ms", "s", "ops/s") or self.name in (
             *("availability", "uptime", "utilisation_max", "in_flight_mean"),
-            # More come while the first query is on its way: the later that ends, the more.
+            # Queries pile up while the first one is open, so a slower machine makes more of them.
             *("queries_per_expiry", "queries_per_expiry_max", "queries_per_expiry_server_max"),
-            "replayed_max",  # of a stream that is shorter then
+            "replayed_max",  # a slower machine writes shorter streams
         )
 
 

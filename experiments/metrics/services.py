@@ -13,7 +13,7 @@ def _p99_ms(times_ns: Iterable[int]) -> float | None:
     return in_ms(percentile(sorted_ns(times_ns), 990, at_least=P99_NEEDS))
 
 
-WORKERS = "of services with a number of `workers`; 100 of them at least"
+WORKERS = "for services that set `workers`; needs at least 100 requests"
 SERVICES = (
     Metric(
         "calls_made",

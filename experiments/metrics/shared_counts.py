@@ -1,4 +1,4 @@
-"""What metrics count of a run's operations, by the region of their clients and by function: once for all metrics."""
+"""Counts of a run's operations by client region and function, computed once and shared by all metrics."""
 
 from collections.abc import Iterable, Sequence
 from functools import cached_property
@@ -44,7 +44,7 @@ class SharedCounts:
         return {topology.regions[client] for client in topology.clients}
 
     def _whole(self, region: str | None, function: str | None) -> Part:
-        """The largest part with the same operations: where all clients are in one region, that is every region."""
+        """The most general part with the same operations: if all clients are in one region, that is all regions."""
         alone = self._columns is not None and self._columns.functions == (function,)
         return None if self._regions == {region} else region, None if alone else function
 

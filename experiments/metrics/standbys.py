@@ -1,4 +1,4 @@
-"""What standbys lack of their primary, and what is lost when one of them takes its place."""
+"""Metrics of standbys: their lag behind the primary, and the writes that a promotion loses."""
 
 from collections import deque
 from collections.abc import Iterator
@@ -21,10 +21,10 @@ class Confirmed(NamedTuple):
 
 
 class Loss(NamedTuple):
-    """What a new primary lacked that an earlier one had confirmed."""
+    """The confirmed entries that a new primary lacked."""
 
     entries: int
-    span_ns: int  # from the last confirmation that it has to the last one of all
+    span_ns: int  # from the last confirmation that it has to the last one overall
 
 
 class Database(NamedTuple):
@@ -35,10 +35,10 @@ class Database(NamedTuple):
 
 
 def databases(sample: Sample) -> Iterator[Database]:
-    """All of them. Other services may confirm logs of their own, as a monitor on several servers does."""
-    told = list(of_kinds(sample.recording.events, Promoted, Committed))
+    """The services in which a server was promoted. Other services, such as a replicated monitor, may commit too."""
+    events = list(of_kinds(sample.recording.events, Promoted, Committed))
     for servers in sample.recording.topology.services.values():
-        here = [seen for seen in told if seen.node in servers]
+        here = [seen for seen in events if seen.node in servers]
         if any(isinstance(seen.event, Promoted) for seen in here):
             yield Database(servers, here)
 
@@ -46,7 +46,7 @@ def databases(sample: Sample) -> Iterator[Database]:
 def lags_ns(database: Database, warm_up_ns: int) -> list[int]:
     """From each confirmation by the primary until each standby has applied what it confirms.
 
-    Those before the warm-up's end, and those that no standby came to in the same term, are left out.
+    Confirmations during the warm-up, and those that no standby reached in the same term, are left out.
     """
     primary: NodeId | None = None
     awaited: dict[NodeId, deque[Confirmed]] = {}
@@ -108,7 +108,7 @@ STANDBYS = (
     Metric(
         "recovery_point_ms",
         "ms",
-        "the longest time whose confirmed writes a promoted standby lacked (RPO)",
+        "longest period of confirmed writes that a promoted standby lacked (RPO)",
         _recovery_point,
         "lower",
         0.1,

@@ -1,4 +1,4 @@
-"""What a store's engine makes of the rows that it is given."""
+"""Metrics of storage engines: write amplification."""
 
 from splitbrain.actors.events.storage import RowsWritten
 from splitbrain.experiments.metrics.sample import Metric, Sample

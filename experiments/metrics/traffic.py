@@ -55,7 +55,7 @@ def _loads(sample: Sample) -> Iterator[tuple[int, NodeId, ServerLoad]]:
 
 
 def _utilisation(sample: Sample, pick: Callable[[Iterable[float]], float]) -> float | None:
-    """Of a load whose period ends after clients stopped asking, only the part before counts."""
+    """A load report whose period ends after clients stopped asking counts only up to that moment."""
     until_ns = sample.recording.asked_until_ns
     busy_ns: dict[NodeId, float] = defaultdict(float)
     reported_ns: dict[NodeId, int] = defaultdict(int)
@@ -143,7 +143,7 @@ TRAFFIC = (
     Metric(
         "utilisation_min",
         "share",
-        "the same of the server that worked least",
+        "like utilisation_max, for the least busy server",
         lambda sample: _utilisation(sample, min),
     ),
     Metric(

@@ -1,7 +1,7 @@
-"""What transactions cost and what they see: aborts and retries, and the anomalies that their reads show by themselves.
+"""Metrics of transactions: aborts, retries, and the anomalies that reads show directly.
 
-Each is counted by committed transactions that it happened to, from unique values: nothing is inferred of orders that
-a history does not show. So a count is a lower bound.
+Each anomaly is counted by the committed transactions that it affects, using unique values. No order is inferred beyond
+what the history shows, so a count is a lower bound.
 
 Source: Berenson et al., "A critique of ANSI SQL isolation levels", SIGMOD 1995, for the names P1 to P4, A5A and A5B.
 """
@@ -37,7 +37,7 @@ def _done(one: Operation) -> tuple[Any, ...]:
 
 
 def _first_reads(one: Operation) -> Iterator[Seen]:
-    """What a transaction has read of others, each time."""
+    """Every read by a transaction of a key that it had not written itself."""
     own: set[Any] = set()
     for f, key, value in _done(one):
         if f in WRITES:
@@ -49,7 +49,7 @@ def _first_reads(one: Operation) -> Iterator[Seen]:
 
 
 def _aborts(sample: Sample) -> int:
-    """Those of the store; that a client rolls back is its own wish."""
+    """Aborts by the store; rollbacks that a client asked for do not count."""
     ends = (one.error or "" for one in sample.calls_of("txn") if one.outcome == "fail")
     return sum(error.startswith(ABORTED) and error != ROLLED_BACK for error in ends)
 
@@ -65,7 +65,7 @@ def _retries(sample: Sample) -> int:
 
 
 def _dirty_reads(operations: Iterable[Operation]) -> int:
-    """Reads of what was rolled back, or of what its writer replaced before it committed."""
+    """Transactions that read a value which was rolled back, or which its writer replaced before it committed."""
     never: set[tuple[Any, Any]] = set()
     ended = list(operations)
     for one in ended:
@@ -90,7 +90,7 @@ def _items(seen: Seen) -> tuple[Any, ...]:
 
 
 def _nonrepeatable_reads(operations: Iterable[Operation]) -> int:
-    """Two reads of a key that was there both times, with other values."""
+    """Transactions that read an existing key twice and got different values."""
 
     def changed(one: Operation) -> bool:
         found: dict[Any, Any] = {}
@@ -101,9 +101,9 @@ def _nonrepeatable_reads(operations: Iterable[Operation]) -> int:
 
 
 def _phantoms(operations: Iterable[Operation]) -> int:
-    """Two reads of a range that found other keys in it."""
+    """Transactions that read a range twice and got different keys."""
 
-    def haunted(one: Operation) -> bool:
+    def has_phantom(one: Operation) -> bool:
         own: set[Any] = set()
         found: dict[Any, set[Any]] = {}
         for f, key, value in _done(one):
@@ -115,7 +115,7 @@ def _phantoms(operations: Iterable[Operation]) -> int:
                     return True
         return False
 
-    return sum(one.outcome == "ok" and haunted(one) for one in operations)
+    return sum(one.outcome == "ok" and has_phantom(one) for one in operations)
 
 
 def _updates(operations: Iterable[Operation]) -> dict[Seen, list[int]]:
@@ -133,7 +133,7 @@ def _updates(operations: Iterable[Operation]) -> dict[Seen, list[int]]:
 
 
 def _lost_updates(operations: Iterable[Operation]) -> int:
-    """Updates of a version that another one had replaced before: all but one of each version's."""
+    """Updates of a version that another update had already replaced: all but one for each version."""
     return sum(len(places) - 1 for places in _updates(operations).values())
 
 
@@ -154,7 +154,7 @@ def _write_skews(operations: Iterable[Operation]) -> int:
 
 
 def _oversold(sample: Sample) -> int | None:
-    """Orders of an item that somebody else has, too: of transactions, and of a counter that sells by itself."""
+    """Orders of an item that was already sold, by a transaction or by a `buy` from a counter."""
     orders = [
         (key.split("/")[1], item)
         for one in sample.calls_of("txn")
@@ -167,7 +167,7 @@ def _oversold(sample: Sample) -> int | None:
 
 
 def _wrong_totals(operations: Iterable[Operation]) -> int:
-    """Reports whose orders are more or less than the items that were sold."""
+    """Reports in which the number of orders differs from the number of items sold."""
 
     def is_wrong(one: Operation) -> bool:
         ranges = {key[0]: value or () for f, key, value in _done(one) if f == "range"}
@@ -178,7 +178,7 @@ def _wrong_totals(operations: Iterable[Operation]) -> int:
 
 
 def _counted(count: Callable[[Iterable[Operation]], int]) -> Callable[[Sample], float | None]:
-    """An anomaly of a run; None if it has no transactions."""
+    """A measure that counts an anomaly; it returns None for a run without transactions."""
 
     def measure(sample: Sample) -> float | None:
         operations = list(sample.calls_of("txn"))
@@ -192,7 +192,7 @@ _row = partial(Metric, better="lower", events=(TriedAgain,))
 TRANSACTIONS = (
     _row("aborts", "count", "transactions that the store aborted; each try counts", _aborts),
     _row("abort_share", "share", "transactions that the store aborted / those that were begun", _abort_share),
-    _row("transaction_retries", "count", "transactions begun anew after an abort", _retries),
+    _row("transaction_retries", "count", "transactions restarted after an abort", _retries),
     _row(
         "dirty_reads",
         "count",
@@ -202,13 +202,13 @@ TRANSACTIONS = (
     _row(
         "nonrepeatable_reads",
         "count",
-        "committed transactions that read a key twice and found another value (P2)",
+        "committed transactions that read a key twice and got different values (P2)",
         _counted(_nonrepeatable_reads),
     ),
     _row(
         "phantom_reads",
         "count",
-        "committed transactions that read a range twice and found other keys (P3)",
+        "committed transactions that read a range twice and got different keys (P3)",
         _counted(_phantoms),
     ),
     _row(
@@ -223,6 +223,11 @@ TRANSACTIONS = (
         "pairs of committed transactions that each read what the other replaced, and wrote no key in common (A5B)",
         _counted(_write_skews),
     ),
-    _row("oversold", "count", "orders of an item that another order has, too", _oversold, labels=BY),
-    _row("wrong_totals", "count", "reports whose orders are not as many as the items sold", _counted(_wrong_totals)),
+    _row("oversold", "count", "orders of an item that was already sold", _oversold, labels=BY),
+    _row(
+        "wrong_totals",
+        "count",
+        "reports in which the number of orders differs from the number of items sold",
+        _counted(_wrong_totals),
+    ),
 )
