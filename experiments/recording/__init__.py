@@ -1,4 +1,7 @@
-"""The record of a run, and figures that need no checker."""
+"""A `Recording` holds the data of a run that checkers and metrics read: operations, events and faults. Read
+`recording.py` first: it builds one from the journal. `long_history.py` keeps large histories on disk, and `services.py`
+gives the view of one service.
+"""
 
 from splitbrain.experiments.recording.recording import (
     ELSEWHERE,

@@ -1,4 +1,4 @@
-"""Operations that are collected one by one: in memory while they are few, else in a file of their own."""
+"""Collects operations one by one: in memory while they are few, else in a temporary file."""
 
 import tempfile
 from collections.abc import Iterable, Sequence
@@ -14,7 +14,7 @@ from splitbrain.experiments.recording.long_history import LongHistory, short_con
 from splitbrain.experiments.recording.stored_values import JSON_COLUMNS, OPERATION, all_to_json
 
 PART = 20_480  # rows that are written at once
-WAITING = 20_000  # operations that wait for one that was invoked before them, at most
+WAITING = 20_000  # most operations that may wait for an earlier one to end
 NO_TIME = -1
 
 COLUMNS = f"""process, node::INTEGER AS node, region, workload, function, key, value, intended_ns, invoke_ns,
@@ -23,7 +23,7 @@ COLUMNS = f"""process, node::INTEGER AS node, region, workload, function, key, v
 
 
 class FileOfItsOwn(LongHistory):
-    """A history whose file is deleted with the last part of it."""
+    """A history in a temporary file, which is deleted when the last view of it is gone."""
 
     def __init__(self, folder: "tempfile.TemporaryDirectory[str]", path: Path, count: int) -> None:
         super().__init__(path, count)
@@ -31,7 +31,7 @@ class FileOfItsOwn(LongHistory):
 
 
 class Collected:
-    """Joins invokes and returns to operations, and holds no more of these than `long_history.HELD`."""
+    """Pairs invokes and returns into operations, and keeps at most `long_history.HELD` of them in memory."""
 
     def __init__(self, topology: Topology) -> None:
         self._topology = topology
@@ -49,7 +49,7 @@ class Collected:
         self._add(self._joiner.take(time_ns, node, item))
 
     def told(self, others: Sequence[Operation] = ()) -> Sequence[Operation]:
-        """All of them, and these others, in order of invocation. `take` must not be called after this."""
+        """All collected operations and `others`, in order of invocation. `take` must not be called after this."""
         self._add(self._joiner.rest())
         if not self._count:
             return others
@@ -66,7 +66,7 @@ class Collected:
             self._held = []
 
     def _joined(self, others: Sequence[Operation]) -> LongHistory:
-        """One file of all: where two began at once, the others come first."""
+        """Merge all into one file. Of two operations that began at once, the one from `others` comes first."""
         folder = Path(self._open_folder().name)
         mine = [*self._parts, *self._written(self._held)]
         if isinstance(others, LongHistory):
@@ -92,7 +92,7 @@ class Collected:
         return self._folder
 
     def _written(self, placed: Sequence[tuple[int, Operation]]) -> list[Path]:
-        """The files to which these have been written, some in each."""
+        """Write these operations to files of up to PART rows, and return the paths."""
         folder, files = Path(self._open_folder().name), []
         with short_connection() as connection:
             for begin in range(0, len(placed), PART):

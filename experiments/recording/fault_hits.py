@@ -43,7 +43,7 @@ def hits(recording: Recording) -> Iterator[Hit]:
 
 
 def _unanswered(history: Sequence[Operation]) -> Sequence[Operation]:
-    """The operations that got no answer in time; a failed compare is one."""
+    """The operations that got no answer in time. A failed compare counts as answered."""
     if isinstance(history, LongHistory):
         return history.only("NOT answered")
     return [operation for operation in history if not is_answered(operation)]

@@ -1,4 +1,4 @@
-"""A recording as each of many groups sees it, where a system holds its keys in several."""
+"""Splits a recording by group, for systems that keep their keys in several groups."""
 
 from collections import defaultdict
 
@@ -25,7 +25,7 @@ def may_have_groups(run: Recording) -> bool:
 def by_group(run: Recording) -> dict[int, Recording]:
     """Group -> the recording with that group's events alone; {} for a system that is one group.
 
-    Operations are left out: clients ask a system, and not its groups.
+    Operations are left out, because clients address the system and not its groups.
     """
     if not has_groups(run):
         return {}

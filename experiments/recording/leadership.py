@@ -11,11 +11,11 @@ from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Observed, of_kinds
 
 ALL = 0
-"""The number of the group, where a service is one."""
+"""The group number of a service that has only one group."""
 
 
 class Belief(NamedTuple):
-    """A node takes itself for the leader, from its election to its next change of role, its crash or the end."""
+    """A time in which a node believes that it leads: from its election to its next role change, crash, or the end."""
 
     node: NodeId
     term: int
@@ -25,7 +25,7 @@ class Belief(NamedTuple):
 
 
 class Change(NamedTuple):
-    """A node has another role in a group from now on, or in all if it has stopped."""
+    """A node's change of role in a group, or in all groups if it has stopped."""
 
     time_ns: int
     node: NodeId
@@ -64,7 +64,7 @@ def beliefs(events: Iterable[Observed], end_ns: int) -> list[Belief]:
 
 
 def by_group(held: Iterable[Belief]) -> list[list[Belief]]:
-    """The same, for each group by itself."""
+    """The beliefs of each group."""
     ordered = sorted(held, key=lambda belief: belief.group)
     return [list(those) for _, those in groupby(ordered, key=lambda belief: belief.group)]
 
@@ -86,7 +86,7 @@ def _doubled(held: Iterable[Belief]) -> Iterator[tuple[int, int]]:
 
 
 def _joined(spans: Iterable[tuple[int, int]]) -> Iterator[tuple[int, int]]:
-    """The same times without those that count twice."""
+    """The same intervals with overlaps removed."""
     until_ns = 0
     for start_ns, end_ns in sorted(spans):
         if end_ns > until_ns:

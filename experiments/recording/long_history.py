@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from numpy.typing import NDArray
 
 ROWS = 4_096  # that are fetched at once
-DUCKDB_MB = 96  # that one query may hold
-LARGE_BYTES = 4_000_000  # of a file
+DUCKDB_MB = 96  # memory limit of a query
+LARGE_BYTES = 4_000_000  # a larger file gets a connection with a memory limit
 HELD = 100_000
 """Operations that may be held at once: about 50 MB."""
 
@@ -52,13 +52,13 @@ class SmallDatabase:
         self._connection.execute(
             f"SET memory_limit = '{DUCKDB_MB}MB'; SET threads = 1; "
             f"SET temp_directory = {parquet.quoted(self._spill.name)};"
-            "SET enable_external_file_cache = false"  # the system keeps files that are read again and again by itself
+            "SET enable_external_file_cache = false"  # the operating system caches these files anyway
         )
 
     def cursor(self) -> "duckdb.DuckDBPyConnection":
         """A connection of its own to the same database."""
         connection = self._connection.cursor()
-        connection.execute("SET enable_caching_operators = false")  # else a filter lets many rows overtake few
+        connection.execute("SET enable_caching_operators = false")  # else a filter can reorder rows
         return connection
 
     def close(self) -> None:
@@ -68,7 +68,7 @@ class SmallDatabase:
 
 @contextmanager
 def small_connection() -> "Iterator[duckdb.DuckDBPyConnection]":
-    """A connection to a database of its own that may hold little."""
+    """A connection to a new database with a low memory limit."""
     database = SmallDatabase()
     try:
         yield database.cursor()
@@ -78,17 +78,18 @@ def small_connection() -> "Iterator[duckdb.DuckDBPyConnection]":
 
 @cache
 def _short_database(process: int) -> "duckdb.DuckDBPyConnection":
-    """The database for short queries of a process: one that was forked can't use its parent's."""
+    """The database for short queries, one per process: a forked process can't use its parent's."""
     import duckdb
 
-    database = duckdb.connect(config={"threads": 1})  # each thread more takes memory that may be short
+    database = duckdb.connect(config={"threads": 1})  # each extra thread takes memory, which may be short
     return database.execute("SET enable_external_file_cache = false")
 
 
 def short_connection() -> "duckdb.DuckDBPyConnection":
-    """A connection for what is soon done, to be closed after it. Rows keep their order.
+    """A connection for short queries; close it afterwards. Rows keep their order.
 
-    All of a process share one database, for to open another takes longer than such a query. So make no tables there.
+    All such connections of a process share one database, because opening another takes longer than such a query. So
+    create no tables there.
     """
     connection = _short_database(os.getpid()).cursor()
     connection.execute("SET enable_caching_operators = false")  # as in `SmallDatabase`
@@ -96,7 +97,7 @@ def short_connection() -> "duckdb.DuckDBPyConnection":
 
 
 def connection_for(path: Path) -> "AbstractContextManager[duckdb.DuckDBPyConnection]":
-    """A connection to read a file by: for a large one, one that may hold little."""
+    """A connection for reading this file, with a low memory limit if the file is large."""
     is_large = path.exists() and path.stat().st_size > LARGE_BYTES
     return small_connection() if is_large else short_connection()
 
@@ -109,7 +110,7 @@ class LongHistory(Sequence[Operation]):
         self._count = count
         self._where = "true"
         self._values: tuple[Any, ...] = ()
-        self._database: list[SmallDatabase] = []  # one for all parts of this history; none before it is asked
+        self._database: list[SmallDatabase] = []  # shared by all views of this history; opened by the first query
 
     def __len__(self) -> int:
         return self._count
@@ -151,7 +152,7 @@ class LongHistory(Sequence[Operation]):
                 yield from rows
 
     def arrays(self, query: str, *values: Any) -> "dict[str, NDArray[Any]]":
-        """The columns that `ask` would give row by row, each as an array; all of them are held."""
+        """Like `ask`, but returns the whole result in memory, one array per column."""
         with self._asked(query, values) as found:
             return found.fetchnumpy()
 

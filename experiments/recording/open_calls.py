@@ -11,13 +11,13 @@ T = TypeVar("T")
 
 
 class OpenCalls(Generic[T]):
-    """Joins the ends of calls to what was noted at their beginnings. Events must come in order of time."""
+    """Pairs the end of each call with a note from its start. Events must come in order of time."""
 
     def __init__(self) -> None:
         self._noted: dict[int, tuple[NodeId, T]] = {}  # by process, with the server that called
 
     def begin(self, caller: NodeId, event: CallBegan, note: T) -> None:
-        """A server has called."""
+        """Record the start of a call."""
         self._noted[event.process] = caller, note
 
     def ended_by(self, node: NodeId, event: Event) -> Iterator[tuple[T, CallEnded]]:
@@ -25,7 +25,7 @@ class OpenCalls(Generic[T]):
         if isinstance(event, CallEnded):
             if event.process in self._noted:
                 yield self._noted.pop(event.process)[1], event
-        elif isinstance(event, NodeStopped):  # nobody waits any longer for what it had asked
+        elif isinstance(event, NodeStopped):  # a crash ends all calls that the node had open
             for process in [process for process, (caller, _) in self._noted.items() if caller == node]:
                 yield self._noted.pop(process)[1], CallEnded(process, "info", None, "caller-crashed")
 
@@ -35,9 +35,9 @@ class OpenCalls(Generic[T]):
         return None if noted is None else noted[1]
 
     def notes(self) -> Iterator[T]:
-        """Of all open calls, in order of their beginnings."""
+        """The notes of all open calls, in order of their start."""
         return (note for _, note in self._noted.values())
 
     def forget(self) -> None:
-        """Leave out all that are open: their ends count no more."""
+        """Drop all open calls; their ends are then ignored."""
         self._noted.clear()

@@ -1,7 +1,7 @@
 """How to read Parquet files with DuckDB.
 
-It takes a path as a pattern, and a folder `node=3` anywhere in it as a column: rows of other runs would be read too,
-and our values replaced. So a path goes through `exactly`, and each query turns such columns off.
+DuckDB treats a path as a glob pattern, and a folder such as `node=3` in it as a column. It would then read rows of
+other runs too, and replace our values. So every path goes through `exactly`, and every query turns such columns off.
 """
 
 from collections.abc import Iterable
@@ -19,10 +19,10 @@ def exactly(path: Path | str) -> str:
 
 
 def files(paths: Iterable[Path | str], options: str = "union_by_name = false") -> str:
-    """The rows of these files, one after another, as SQL has it."""
+    """SQL that reads the rows of these files, one after another."""
     return f"read_parquet([{', '.join(quoted(exactly(path)) for path in paths)}], hive_partitioning = false, {options})"
 
 
 def quoted(text: str) -> str:
-    """A text as SQL has it."""
+    """A string as an SQL literal."""
     return "'" + text.replace("'", "''") + "'"

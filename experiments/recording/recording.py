@@ -146,7 +146,7 @@ class Reread(Sequence[Observed]):
         rare: Mapping[type[Event], Sequence[tuple[int, Observed]] | None],
     ) -> None:
         """Args:
-        count: how many they are; None: they are counted when somebody asks.
+        count: their number; None: they are counted on demand.
         rare: kind -> its events, each with its place among all; None: there are too many of that kind.
         """
         self._again = again
@@ -226,16 +226,16 @@ def of_kinds(events: Iterable[Observed], *kinds: type[Event]) -> Iterator[Observ
 
 
 class Common(NamedTuple):
-    """What is known of the events of which there are too many to hold."""
+    """Summary figures of the events that are too many to hold."""
 
     counts: Mapping[type[Event], int]  # by kind
     reach: int | None = None  # the largest index of `Committed`, if that is one of the kinds
 
 
 def too_many(counts: Mapping[type[Event], int]) -> dict[type[Event], int]:
-    """Of these numbers of events by kind, those of the kinds that `Events` lets go."""
-    told = {kind: count for kind, count in counts.items() if kind not in ELSEWHERE}
-    return {kind: count for kind, count in told.items() if count > MANY_OF_A_KIND and sum(told.values()) > MANY}
+    """The counts of those kinds of events that `Events` drops because they are too many."""
+    recorded = {kind: count for kind, count in counts.items() if kind not in ELSEWHERE}
+    return {kind: count for kind, count in recorded.items() if count > MANY_OF_A_KIND and sum(recorded.values()) > MANY}
 
 
 class Events:
@@ -253,11 +253,11 @@ class Events:
             self.count(sum(common.counts.values()))
 
     def count(self, passed: int) -> None:
-        """Go on by so many events of the kinds that were let go."""
+        """Count this many events of dropped kinds."""
         self._count += passed
 
     def take(self, time_ns: int, node: NodeId, event: Event) -> None:
-        """Go on by one event."""
+        """Add one event."""
         place = self._count
         self._count += 1
         if self._rare is None:
@@ -273,7 +273,7 @@ class Events:
             self._let_go()
 
     def told(self) -> Sequence[Observed]:
-        """All of them, in the order in which they came."""
+        """All events, in the order in which they were added."""
         if self._rare is None or self._again is None:
             return self._all
         return Reread(self._again, self._count, self._rare)
@@ -338,7 +338,7 @@ def record(
     Args:
         again: returns the same entries once more; None: the recording must hold all events, however many they are.
         told_until_ns: the time of the last event, if its entry is not among these.
-        common: what is known of the events that are left out of the entries, for they are too many.
+        common: figures of the events that were left out of the entries because they are too many.
     """
     recorder = Recorder(again=again, told_until_ns=told_until_ns, common=common)
     recorder.take(entries)
@@ -346,7 +346,7 @@ def record(
 
 
 class Recorder:
-    """Sorts journal entries into a recording, as many at a time as one likes."""
+    """Sorts journal entries into a recording, in batches of any size."""
 
     def __init__(
         self,
@@ -426,7 +426,7 @@ class Recorder:
                 self._bound_ns = max(self._bound_ns, item.bound_ns)
 
     def told(self, topology: Topology, duration_ns: int, warm_up_ns: int) -> Recording:
-        """The recording; nothing may be taken after this."""
+        """The recording. `take` must not be called after this."""
         return Recording(
             topology=topology,
             duration_ns=duration_ns,

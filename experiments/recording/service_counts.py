@@ -1,4 +1,4 @@
-"""What metrics count of services' events: taken while the record is read for other reasons, as that takes long."""
+"""Counts of services' events for metrics. They are taken during another pass over the record, since a pass is slow."""
 
 from array import array
 from collections.abc import Iterable
@@ -32,7 +32,7 @@ class ServiceCounts(msgspec.Struct):
 
 
 def together(counts: Iterable[ServiceCounts]) -> ServiceCounts:
-    """Those of several services; what they ask of each other is no retry of the whole."""
+    """The sum over several services. Only retries by clients count as retries of the whole."""
     whole = ServiceCounts()
     for one in counts:
         whole.calls_made += one.calls_made

@@ -1,4 +1,4 @@
-"""What each of several services was asked, by clients and by other services, and a recording as one of them sees it."""
+"""The requests to each service, from clients and other services, and the recording as one service sees it."""
 
 from array import array
 from bisect import bisect_left, bisect_right
@@ -19,22 +19,22 @@ from splitbrain.experiments.recording.recording import HeldEvents, Observed, Rec
 from splitbrain.experiments.recording.service_counts import ServiceCounts
 
 MODEL = "kv"
-"""What the calls of a service are held against that no client asks: reads, writes, compares and appends by key."""
+"""The model for a service that no client calls: reads, writes, compares and appends by key."""
 
 
 def names(run: Recording) -> tuple[str, ...]:
-    """The services of a run, if only one; () for a system alone, whose file names none."""
+    """The names of a run's services, even if there is only one; () for a single system, whose file names none."""
     return named_services(run.topology)
 
 
 def named_services(topology: Topology) -> tuple[str, ...]:
-    """The same of its topology."""
+    """Like `names`, from a topology."""
     named = tuple(topology.services)
     return () if named == (ALONE,) else named
 
 
 class Moments:
-    """When which process did something, in order of time; in arrays, for there may be millions."""
+    """(time, process) pairs in order of time. They are kept in arrays, because there may be millions."""
 
     def __init__(self) -> None:
         self._times_ns, self._processes = array("q"), array("q")
@@ -51,10 +51,10 @@ class Moments:
 
 
 class Called:
-    """What other services asked of one, and what is counted of it."""
+    """The calls that other services made to one service, and its counts."""
 
     def __init__(self, topology: Topology) -> None:
-        self.collected = Collected(topology)  # the workload is the service that asked, as `caller` calls it
+        self.collected = Collected(topology)  # the workload is the calling service, named by `caller`
         self.again = Moments()  # when each was sent once more
         self.counts = ServiceCounts()
 
@@ -65,7 +65,7 @@ class Called:
 
 
 def caller(service: str, workloads: Collection[str]) -> str:
-    """What a service is called among those who ask others: a workload may have its name."""
+    """A service's name as a caller; it gets a prefix if a workload has the same name."""
     return f"service {service}" if service in workloads else service
 
 
@@ -75,7 +75,7 @@ def services_of_nodes(topology: Topology) -> dict[NodeId, str]:
 
 
 def calls(run: Recording) -> dict[str, Called]:
-    """Service -> what other services asked of it."""
+    """Service -> the calls that other services made to it."""
     topology = run.topology
     called = {name: Called(topology) for name in topology.services}
     callers = {name: caller(name, run.models) for name in topology.services}
@@ -93,7 +93,7 @@ def calls(run: Recording) -> dict[str, Called]:
         elif isinstance(event, Retried):
             if (service := opened.note_of(event.process)) is not None:
                 service.again.add(time_ns, event.process)
-                counts = service.counts  # of whom it asked
+                counts = service.counts  # of the service that was called
             elif not of_client:
                 continue
         else:
@@ -118,7 +118,7 @@ def by_service(run: Recording) -> dict[str, Recording]:
 
 
 def by_workload(run: Recording) -> dict[str, Recording]:
-    """Workload -> the recording with what it asked alone; in that of a service, callers are workloads too."""
+    """Workload -> the recording with only its operations. In a service's recording, calling services are workloads."""
     parts = {}
     for name in sorted(workloads_in(run.history) | {one.workload for one in run.abandoned}):
         parts[name] = msgspec.structs.replace(
@@ -130,21 +130,21 @@ def by_workload(run: Recording) -> dict[str, Recording]:
 
 
 def workloads_in(history: Sequence[Operation]) -> set[str]:
-    """Those who asked."""
+    """The names of the workloads in a history."""
     if isinstance(history, LongHistory):
         return {name for (name,) in history.ask("SELECT DISTINCT workload FROM history")}
     return {one.workload for one in history}
 
 
 def of_workloads(history: Sequence[Operation], names: Collection[str]) -> Sequence[Operation]:
-    """What these workloads asked."""
+    """The operations of these workloads."""
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, workload)", list(names))
     return [one for one in history if one.workload in names]
 
 
 def _asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequence[Operation]:
-    """What these clients asked."""
+    """The operations of these client nodes."""
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, node)", sorted(nodes))
     return [one for one in history if one.node in nodes]
@@ -197,7 +197,7 @@ def _of_service(run: Recording, service: str, called: Called, events: Sequence[O
 
 
 def _models(models: Mapping[str, str], clients: Collection[str], all_callers: Collection[str]) -> dict[str, str]:
-    """What clients ask by, callers ask by too: one service has one model, where its clients agree on it."""
+    """The model of each caller. Calling services get the model of the clients, if those all have the same."""
     of_clients = {workload: models.get(workload, MODEL) for workload in clients}
     shared = next(iter(of_clients.values())) if len(set(of_clients.values())) == 1 else MODEL
     return dict.fromkeys(sorted(all_callers), shared) | of_clients

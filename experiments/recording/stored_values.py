@@ -24,7 +24,7 @@ def to_json(value: Any) -> str:
 
 
 def all_to_json(values: Sequence[Any]) -> list[str]:
-    """Each value as `to_json` gives it, all of them at once: a line each, for JSON text has no line break in it."""
+    """Like `to_json` for many values at once. They are encoded one a line, since JSON text has no line breaks."""
     lines = _ENCODER.encode_lines(values)
     texts = lines.decode().split("\n")[: len(values)]
     if b"null" in lines:
