@@ -1,4 +1,5 @@
-"""Histories from anywhere: `read_history`. To add a format: its file here, and its line in FORMATS.
+"""Reads histories from the files of other tools. Start with `read_history` below; `building.py` turns what the readers
+return into a history. To add a format, write its file here and add its line to FORMATS.
 
 Each reader gives the operations of a file in chunks, so that the file is never in memory as a whole.
 """
@@ -46,7 +47,7 @@ class Foreign(NamedTuple):
     skipped: list[HistoryError]  # lines left out, with --lenient; the first thousand
     skipped_count: int
     notes: tuple[str, ...] = ()  # what was assumed, and what left out
-    lines: Ints = np.empty(0, np.int64)  # in which the operations begin
+    lines: Ints = np.empty(0, np.int64)  # the line in which each operation begins
 
 
 SKIPPED_KEPT = 1000
@@ -65,8 +66,8 @@ def read_history(
     Args:
         format_name: in FORMATS; None: by content.
         lenient: leave out lines and events that can't be read or contradict others, instead of refusing the file.
-        failed: "observed": a compare-and-set that failed says that the state was not the one it expected; "dropped":
-            it says nothing. None: as is the custom of the format.
+        failed: "observed": a compare-and-set that failed says that the state was not the one it expected; "dropped": it
+            says nothing. None: the format's default.
         independent: values are [key value]; None: if all look like that and no register could hold them.
 
     Raises: HistoryError with the line; OSError.
@@ -101,7 +102,7 @@ def read_history(
 
 
 def _begin(file: Source, notes: Notes) -> str:
-    """The name of a file's format. Leaves out what stands above the first record."""
+    """Detect a file's format and return its name. Skips the lines above the first record."""
     found = look_at(file.head)
     if found.title:
         shown = found.title[0][:60].decode(errors="replace")

@@ -1,4 +1,4 @@
-"""A history in the making: rows come in chunks, are checked against each other, and become columns."""
+"""Builds a history: rows come in chunks, are checked against each other, and become columns."""
 
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
@@ -51,7 +51,7 @@ class Rows:
 
 
 class HistoryBuilder:
-    """Collects rows. All memory that it needs a row is what its columns need."""
+    """Collects rows. It needs no more memory per row than the columns do."""
 
     def __init__(self) -> None:
         self._values = ValueBuilder()
@@ -59,7 +59,7 @@ class HistoryBuilder:
         self._chunks: dict[str, list[NDArray[Any]]] = {}
         self.timed = True
         self.unit = "ns"  # of the times, once it is finished
-        self.lines: Ints = np.empty(0, np.int64)  # in which the operations begin, once it is finished
+        self.lines: Ints = np.empty(0, np.int64)  # the line in which each operation begins, after `finish`
 
     def add(self, rows: Rows) -> None:
         """Take a chunk, whose values must be frozen. Raises HistoryError if a time does not fit."""
@@ -102,8 +102,8 @@ class HistoryBuilder:
         """The history. Raises HistoryError with the line if it contradicts itself, or has no operation.
 
         Args:
-            skip: told of operations that contradict others, which are then left out.
-            failed: "observed" if a compare-and-set that failed says that the state was another, else "dropped".
+            skip: called for each operation that contradicts others, which is then left out.
+            failed: "observed" if a failed compare-and-set means that the state differed, else "dropped".
         """
         if not self._chunks:
             raise HistoryError("no operation in it")
@@ -159,7 +159,7 @@ def _numbers(lines: Sequence[int]) -> Ints:
 
 
 class Contradiction(HistoryError):
-    """An operation that can't be, for what it says of itself or for what others say."""
+    """An operation that contradicts itself or another one."""
 
     def __init__(self, message: str, *, line: int, row: int) -> None:
         super().__init__(message, line=line)
@@ -175,18 +175,18 @@ def _key_texts(keys: Sequence[Any]) -> Iterable[Any]:
 
 
 def key_text(key: Any) -> str:
-    """A key as text. Nothing is the key "" of histories of one object."""
+    """A key as text. None becomes "", the key in histories of one object."""
     if type(key) is str:
         return key
     return "" if key is None else str(key)
 
 
 def observed(column: dict[str, NDArray[Any]], functions: Sequence[str], errors: Sequence[Any]) -> NDArray[np.int32]:
-    """The errors, with that of each failed compare-and-set saying that it saw another state than it expected."""
+    """The error codes, with COMPARE_DIFFERED for each failed compare-and-set that has no error."""
     compares = np.isin(column["function"], [code for code, name in enumerate(functions) if plain(name) in CAS])
     kept = np.isin(column["error"], [code for code, error in enumerate(errors) if error is not None])
-    told = (column["outcome"] == FAIL) & compares & ~kept
-    error: NDArray[np.int32] = np.where(told, np.int32(len(errors)), column["error"]).astype(np.int32)
+    differed = (column["outcome"] == FAIL) & compares & ~kept
+    error: NDArray[np.int32] = np.where(differed, np.int32(len(errors)), column["error"]).astype(np.int32)
     return error
 
 

@@ -1,4 +1,4 @@
-"""Tables with names above their columns: CSV as spreadsheets, pandas and our own export write it."""
+"""CSV with a header line, as spreadsheets, pandas and our own export write it."""
 
 import ast
 import csv
@@ -37,7 +37,7 @@ class Header(NamedTuple):
             cell = cell[1:]
         meaning = meaning_of(name)
         cell = cell if meaning in ("value", "input", "result") else cell.strip()
-        if meaning in ("call", "return", "time"):  # where commas part no cells they are decimal ones
+        if meaning in ("call", "return", "time"):  # a comma that is not the separator is a decimal comma
             return (cell if self.separator == "," else cell.replace(",", ".")) or None
         return (cell or None) if meaning in ("f", "type", "key", "error") else value_of(cell)
 
@@ -69,7 +69,7 @@ def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Row
 
 
 def _of_one_run(tables: Iterable[Table]) -> Iterator[Table]:
-    """The tables. Raises HistoryError where those of our own export hold several runs, whose clients are others."""
+    """The tables. Raises HistoryError if our own export holds several runs, since their clients are different ones."""
     runs: dict[Any, None] = {}
     for table in tables:
         runs |= dict.fromkeys(table["run"])
@@ -107,7 +107,7 @@ def _rows(lines: Iterator[tuple[int, str]], header: Header) -> Iterator[tuple[in
 
     def texts() -> Iterator[str]:
         nonlocal number
-        for number, line in lines:  # noqa: B007 - it is what is told of a row
+        for number, line in lines:  # noqa: B007 - the caller reports it with each row
             yield line
 
     csv.field_size_limit(LINE_BYTES)

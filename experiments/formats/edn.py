@@ -41,7 +41,7 @@ CLOSING = {"{": "}", "#{": "}", "[": "]", "(": ")"}
 ESCAPES = {"n": "\n", "t": "\t", "r": "\r", '"': '"', "\\": "\\", "b": "\b", "f": "\f"}
 CHARACTERS = {"newline": "\n", "space": " ", "tab": "\t", "return": "\r", "backspace": "\b", "formfeed": "\f"}
 SPACE = re.compile(r"(?:[\s,]|;[^\n]*+\n)*+")
-UNDOUBTED = 4096  # characters: more than any token but a text has
+UNDOUBTED = 4096  # characters; only a string token can be longer
 INTEGER = re.compile(r"[+-]?\d{1,400}N?")
 HEXADECIMAL = re.compile(r"0[xX][0-9a-fA-F]{1,400}")
 FLOAT = re.compile(r"[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?")
@@ -51,7 +51,7 @@ WORDS: dict[str, Any] = {
     "false": Truth.FALSE,
     "##Inf": float("inf"),
     "##-Inf": float("-inf"),
-    "##NaN": "NaN",  # a text, for it has to equal itself
+    "##NaN": "NaN",  # a string, because it must equal itself
 }
 
 
@@ -94,7 +94,7 @@ class Reader:
         self.finished = False
 
     def forms(self) -> Iterator[Form]:
-        """All forms, those of one list or vector at the top as if they stood there themselves.
+        """All forms. The items of a single list or vector at the top count as top-level forms.
 
         Raises: HistoryError with the line.
         """
@@ -114,7 +114,7 @@ class Reader:
         return self._line
 
     def skip_line(self) -> bool:
-        """Go on behind the next end of line. Returns: whether there is more."""
+        """Skip to the next line. Returns: whether there is more."""
         while True:
             end = self._text.find("\n", self._at)
             if end >= 0:
@@ -126,13 +126,13 @@ class Reader:
                 return False
 
     def _fill(self) -> bool:
-        """Read more behind what is left. Returns: whether there was more."""
+        """Read more text and append it to the rest. Returns: whether there was more."""
         self.line()
         self._slow = max(0, self._slow - self._at)
         self._text, self._at, self._counted = self._text[self._at :], 0, 0
         if self._over:
             return False
-        # What is left is looked at anew: twice as much each time, so that a long text is not looked at often.
+        # The rest is scanned again. Doubling the buffer each time keeps the number of scans of a long string low.
         data = self._pending + self._file.read(max(CHUNK_CHARACTERS, len(self._text)))
         self._over = len(data) == len(self._pending)
         # A character of up to four bytes may be cut in two.
@@ -267,7 +267,7 @@ class Reader:
 
 
 def _by_json(text: str) -> list[Map] | None:
-    """Maps that are read as JSON, which is fast; None if they have words that JSON has not."""
+    """Parse maps as JSON, which is fast; None if they have words that JSON lacks."""
     text = " ".join(text.replace(",", " ").replace("{", "[").replace("}", "]").replace("][", "] [").split())
     text = text.replace("[ ", "[").replace(" ]", "]").replace(" nil", " ~").replace("[nil", "[~")  # no map has a ~
     text = WORD_END.sub('"', text).replace(":", '"').replace("~", "null").replace(" ", ",")

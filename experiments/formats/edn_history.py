@@ -49,7 +49,7 @@ def _events(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Event]:
 
 
 class BadEvent(HistoryError):
-    """A form that can be read, but is no event: the next one may be."""
+    """A form that can be parsed but is not an event. Reading can continue with the next one."""
 
     def __init__(self, message: str, form: Form) -> None:
         super().__init__(message, line=form.line)
@@ -57,7 +57,7 @@ class BadEvent(HistoryError):
 
 
 def event_of(form: Form) -> Event | None:
-    """A map as an event; None for what no client process did. Raises BadEvent."""
+    """A map as an event; None for events of the nemesis. Raises BadEvent."""
     given = form.value
     if not isinstance(given, Map):
         raise BadEvent(f"no map, but {str(given)[:40]!r}", form)
@@ -73,14 +73,14 @@ def event_of(form: Form) -> Event | None:
         raise BadEvent(
             "it has no :process, which says whose event it is"
             if process is None
-            else f":process {process!r} is no process",
+            else f":process {process!r} is not a process",
             form,
         )
     if not isinstance(function, str):
-        raise BadEvent(":f is missing, or no name", form)
+        raise BadEvent(":f is missing, or not a name", form)
     time = given.get("time")
     if time is not None and (type(time) is not int or abs(time) > LIMIT_NS):
-        raise BadEvent(f":time {time!r} is no number of nanoseconds", form)
+        raise BadEvent(f":time {time!r} is not a number of nanoseconds", form)
     value, error, key = (thaw(given.get(name)) for name in ("value", "error", "key"))
     if given.get(SEEKS) is Truth.TRUE:
         key = FROM_BEGINNING

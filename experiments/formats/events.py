@@ -16,7 +16,7 @@ Skip = Callable[[HistoryError], None] | None
 ROWS = 65_536
 NEMESIS = ("nemesis", ":nemesis")
 NO_TIME = -1  # Jepsen's, in histories that were made without a clock
-LITTLE = 0.1  # of the whole history's time: clocks that go back by less are off, else the file has another order
+LITTLE = 0.1  # of the history's length; smaller steps back are clock errors, larger ones a different order
 __all__ = ["TIMED_OUT", "TYPES", "Event", "Opened", "Pairing", "Skip"]
 
 
@@ -62,7 +62,7 @@ class Pairing:
         self._first_ns: int | float = 0
         self._last_ns: int | float | None = None
         self._late = False  # whether the last event has a time that only keeps the order
-        self._back: Back | None = None  # the longest way
+        self._back: Back | None = None  # the largest step back
         self._timed: bool | None = None
         self._count = 0
         self._done: list[tuple[Opened, Event | None, int | float]] = []
@@ -108,7 +108,7 @@ class Pairing:
             opened = self._begun_unseen(event)
         if opened is None:
             raise HistoryError(f"process {event.process} has an {event.type} of {event.function} without an invoke")
-        if event.function in TIMED_OUT:  # a log that says why in place of what
+        if event.function in TIMED_OUT:  # some logs put the error in place of the value
             event = event._replace(function=opened.event.function, error=event.function)
         if opened.event.function != event.function:
             raise HistoryError(
@@ -121,7 +121,7 @@ class Pairing:
             self._ends[event.process] = time_ns
 
     def _unnamed(self, event: Event) -> str:
-        """A process for a transaction without one: a new one, or where it began, which is known by what it asks."""
+        """The process of a transaction that names none: that of the open invoke with the same request, or a new one."""
         if event.type != "invoke":
             for name, opened in self._open.items():
                 if isinstance(name, Unnamed) and _asks(opened.event.value) == _asks(event.value):
@@ -129,7 +129,7 @@ class Pairing:
         return Unnamed(f"txn of line {event.line}")
 
     def _begun_unseen(self, event: Event) -> Opened:
-        """A transaction of which only the end is there: it began after the last one of its process."""
+        """Open a transaction that has no invoke: it began when the previous one of its process ended."""
         if self._ends is None:
             self._notes.add(
                 "transactions without an invoke were taken as begun when the one before in their process ended"
@@ -152,8 +152,8 @@ class Pairing:
         time_ns = (last or 0) + 1 if time is None else time
         if last is not None and (time_ns < last or (time_ns == last and self._late)):
             if last - time_ns > (self._back.by if self._back else 0):
-                told = f"time goes backwards, from {last} to {time_ns}; --lenient takes the file's order"
-                self._back = Back(last - time_ns, HistoryError(told, line=event.line))
+                message = f"time goes backwards, from {last} to {time_ns}; --lenient takes the file's order"
+                self._back = Back(last - time_ns, HistoryError(message, line=event.line))
             time_ns = last + (1 if isinstance(last, int) else 1e-6)
             self._late = True
         else:
@@ -162,7 +162,7 @@ class Pairing:
         return time_ns
 
     def _check_order(self) -> None:
-        """Take the file's order where times go back a little. Raises HistoryError if they have another one."""
+        """Keep the file's order if times go back a little. Raises HistoryError if they go back far."""
         if self._back is None or self._last_ns is None:
             return
         if self._back.by > LITTLE * (self._last_ns - self._first_ns):
@@ -204,5 +204,5 @@ def _end(invoke: Event, end: Event | None) -> tuple[int, Any, str | None]:
         return OK, end.value, None
     reason = end.error
     if reason is None and isinstance(end.value, str) and isinstance(invoke.value, tuple):
-        reason = end.value  # a log that says why in place of what
+        reason = end.value  # some logs put the error in place of the value
     return failure(invoke.function, reason, UNSET)

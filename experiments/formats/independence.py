@@ -31,7 +31,7 @@ def keyed(history: Columns, independent: bool | None) -> Columns:
     keys, inner, back = [], [], []
     for row, (value, result) in enumerate(zip(values, results, strict=True)):
         if not _is_pair(value):
-            raise HistoryError(f"operation {row} has the value {value!r}, which is no [key value]")
+            raise HistoryError(f"operation {row} has the value {value!r}, which is not a [key value] pair")
         keys.append(key_text(value[0]))
         inner.append(value[1])
         back.append(result[1] if _is_pair(result) and result[0] == value[0] else result)
@@ -60,11 +60,11 @@ def _looks_independent(history: Columns) -> bool:
     if not values or not all(map(_is_pair, values)):
         return False
     functions = [history.functions[code] for code in history.function[rows].tolist()]
-    return _tells(functions, values)
+    return _must_be_keyed(functions, values)
 
 
-def _tells(functions: Sequence[str], values: Sequence[Any]) -> bool:
-    """Whether these pairs can't be what a register holds or is asked to change."""
+def _must_be_keyed(functions: Sequence[str], values: Sequence[Any]) -> bool:
+    """Whether these pairs must be [key value], because a plain register could not have them."""
     reads = [value for function, value in zip(functions, values, strict=True) if function in READS]
     compares = [value for function, value in zip(functions, values, strict=True) if function in CAS]
     nested = all(_is_pair(value[1]) for value in compares)

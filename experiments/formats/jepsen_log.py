@@ -59,7 +59,7 @@ def event_of(text: bytes, number: int) -> Event | None:
 
 
 def _value_and_error(text: bytes | None) -> tuple[Any, Any]:
-    """What stands behind the function: its value, and why it failed."""
+    """The text after the function: its value, and why it failed."""
     text = (text or b"nil").strip()
     if WORD.fullmatch(text):
         return (None if text == b"nil" else text[1:].decode() if text[:1] == b":" else int(text)), None

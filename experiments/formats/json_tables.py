@@ -27,7 +27,7 @@ COLUMNS: tuple[Callable[[list[Any]], list[Any]], ...] = (
     lambda rows: [row.f6 for row in rows],
     lambda rows: [row.f7 for row in rows],
 )
-"""The first fields of decoded lines: written out they are read three times as fast as by name."""
+"""Getters for the first fields of decoded lines. Spelled out, they are three times as fast as access by name."""
 
 
 def tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
@@ -103,7 +103,7 @@ def _one_by_one(chunk: Chunk, skip: Skip, notes: Notes) -> Table:
         try:
             record = json.loads(text, parse_constant=NOT_FINITE.__getitem__)
             if not isinstance(record, dict):
-                raise ValueError(f"{str(record)[:40]!r} is no object")
+                raise ValueError(f"{str(record)[:40]!r} is not an object")
         except (ValueError, RecursionError) as error:
             _refuse(HistoryError(_why(error), line=number), skip)
             continue
@@ -167,7 +167,7 @@ def _records(parts: Iterator[Chunk], skip: Skip) -> Iterator[tuple[int, dict[str
 def _unwrapped(record: Any) -> list[dict[str, Any]]:
     """The records of an object: itself, those of the one list in it, or the rows of columns as pandas writes them."""
     if not isinstance(record, dict):
-        raise ValueError(f"{str(record)[:40]!r} is no object")
+        raise ValueError(f"{str(record)[:40]!r} is not an object")
     columns, is_known = list(record.values()), any(map(meaning_of, record))
     if is_known and all(isinstance(column, dict) for column in columns):
         return [{name: column.get(row) for name, column in record.items()} for row in columns[0]]

@@ -7,7 +7,7 @@ from splitbrain.experiments.formats.errors import HistoryError
 
 COMMENT = (b"#", b"//")
 CHUNK_BYTES = 1 << 17
-"""What is read at a time: so little that what is made of it stays in the processor's cache."""
+"""Bytes read at a time; few enough that the decoded data stays in the processor's cache."""
 LINE_BYTES = 1 << 24
 """The longest line: 16 MiB."""
 
@@ -24,7 +24,7 @@ def chunks(file: BinaryIO, skip: Callable[[HistoryError], None] | None = None) -
     """The file in chunks of whole lines.
 
     Args:
-        skip: told of a line that is too long, which is then left out; without it that is an error.
+        skip: called for a line that is too long, which is then left out; without it that is an error.
 
     Raises: HistoryError if a line is longer than LINE_BYTES.
     """

@@ -1,4 +1,4 @@
-"""What was assumed of a history, and what of it was left out: its reader has to know."""
+"""Notes for the user on what was assumed about a history, and what was left out."""
 
 from collections.abc import Iterable
 
@@ -14,7 +14,7 @@ class Notes:
         self._texts.setdefault(text)
 
     def unknown_fields(self, names: Iterable[str]) -> None:
-        """Fields that nothing is known of."""
+        """Note fields whose meaning is unknown."""
         self._fields.update(dict.fromkeys(names))
 
     def told(self) -> tuple[str, ...]:

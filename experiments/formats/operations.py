@@ -29,7 +29,7 @@ SAYS = {
 
 
 def rows_of(table: Table, skip: Skip, notes: Notes) -> Rows:
-    """The operations of a table. Raises HistoryError with the line of one that can't be, unless `skip` takes it."""
+    """The operations of a table. Raises HistoryError with the line of an invalid one, unless `skip` takes it."""
     rows = Rows()
     if not len(table):
         return rows
@@ -57,7 +57,7 @@ def _intervals(table: Table) -> tuple[NDArray[Any], NDArray[Any]]:
     begun = known(called)
     for row in np.flatnonzero(~begun).tolist():
         table.refuse(row, "it has no `call`")
-    ended = np.where((ended == -1) & (called > -1), never_of(ended), ended)  # so some write that there was no return
+    ended = np.where((ended == -1) & (called > -1), never_of(ended), ended)  # some tools write -1 for no return
     for row in np.flatnonzero(begun & (ended < called)).tolist():
         table.refuse(row, f"it returns at {ended[row]}, before its call at {called[row]}")
     return called, ended
@@ -143,7 +143,7 @@ def _function(given: Any) -> str:
         return given.strip()
     if given in (None, ""):
         raise ValueError(f"it has no `f`, {SAYS['f']}")
-    raise ValueError(f"{given!r} is no name such as read or write")
+    raise ValueError(f"{given!r} is not a name such as read or write")
 
 
 def times(table: Table, meaning: str) -> Sequence[Any]:
@@ -161,7 +161,7 @@ def times(table: Table, meaning: str) -> Sequence[Any]:
 
 
 def values(table: Table, meaning: str) -> Sequence[Any]:
-    """A column of values that can't change any more."""
+    """A column of immutable values."""
     try:
         return frozen(table[meaning])
     except TooDeep:

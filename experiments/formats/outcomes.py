@@ -31,7 +31,7 @@ EMPTY = re.compile(r"empty|exhausted|no-(?:message|element|item)s?\b")
 def outcome_of(word: Any) -> int | None:
     """The place in OUTCOMES that a word means, INVOKE for the beginning; None if it is none of these.
 
-    Of what was no success nobody knows whether it happened.
+    False gives info, because an operation that did not succeed may still have happened.
     """
     if isinstance(word, bool):
         return OK if word else INFO
@@ -51,7 +51,7 @@ def was_refused(function: str, answer: Any) -> bool:
 
 
 class Failure(NamedTuple):
-    """What a failed operation comes to."""
+    """The interpretation of a failed operation."""
 
     outcome: int
     result: Any
@@ -59,14 +59,14 @@ class Failure(NamedTuple):
 
 
 def failure(function: str, error: Any, result: Any) -> Failure:
-    """What an operation tells that failed.
+    """What a failed operation shows about the state.
 
-    A dequeue that found the queue empty is an answer. A compare that failed tells that the state was another, unless
-    its error has another cause; whether one without an error does depends on the format.
+    A dequeue that found the queue empty is an answer. A failed compare shows that the state differed, unless its error
+    names another cause. For one without an error this depends on the format.
 
     Args:
-        error: as the history has it; `[name found]` tells what was found as well.
-        result: what was found, if that stands by itself; else UNSET.
+        error: as in the history; `[name found]` also gives the value that was found.
+        result: the value that was found, if it has a field of its own; else UNSET.
     """
     if isinstance(error, tuple) and len(error) == 2 and error[0] in OBSERVED:
         return Failure(FAIL, error[1], error[0])

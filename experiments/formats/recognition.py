@@ -25,7 +25,7 @@ class Recognised(NamedTuple):
 
 
 def recognise(file: BinaryIO) -> str:
-    """The name in FORMATS that the content fits; the file stands at its start afterwards.
+    """The name in FORMATS that the content fits. The file is rewound to its start.
 
     Raises: HistoryError if none does.
     """
@@ -35,7 +35,7 @@ def recognise(file: BinaryIO) -> str:
 
 
 def look_at(head: bytes) -> Recognised:
-    """What a file that begins so looks like. Raises HistoryError if it is no history."""
+    """Recognise a file by its first bytes. Raises HistoryError if it is not a history."""
     if not head.strip():
         raise HistoryError("the file is empty")
     lines = head.removeprefix(b"\xef\xbb\xbf").split(b"\n")

@@ -64,5 +64,5 @@ def _type(word: Any) -> str:
 
 
 def _first(*given: Any) -> Any:
-    """The first that says anything."""
+    """The first that is neither None nor UNSET."""
     return next((one for one in given if one is not None and type(one) is not type(UNSET)), None)

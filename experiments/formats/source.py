@@ -23,11 +23,11 @@ FOREIGN = {
     b"JEPSEN": "Jepsen's binary store; check the history.edn beside it",
     b"SQLite format 3": "a SQLite database; write its table as CSV",
 }
-"""Beginnings of files that are no text, and what to do."""
+"""The first bytes of binary files -> a hint for the user."""
 
 
 class Source:
-    """A file that needs not be able to go back, for its head is kept."""
+    """A file whose head is buffered, so that the file itself need not be seekable."""
 
     def __init__(self, file: Any) -> None:
         self._file = file
@@ -71,7 +71,7 @@ class _Recoded:
 
 
 class _Lines:
-    """Text whose lines end with a carriage return alone, with line feeds."""
+    """Converts lines that end with a carriage return alone to line feeds."""
 
     def __init__(self, file: Source) -> None:
         self._file = file

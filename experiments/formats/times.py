@@ -26,11 +26,11 @@ def moment(given: Any) -> int | float | None:
         if isnan(given):
             return None
         if not isfinite(given):
-            raise ValueError(f"{given} is no time")
+            raise ValueError(f"{given} is not a time")
         return int(given) if given.is_integer() else given
     if type(given) is str:
         return _of_text(given.strip())
-    raise ValueError(f"{given!r} is no time: write a number of ns")
+    raise ValueError(f"{given!r} is not a time: write a number of ns")
 
 
 def _of_text(text: str) -> int | float | None:
@@ -48,11 +48,11 @@ def _of_text(text: str) -> int | float | None:
         try:
             return moment(float(text))
         except ValueError:
-            raise ValueError(f"{text[:40]!r} is no time: write a number of ns, or a date and time") from None
+            raise ValueError(f"{text[:40]!r} is not a time: write a number of ns, or a date and time") from None
 
 
 def column(times: Sequence[int | float] | NDArray[Any]) -> NDArray[Any]:
-    """Times as integers, or as floats if any is a fraction; NEVER_NS is no number then. Raises OverflowError."""
+    """Times as integers, or as floats if any is a fraction; NEVER_NS then becomes NaN. Raises OverflowError."""
     if isinstance(times, np.ndarray):
         return times
     if set(map(type, times)) <= {int}:
@@ -78,9 +78,9 @@ def to_ns(columns: Sequence[NDArray[Any]], unit: str) -> Ints:
 
 def _scaled(times: NDArray[Any], scale: int) -> Ints:
     there = known(times)
-    told = np.where(there, times, 0)
-    whole = np.floor(told)  # apart, for a float has not digits enough for an epoch in ns
-    ns = whole.astype(np.int64) * scale + np.rint((told - whole) * scale).astype(np.int64)
+    filled = np.where(there, times, 0)
+    whole = np.floor(filled)  # scaled separately: a float has too few digits for an epoch in ns
+    ns = whole.astype(np.int64) * scale + np.rint((filled - whole) * scale).astype(np.int64)
     return np.where(there, ns, NEVER_NS)
 
 
@@ -94,6 +94,6 @@ def as_floats(times: NDArray[Any]) -> NDArray[Any]:
 
 
 def known(times: NDArray[Any]) -> NDArray[np.bool_]:
-    """Which times are any; the others stand for never."""
+    """Which entries are times; the others mean never."""
     found: NDArray[np.bool_] = times != NEVER_NS if times.dtype == np.int64 else ~np.isnan(times)
     return found

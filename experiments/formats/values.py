@@ -10,7 +10,7 @@ from splitbrain.experiments.checkers.transactions.store import parted
 
 
 class Truth(enum.Enum):
-    """True and false of a history: Python's own equal 1 and 0."""
+    """True and false in a history. Python's own can't be used, because they equal 1 and 0."""
 
     TRUE = True
     FALSE = False
@@ -61,7 +61,7 @@ def frozen(values: Sequence[Any]) -> Sequence[Any]:
 
 
 def as_python_has_it(table: list[Any]) -> list[Any]:
-    """Values with Python's own truths, which a model of the user's has, unless a 0 or a 1 among them equals one."""
+    """The values with Python's booleans, which a user's model expects; unchanged if a 0 or 1 occurs among them."""
     return table if any(map(_equals_a_truth, table)) else [_thawed(value) for value in table]
 
 

@@ -1,7 +1,7 @@
 """Histories written out, as `read_history` reads them back: operations as JSON Lines, events as EDN.
 
-In EDN a value with a key is `[key value]`, as Jepsen's `independent` has it and its checkers and Knossos look for it.
-The key stands beside it as well, so that nobody has to guess.
+In EDN a value with a key is `[key value]`, as in Jepsen's `independent`, which its checkers and Knossos expect. The key
+is also written as `:key`, so that a reader need not guess.
 """
 
 import json
@@ -50,7 +50,7 @@ def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
     for number, (one, again_ns) in enumerate(zip(history, reversed(back_ns), strict=True)):
         events.append((one.invoke_ns, number, 0, _event(one, "invoke", one.invoke_ns, one.value)))
         end_ns = one.return_ns
-        if one.outcome == "info":  # ends, for its reader, before its process's number comes back
+        if one.outcome == "info":  # must end before its process number is used again
             end_ns = again_ns if one.ended_ns is None else one.ended_ns
         if end_ns is not None:
             events.append((end_ns, number, 1, _event(one, one.outcome, end_ns, told(one))))
@@ -60,7 +60,7 @@ def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
 
 
 def told(one: Operation) -> Any:
-    """The value of an operation's end: what came back, or what was asked where nothing else did."""
+    """The value of an operation's end event: its result, or its argument if there is no result or it is a compare."""
     answers = one.outcome == "ok" and one.result is not None and one.function not in CAS
     return one.result if answers else one.value
 

@@ -242,7 +242,7 @@ def test_a_whole_jepsen_log_with_its_exceptions(tmp_path: Path) -> None:
         (LINES.encode("latin-1"), 1, "iconv -f WINDOWS-1252"),
         (CSV.encode("latin-1"), 2, "iconv -f WINDOWS-1252"),
         (CSV.replace("100", "1.718E+12"), 2, "rounded by a spreadsheet"),
-        (CSV.replace("100", "yesterday"), 2, "'yesterday' is no time"),
+        (CSV.replace("100", "yesterday"), 2, "'yesterday' is not a time"),
         (CSV.replace("1,zwölf", "#N/A,zwölf"), 2, "#N/A is a spreadsheet's error"),
         (CSV.replace("7,100", "7,100,,5"), 2, "cells under 6 names"),
         (LINES.replace('"call"', '"moment"'), 1, "no `call`, which says when it was asked; its fields are client"),
