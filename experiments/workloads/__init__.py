@@ -1,4 +1,6 @@
-"""The workloads that a file can name. To add one: its file here, and its line in WORKLOADS."""
+"""Workloads define the operations that clients send; a file names them under `workload:`. Read `register.py` first: it
+is a short and typical one. To add one, write its file here and add its line to WORKLOADS.
+"""
 
 from splitbrain.actors.lazy_table import LazyTable
 from splitbrain.actors.workload import Workload

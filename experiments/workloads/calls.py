@@ -13,7 +13,7 @@ from splitbrain.experiments.workloads.register import pick
 
 
 class Calls(Workload, frozen=True):
-    """Call functions of a service by their names, each with a key and a number that is given once."""
+    """Call functions of a service by name, each with a key and a unique number."""
 
     model = ""  # the meaning of these functions is unknown: name the model for checkers of operations
 

@@ -11,12 +11,12 @@ from splitbrain.actors.workload import Call
 
 
 class Carts(SettlingWorkload, frozen=True):
-    """Adds an item to a cart, takes the last one out again that this pool added, or looks at the cart."""
+    """Adds an item to a cart, removes the last item that this pool added, or reads the cart."""
 
     functions: ClassVar = ("add", "remove", "read")
     model: ClassVar = "carts"
 
-    keys: int = 20  # carts; with fewer of them, more changes meet
+    keys: int = 20  # carts; fewer carts give more conflicts
     removes: Share = 0.1  # of the operations
     reads: Share = 0.4  # of the operations
 

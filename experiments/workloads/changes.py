@@ -1,4 +1,4 @@
-"""Changes of replicated data types: whatever their type can do, drawn evenly."""
+"""Changes of replicated data types: random operations of the keys' type."""
 
 import random
 from collections.abc import Callable, Mapping
@@ -20,8 +20,8 @@ class Changes(SettlingWorkload, frozen=True):
     functions: ClassVar = ("change", "read")
     model: ClassVar = "changes"
 
-    type: TypeName = "add-wins-set"  # what the keys hold, as the service has it
-    keys: int = 4  # with fewer of them, more changes meet
+    type: TypeName = "add-wins-set"  # the type of the keys, as set in the service
+    keys: int = 4  # fewer keys give more conflicts
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """See `Workload.call`."""
@@ -70,4 +70,4 @@ DRAWN: dict[str, Callable[[random.Random, int], Value]] = {
     "multi-value": lambda _, unique: ("write", unique),
     "text": in_text,
 }
-"""Type -> (operation, its value), drawn."""
+"""Type -> a function that draws (operation, value)."""

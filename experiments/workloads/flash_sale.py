@@ -1,7 +1,7 @@
-"""A flash sale on a transactional store: many buyers, few items; and reports on it, while orders come in.
+"""A flash sale on a transactional store: many buyers, few items, and reports that run while orders come in.
 
-A product has a counter `sold/PRODUCT`. A buyer gets the item behind the last one that was sold, and an order
-`order/PRODUCT/NUMBER`, whose value is the number of the item: two orders of one item are one too many.
+A product has a counter `sold/PRODUCT`. A buyer gets the next unsold item and an order `order/PRODUCT/NUMBER`, whose
+value is the number of the item. Two orders of one item mean that it was oversold.
 """
 
 import random
@@ -14,9 +14,10 @@ from splitbrain.actors.services.transactions.counter import ORDER, SOLD, all_of
 
 
 class FlashSale(TransactionWorkload, frozen=True):
-    """Buyers, each of whom takes one item of a product if there is one left.
+    """Each buyer takes one item of a product, if one is left.
 
-    With `read-write` they read the counter and write it; `for-update` does so behind a lock; `conditional` is one step.
+    With `read-write` a buyer reads the counter and writes it; `for-update` does so under a lock; `conditional` does it
+    in one step.
     """
 
     model: ClassVar = "flash-sale"
@@ -36,7 +37,7 @@ class FlashSale(TransactionWorkload, frozen=True):
             if self.take == "conditional":
                 return (("add", counter, (1, self.stock)),)
             return (("r" if self.take == "read-write" else "lock", counter, None),)
-        if done[-1][1] != counter:  # it is ordered
+        if done[-1][1] != counter:  # the order has been written
             return ()
         count = done[-1][2] or 0
         order = f"{ORDER}{plan}/{unique()}"
@@ -54,7 +55,7 @@ class FlashSale(TransactionWorkload, frozen=True):
 
 
 class Report(TransactionWorkload, frozen=True):
-    """Reports that read all counters, then all orders: as many as the counters say, if nothing moved between."""
+    """Reports read all counters, then all orders. The two agree if nothing changed in between."""
 
     model: ClassVar = "flash-sale"
 

@@ -1,4 +1,4 @@
-"""Transactions that send records to the partitions of a log, and poll it, as Jepsen's kafka test has them."""
+"""Transactions that send records to the partitions of a log and poll it, as in Jepsen's kafka test."""
 
 import random
 from collections.abc import Mapping
@@ -10,13 +10,13 @@ from splitbrain.actors.workload import Call, Workload
 
 
 class Kafka(Workload, frozen=True):
-    """Transactions of a drawn length."""
+    """Transactions of random length."""
 
     functions: ClassVar = ("txn",)
     model: ClassVar = "kafka"
 
     partitions: int = 6  # that it sends to; the log must have as many
-    longest: int = 4  # steps of a transaction
+    longest: int = 4  # most steps of a transaction
     sends: Share = 0.5  # of the steps; the others poll
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:

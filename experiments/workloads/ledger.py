@@ -1,4 +1,4 @@
-"""Accounts of which only the movements are kept: moves, and questions for what an account holds, now or earlier."""
+"""Accounts stored as their movements: clients move money, and ask for the current or an earlier balance."""
 
 import random
 from collections.abc import Mapping
@@ -18,10 +18,10 @@ class Ledger(Workload, frozen=True):
     functions: ClassVar = ("move", "balance", "past", "look")
     model: ClassVar = "ledger"
 
-    accounts: int = 20  # with fewer of them, more moves meet
-    most: int = 50  # that is moved at once
+    accounts: int = 20  # fewer accounts give more conflicts
+    most: int = 50  # largest amount of a move
     deposits: Share = 0.5  # of the moves
-    ago_ns: DurationNs = 2 * SECOND  # `past` asks for a moment up to so long ago
+    ago_ns: DurationNs = 2 * SECOND  # `past` asks for a moment up to this long ago
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"move": 0.8, "balance": 0.2})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:

@@ -10,7 +10,7 @@ from splitbrain.actors.workload import Call
 
 
 class Messages(SettlingWorkload, frozen=True):
-    """Sends messages with some keys, and reads in the end what they came to."""
+    """Sends messages with random keys, and reads their effects in the end."""
 
     functions: ClassVar = ("send", "read")
     model: ClassVar = "messages"

@@ -6,7 +6,7 @@ from splitbrain.experiments.workloads import WORKLOADS
 
 
 def workload_named(name: str) -> type[Workload]:
-    """The class of a workload. Raises KeyError, or NoSuchClass for a place that holds none."""
+    """The class of a workload. Raises KeyError, or NoSuchClass for a `file.py:ClassName` that is not a workload."""
     return own_workload(name) if ":" in name else WORKLOADS[name]
 
 

@@ -1,4 +1,4 @@
-"""Orders, each of which another service must hear of."""
+"""Orders, of each of which another service must be notified."""
 
 import random
 from collections.abc import Mapping
@@ -10,7 +10,7 @@ from splitbrain.actors.workload import Call
 
 
 class Orders(SettlingWorkload, frozen=True):
-    """Adds orders, and reads in the end which there are, and which the other service knows of."""
+    """Adds orders. In the end it reads which orders exist, and which ones the other service knows."""
 
     functions: ClassVar = ("add", "read")
     model: ClassVar = "orders"

@@ -1,7 +1,7 @@
 """A shop on a transactional store. Each method of its service is a workload of its own, with the level that it needs.
 
-Products have counters and orders as in a flash sale. A customer has an account, whose balance only falls: so no value
-of it comes twice, and who charges a balance that another one has replaced is a lost update.
+Products have counters and orders as in a flash sale. A customer has an account, whose balance only falls, so no balance
+occurs twice. Charging a balance that another transaction has replaced is a lost update.
 """
 
 import random
@@ -13,7 +13,7 @@ from splitbrain.actors.services.transactions.client import Step, TransactionWork
 from splitbrain.actors.services.transactions.counter import ORDER, SOLD, all_of
 
 ACCOUNT = "account/"
-BALANCE = 1_000_000  # of each customer at first
+BALANCE = 1_000_000  # initial balance of each customer
 
 Method = Literal["charge", "reserve", "receipt", "browse", "report", "dashboard"]
 
@@ -28,7 +28,7 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
 
     model: ClassVar = "flash-sale"
 
-    method: Method  # what its callers ask for
+    method: Method  # the method that these clients call
     customers: int = 20  # with an account each
     products: int = 10  # with a counter each
 

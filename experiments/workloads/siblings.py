@@ -14,7 +14,7 @@ from splitbrain.experiments.workloads.register import pick
 
 
 class Siblings(ContextWorkload, frozen=True):
-    """Each process reads and writes all keys; its write takes the place of what it last saw of that key, no more."""
+    """Each process reads and writes all keys. A write replaces only what its process last saw of that key."""
 
     functions: ClassVar = ("get", "put", "delete")
 

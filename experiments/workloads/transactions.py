@@ -1,7 +1,7 @@
 """Transactions that read and write a few keys, or ranges of them. Every written value is unique in the run.
 
-Keys are in use for a while only; then new ones take their places, so that lists don't grow for ever and keys that are
-not there yet are always near.
+Each key is used only for a while and then replaced by a new one. So lists don't grow forever, and there are always keys
+that do not exist yet.
 """
 
 import random
@@ -14,13 +14,13 @@ from splitbrain.actors.settings import Share
 
 
 class _Drawn(TransactionWorkload, frozen=True):
-    """Transactions of a drawn length, whose steps are drawn one by one."""
+    """Transactions of random length, with random steps."""
 
     known_before: ClassVar = True
 
     keys: int = 8  # in use at a time
-    writes_per_key: int = 100  # about, until another key takes its place
-    longest: int = 4  # steps of a transaction
+    writes_per_key: int = 100  # roughly, until a new key replaces it
+    longest: int = 4  # most steps of a transaction
     writes: Share = 0.5  # of the steps
 
     def plan(self, draws: random.Random) -> Value:
@@ -42,7 +42,7 @@ class _Drawn(TransactionWorkload, frozen=True):
         )
 
     def asked(self, f: str, key: int, generation: int, unique: Callable[[], int]) -> tuple[Step, ...]:
-        """What a drawn step asks of the store."""
+        """The micro-operations of one drawn step."""
         return ((f, f"k{key}", unique() if f == "w" else None),)
 
     def problems(self) -> list[tuple[str, str]]:
@@ -98,5 +98,5 @@ class Predicate(_Drawn, frozen=True):
 
 
 def _sorted(key: int) -> str:
-    """A key's name, so that names have the order of their numbers."""
+    """A key's name, padded so that names sort like their numbers."""
     return f"k{key:09}"

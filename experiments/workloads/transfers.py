@@ -14,14 +14,14 @@ from splitbrain.actors.workload import Call
 
 
 class Transfers(SettlingWorkload, frozen=True):
-    """Reads of a customer's accounts, and transfers: all but one of them give money to that one."""
+    """Reads of a customer's accounts, and transfers in which all other accounts pay into one."""
 
     functions: ClassVar = ("transfer", "read")
     model: ClassVar = "transfers"
 
-    customers: int = 100  # with fewer of them, more transfers meet
+    customers: int = 100  # fewer customers give more conflicts
     places: tuple[str, ...] = ("east", "west")  # the services where each has an account
-    most: int = 40  # money that one account gives at once
+    most: int = 40  # largest amount that one account pays at once
     reads: Share = 0.5  # of the operations
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:

@@ -1,4 +1,4 @@
-"""Keys that begin as English words do, for stores that are cut by key: get, put, and scans of one letter."""
+"""Keys whose first letters are as frequent as in English, for stores split by key range: get, put, and scan."""
 
 import random
 from collections.abc import Mapping
