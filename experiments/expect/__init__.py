@@ -1,7 +1,7 @@
 """Expectations: lines such as `availability >= 95%`, `naive: linearizable is invalid` or
 `cured.latency_p99_ms <= 0.2 * naive.latency_p99_ms in 90% of runs`.
 
-A small grammar with units, never `eval`:
+They are read by a small grammar with units, never by `eval`:
 
     line        = [variant {"," variant} ":"] claim ["in" SHARE "of runs"]
     claim       = CHECKER "is" ("valid" | "invalid") | sum ("<=" | "<" | ">=" | ">" | "==" | "!=") sum
@@ -9,7 +9,8 @@ A small grammar with units, never `eval`:
     product     = factor {("*" | "/") factor}
     factor      = NUMBER[UNIT] | [VARIANT "."] METRIC ["[" LABEL "=" VALUE {"," ...} "]"] | "(" sum ")"
 
-Names may hold dashes, so a minus stands between blanks.
+Names may contain dashes, so a minus needs spaces around it. Read `grammar.py` first, which parses a line;
+`judgement.py` evaluates it against runs.
 """
 
 from splitbrain.experiments.expect.arithmetic import ArithmeticReader, MalformedExpectation

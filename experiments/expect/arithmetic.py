@@ -4,7 +4,7 @@
     product = factor {("*" | "/") factor}
     factor  = NUMBER[UNIT] | NAME | "(" sum ")"
 
-What numbers and names are, and what is made of two of them, says a subclass.
+A subclass defines what numbers and names mean, and how two values are combined.
 """
 
 import re
@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 class MalformedExpectation(ValueError):
-    """A line that can't be read, or compares what can't be compared. Says where and what would be right."""
+    """A line that can't be parsed, or compares incompatible units. The message says where, and how to fix it."""
 
 
 class ArithmeticReader(Generic[T]):
@@ -28,7 +28,7 @@ class ArithmeticReader(Generic[T]):
     token: ClassVar[re.Pattern[str]]
     """Matches one token and the blanks before it; has the groups number, name and sign, one of which matches."""
     example: ClassVar[str]
-    """What a right line looks like."""
+    """An example of a correct line."""
     factor: ClassVar[str] = "a name or a number"
 
     def __init__(self, text: str) -> None:
@@ -39,15 +39,15 @@ class ArithmeticReader(Generic[T]):
         self.depth = 0
 
     def number(self, match: re.Match[str]) -> T:
-        """What a number with its unit stands for."""
+        """The value of a number with its unit."""
         raise NotImplementedError
 
     def name(self, match: re.Match[str]) -> T:
-        """What a name stands for."""
+        """The value of a name."""
         raise NotImplementedError
 
     def combined(self, sign: str, left: T, right: T) -> T:
-        """What + - * or / makes of two."""
+        """The result of + - * or / on two values."""
         raise NotImplementedError
 
     def peek(self) -> str:
@@ -62,25 +62,25 @@ class ArithmeticReader(Generic[T]):
         return self.tokens[self.at - 1]
 
     def whole(self) -> T:
-        """A sum with nothing behind it."""
+        """Parse a sum that must end the line."""
         found = self.sum()
         if self.at < len(self.tokens):
             self.left_over()
         return found
 
     def alone(self) -> T:
-        """A single factor with nothing behind it."""
+        """Parse a single factor that must end the line."""
         found = self._factor()
         if self.at < len(self.tokens):
             self.left_over()
         return found
 
     def left_over(self) -> NoReturn:
-        """Refuse what stands behind the end."""
+        """Raise for tokens that remain after the end."""
         raise MalformedExpectation(f"{self.peek()!r} is left over")
 
     def sum(self) -> T:
-        """A sum, as far as it goes."""
+        """Parse a sum."""
         left = self._product()
         while self.peek() in ("+", "-"):
             sign, _ = self.next("")
@@ -126,7 +126,7 @@ class ArithmeticReader(Generic[T]):
             yield match[0].strip() if sign is None else TYPESET.get(sign, sign), match
 
     def _mend(self, text: str, at: int) -> str:
-        """What to write where a line can't be read on."""
+        """A hint on how to fix a line that can't be read from here on."""
         comma = re.compile(r"(\d+),(\d+)").search(text, max(0, text.rfind(" ", 0, at)))
         if comma and comma.start(2) - 1 == at:
             whole = f", or {comma[1]}{comma[2]}" if len(comma[2]) == 3 else ""

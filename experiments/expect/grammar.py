@@ -68,18 +68,18 @@ class Number(NamedTuple):
 
 
 class Reference(NamedTuple):
-    """A metric, of a variant if it says so."""
+    """A metric, optionally of one variant."""
 
     variant: str | None
     name: str
-    labels: str  # in brackets as they stand in the name, sorted; "" without
+    labels: str  # in brackets and sorted, as in the metric's name; "" if there are none
 
     @property
     def dimension(self) -> Dimension:
         return UNITS[METRIC_UNITS[METRICS[self.name].unit]][1]
 
     def in_base_units(self, value: float) -> float:
-        """A value in the metric's own unit, as numbers with units are kept."""
+        """Convert a value from the metric's own unit to base units."""
         scale = UNITS[METRIC_UNITS[METRICS[self.name].unit]][0]
         return value if scale == 1 or not math.isfinite(value) else float(Fraction(value) * scale)
 
@@ -105,7 +105,7 @@ class Comparison(NamedTuple):
 
 
 class VerdictIs(NamedTuple):
-    """What a checker must say."""
+    """The verdict that a checker must give."""
 
     checker: str
     valid: bool
@@ -126,7 +126,7 @@ class Expectation(NamedTuple):
 
     @property
     def references(self) -> tuple[Reference, ...]:
-        """The metrics that it speaks of."""
+        """The metrics that it refers to."""
         if isinstance(self.claim, VerdictIs):
             return ()
         return (*references(self.claim.left), *references(self.claim.right))
@@ -153,7 +153,7 @@ def quantity(text: str) -> Number:
     """A number with or without a unit. Raises MalformedExpectation."""
     expression = _Reader(text).alone()
     if not isinstance(expression, Number):
-        raise MalformedExpectation(f"{text!r} is no number with a unit, such as 160ms")
+        raise MalformedExpectation(f"{text!r} is not a number with a unit, such as 160ms")
     return expression
 
 
@@ -161,17 +161,17 @@ def reference(text: str) -> Reference:
     """A metric with or without labels and a variant. Raises MalformedExpectation."""
     expression = _Reader(text).alone()
     if not isinstance(expression, Reference):
-        raise MalformedExpectation(f"{text!r} is no metric, such as latency_p99_ms[op=write]")
+        raise MalformedExpectation(f"{text!r} is not a metric, such as latency_p99_ms[op=write]")
     return expression
 
 
 def measure(text: str) -> Expression:
-    """A metric, or what is worked out from several. Raises MalformedExpectation."""
+    """Parse a metric, or an expression over several. Raises MalformedExpectation."""
     return _Reader(text).whole()
 
 
 def references(expression: Expression) -> tuple[Reference, ...]:
-    """The metrics that an expression speaks of."""
+    """The metrics that an expression refers to."""
     match expression:
         case Reference():
             return (expression,)
@@ -294,13 +294,13 @@ def _labels(metric: str, text: str) -> str:
             there_are = f"it has {', '.join(labels) or 'none'}{services}"
             raise MalformedExpectation(f"{metric} has no label {label!r}; {there_are}")
         if label in found:
-            raise MalformedExpectation(f"{text}: the label {label} stands twice")
+            raise MalformedExpectation(f"{text}: the label {label} is given twice")
         found[label] = value
     return "[" + ",".join(f"{label}={found[label]}" for label in known if label in found) + "]"
 
 
 def _remedy(left: Expression, right: Expression) -> str:
-    """How to mend a comparison of two dimensions."""
+    """How to fix a comparison of different dimensions."""
     dimension = left.dimension if isinstance(right, Number) else right.dimension
     examples = {PLAIN: "write a plain number or a share such as 95%", TIME: "write a time such as 200ms",
                 RATE: "write a rate such as 100/s", SIZE: "write a size such as 10kB"}  # fmt: skip

@@ -40,7 +40,7 @@ class GroupRun(NamedTuple):
     """One run of a group."""
 
     variant: str | None
-    pairing: tuple[Any, ...]  # what runs that are compared share: seed, place in the matrix, fabric
+    pairing: tuple[Any, ...]  # equal in runs that are compared: seed, place in the matrix, fabric
     metrics: Metrics
     verdicts: Mapping[str, Verdict]
 
@@ -48,7 +48,7 @@ class GroupRun(NamedTuple):
 def judge(line: Expectation, metrics: Metrics, verdicts: Mapping[str, Verdict]) -> tuple[Holds, Any]:
     """Judge a line by one run.
 
-    Returns: whether it holds, and the value that it was judged by: the checker's word, or the left side's value (of
+    Returns: whether it holds, and the value that it was judged by: the checker's verdict, or the left side's value (of
         a lone metric in its own unit). Without data, or with a verdict of unknown, it is unknown.
     """
     if isinstance(line.claim, VerdictIs):
@@ -61,7 +61,7 @@ def judge(line: Expectation, metrics: Metrics, verdicts: Mapping[str, Verdict]) 
 def judge_group(line: Expectation, runs: Sequence[GroupRun]) -> tuple[Holds, Any, tuple[str, ...]]:
     """Judge a line by all runs of a group: by each pair of the variants that it compares, or by a share of runs.
 
-    Returns: whether it holds; the values that it was judged by, one a run or pair; the variants it speaks of.
+    Returns: whether it holds; the values that it was judged by, one a run or pair; the variants that it names.
     """
     compared = tuple(dict.fromkeys(ref.variant for ref in line.references if ref.variant))
     outcomes = _pairs(line, runs, compared) if compared else _each(line, runs)
@@ -78,17 +78,17 @@ def judge_group(line: Expectation, runs: Sequence[GroupRun]) -> tuple[Holds, Any
 
 
 def range_of(values: Sequence[Any], number: Callable[[float], str]) -> str:
-    """What `judge_group` judged by, in words: from the smallest to the largest, or what was said where no number was.
+    """The values from `judge_group` as text: from the smallest to the largest, or the verdicts if there are no numbers.
 
     Args:
-        number: writes a number.
+        number: formats a number.
     """
     numbers = [one for one in values if isinstance(one, int | float) and not isinstance(one, bool)]
     if numbers:
-        said = " to ".join(dict.fromkeys((number(min(numbers)), number(max(numbers)))))
+        text = " to ".join(dict.fromkeys((number(min(numbers)), number(max(numbers)))))
     else:
-        said = ", ".join(sorted({"no value" if one is None else str(one) for one in values}))
-    return said if len(values) == 1 else f"{said} in {len(values)} runs"
+        text = ", ".join(sorted({"no value" if one is None else str(one) for one in values}))
+    return text if len(values) == 1 else f"{text} in {len(values)} runs"
 
 
 def _each(line: Expectation, runs: Sequence[GroupRun]) -> list[tuple[Holds, Any]]:
@@ -123,7 +123,7 @@ def _compare(claim: Comparison, value_of: Callable[[Reference], float | None]) -
 
 
 def value(expression: Expression, value_of: Callable[[Reference], float | None]) -> float | None:
-    """What an expression is in base units; None where a metric has no data, or something is divided by nothing."""
+    """The value of an expression in base units; None if a metric has no data, or on division by zero."""
     match expression:
         case Number():
             return expression.value

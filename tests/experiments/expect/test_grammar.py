@@ -144,7 +144,7 @@ def test_whatever_stands_there_is_read_or_refused_with_a_sentence(text: str) -> 
         ("latency_p99_ms[op=read <= 5ms", "can't be read"),
         ("latency_p99_ms[shard=1] <= 5ms", "has no label 'shard'; it has region, op"),
         ("latency_p99_ms[op] <= 5ms", "labels are written as"),
-        ("latency_p99_ms[op=a,op=b] <= 5ms", "the label op stands twice"),
+        ("latency_p99_ms[op=a,op=b] <= 5ms", "the label op is given twice"),
         ("elections[op=a] <= 5", "it has none"),
         ("linearizable is right", "a verdict is valid or invalid, not 'right'"),
         ("linearizable is", "breaks off where valid or invalid"),
