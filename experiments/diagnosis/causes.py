@@ -1,7 +1,7 @@
-"""From slow operations back to their cause: what they waited for, who held that, and why for longer than before.
+"""Traces slow operations to their cause: the resource that they waited for, and why it was held longer than before.
 
-A wait for something shared (a worker, a lock, the processor) is no cause by itself. It grows when those who have the
-thing keep it longer, and then the cause is in what they do meanwhile; or when more come for it.
+A wait for a shared resource (a worker, a lock, the processor) is not a cause by itself. It grows when more requests
+need the resource, or when its holders keep it longer; then the cause is what they do meanwhile.
 """
 
 from bisect import bisect_left, bisect_right
@@ -15,28 +15,28 @@ from splitbrain.experiments.diagnosis.portions import CLIENTS, Place, Portion, S
 from splitbrain.experiments.diagnosis.spike import Spike, surprise
 
 SHARED = ("worker", "connection", "lock", "another request", "a flow", "free client")
-"""What one request has while others wait for it, and keeps while it waits for something else."""
+"""Resources that one request holds while others wait, and keeps while it waits for something else."""
 MORE = 1.3  # times as many requests, reads or calls: less may be chance
-LONGER = 0.25  # of the time that those who hold something kept it before: less explains no queue
-AS_WELL = 0.8  # of a spike's surprise: it may as well have begun at that other time
-PART = 0.05  # of the slow operations' additional time: less is beside the point
+LONGER = 0.25  # of the earlier holding time; a smaller increase explains no queue
+AS_WELL = 0.8  # of a spike's surprise: another start with this much is as plausible
+PART = 0.05  # of the slow operations' additional time; smaller parts are ignored
 
 
 Counts: TypeAlias = Callable[[Portion], bool]
 
 
 class Growth(NamedTuple):
-    """What a place costs in the spike and in calm time, each operation and each visit."""
+    """The time spent at a place during the spike and in calm time, per operation and per visit."""
 
     place: Place
-    spike_ns: float  # an operation
+    spike_ns: float  # per operation
     calm_ns: float
-    spike_visits: float  # an operation
+    spike_visits: float  # per operation
     calm_visits: float
 
     @property
     def more_ns(self) -> float:
-        """The additional time an operation."""
+        """The additional time per operation."""
         return self.spike_ns - self.calm_ns
 
     @property
@@ -46,7 +46,7 @@ class Growth(NamedTuple):
 
 
 class Inquiry:
-    """One spike, and the operations in it and beside it."""
+    """One spike, with the operations inside and outside it."""
 
     def __init__(self, evidence: Evidence, spike: Spike) -> None:
         self.evidence = evidence
@@ -68,7 +68,7 @@ class Inquiry:
         return sum(growth.more_ns for growth in self.excess)
 
     def chain(self) -> list[Growth]:
-        """What slow operations waited for, who held that and waited for what, and so on: the last is the cause."""
+        """The chain of waits: what slow operations waited for, what its holders waited for, and so on to the cause."""
         found = [self.excess[0]]
         while found[-1].place.what in SHARED:
             held = self._held_for(found[-1].place, {one.place for one in found})
@@ -78,7 +78,7 @@ class Inquiry:
         return found
 
     def _held_for(self, place: Place, known: set[Place]) -> Growth | None:
-        """What those who hold something do for longer than before; None if they don't keep it much longer."""
+        """Where the holders of a resource spend more time than before; None if they don't hold it much longer."""
         holder = place.detail if place.what == "connection" else place.service
 
         def is_held(portion: Portion) -> bool:
@@ -92,7 +92,7 @@ class Inquiry:
         return found[0]
 
     def queue_behind(self, place: Place) -> Growth | None:
-        """What others wait for since requests take longer in a place; None if that delays nobody else."""
+        """The queue that forms because requests take longer at a place; None if that delays no other request."""
         for growth in self.excess:
             if growth.place.what in SHARED and growth.place.service == place.service:
                 return growth if growth.more_ns >= PART * self.excess_ns else None
@@ -112,7 +112,7 @@ class Inquiry:
         return () if len(hit) >= len(there) else tuple(map(topology.name, hit))
 
     def end_of_slow_links(self) -> str:
-        """The service that slow links have in common; of two, the one that the other asks."""
+        """The service that slow links have in common; of two, the one that is called."""
         more_ns, depth = Counter[str](), dict[str, int]()
         for growth in self.excess:
             if growth.place.what == "network":
@@ -124,10 +124,10 @@ class Inquiry:
         most_ns = max(more_ns.values())
         return max((end for end in more_ns if more_ns[end] >= 0.9 * most_ns), key=lambda end: (depth.get(end, 0), end))
 
-    # who came, and who changed
+    # changes in load and in servers
 
     def requests(self, service: str) -> tuple[float, float]:
-        """Requests to a service a second: in the spike, in calm time. Those of clients count for CLIENTS."""
+        """Requests per second to a service: in the spike, in calm time. Those of clients count for CLIENTS."""
         begins_ns = self.evidence.requests.get(service, ())
         if service == CLIENTS:
             begins_ns = [*(one.begin_ns for one in self.evidence.operations), *self.evidence.unanswered_ns]
@@ -138,11 +138,11 @@ class Inquiry:
         return during * 1e9 / max(1, end_ns - begin_ns), (counted - during) * 1e9 / max(1, rest_ns)
 
     def on_the_way(self) -> set[str]:
-        """The services that slow operations came to."""
+        """The services that slow operations passed through."""
         return {service for one in self.slow for portion in one.portions for service in portion.within}
 
     def changes(self) -> list[Change]:
-        """The servers on the way that started again when the spike may have begun."""
+        """The restarts of servers on the path of slow operations, at times when the spike may have begun."""
         way, service_of = self.on_the_way(), self.evidence.topology.service_of
         return [
             change
@@ -151,7 +151,7 @@ class Inquiry:
         ]
 
     def may_begin_at(self, time_ns: int) -> bool:
-        """Whether slow operations gather from this time on about as clearly as from the spike's beginning on."""
+        """Whether slow operations cluster about as clearly from this time on as from the start of the spike."""
         if time_ns >= self.spike.end_ns:
             return False
         begins_ns = [one.begin_ns for one in self.counted]
@@ -161,7 +161,7 @@ class Inquiry:
 
 
 def growths(spike: Sequence[Spent], calm: Sequence[Spent], counts: Counts = lambda _: True) -> list[Growth]:
-    """What each place costs an operation, in two sets of them; the largest difference first."""
+    """The time per operation at each place, in two sets of operations; the largest difference first."""
     (spike_ns, spike_visits), (calm_ns, calm_visits) = (_spent(one, counts) for one in (spike, calm))
     found = [
         Growth(

@@ -1,4 +1,4 @@
-"""What is known of a run: its operations with what their time went into, and what its servers told of themselves.
+"""The evidence from a run: its operations with a breakdown of their time, and the events that its servers emitted.
 
 Nothing here reads the plan's chaos or the records of faults: an operator has neither.
 """
@@ -22,16 +22,16 @@ from splitbrain.experiments.exporters.spans import Traced, happenings
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.store import StoredRun
 
-STILL_NS = 20_000_000  # a server that is late by less did not stand still: it was busy
+STILL_NS = 20_000_000  # a shorter delay means that the server was busy, not stalled
 TOLD = (Waited, Worked, CallBegan, Deployed, NodeStarted, NodeStopped, SlowQuery)
 
 
 class Change(NamedTuple):
-    """A server has started again."""
+    """A restart of a server."""
 
     time_ns: int  # when it stopped
     node: NodeId
-    deployed: Deployed | None  # as what, if it is not what it was
+    deployed: Deployed | None  # its new version or settings, if they changed
 
 
 class Evidence(msgspec.Struct, frozen=True, kw_only=True):
@@ -40,9 +40,9 @@ class Evidence(msgspec.Struct, frozen=True, kw_only=True):
     topology: Topology
     from_ns: int  # the end of the warm-up
     to_ns: int  # when clients stopped asking
-    operations: Sequence[Spent]  # of clients, in order of their beginnings; those without an answer are left out
-    unanswered_ns: Sequence[int]  # when those began
-    requests: Mapping[str, Sequence[int]]  # service -> when each request came to it, copies too
+    operations: Sequence[Spent]  # of clients, in order of their start; unanswered ones are left out
+    unanswered_ns: Sequence[int]  # when the unanswered ones began
+    requests: Mapping[str, Sequence[int]]  # service -> the arrival times of its requests, copies included
     changes: Sequence[Change]
     slow_queries: Sequence[tuple[int, NodeId, SlowQuery]]
 
@@ -55,8 +55,8 @@ def gather(stored: StoredRun) -> Evidence:
             steps.append(happened.step)
         elif happened.traced is not None and happened.traced.span.kind == "operation":
             traced.append(happened.traced)
-    told = list(entries(stored, TOLD))
-    splitter = Splitter(topology, Notes(told), Standstills(standstills(steps)))
+    events = list(entries(stored, TOLD))
+    splitter = Splitter(topology, Notes(events), Standstills(standstills(steps)))
     answered = [one for one in traced if one.operation.return_ns is not None]
     return Evidence(
         topology=topology,
@@ -65,15 +65,15 @@ def gather(stored: StoredRun) -> Evidence:
         operations=sorted(map(splitter.split, answered), key=lambda one: one.begin_ns),
         unanswered_ns=sorted(one.span.start_ns for one in traced if one.operation.return_ns is None),
         requests=_requests(steps, topology),
-        changes=list(_changes(told)),
-        slow_queries=[(one.time_ns, one.node, one.item) for one in told if isinstance(one.item, SlowQuery)],
+        changes=list(_changes(events)),
+        slow_queries=[(one.time_ns, one.node, one.item) for one in events if isinstance(one.item, SlowQuery)],
     )
 
 
-def _changes(told: Iterable[Entry]) -> Iterable[Change]:
-    deployed = {(one.time_ns, one.node): one.item for one in told if isinstance(one.item, Deployed)}
+def _changes(events: Iterable[Entry]) -> Iterable[Change]:
+    deployed = {(one.time_ns, one.node): one.item for one in events if isinstance(one.item, Deployed)}
     stopped_ns: dict[NodeId, int] = {}
-    for time_ns, node, item in told:
+    for time_ns, node, item in events:
         if isinstance(item, NodeStopped):
             stopped_ns[node] = time_ns
         elif isinstance(item, NodeStarted) and item.incarnation:

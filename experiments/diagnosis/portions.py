@@ -1,7 +1,7 @@
-"""What the time of each operation went into: portions, each with a place and what was waited for there.
+"""Splits the time of each operation into portions, each with a place and what was waited for there.
 
-Spans say which way an operation went. Where a span only says that a request waited in its server, that server's own
-notes say for what: a worker, a connection, a lock, the processor.
+Spans give the path of an operation. Where a span shows only that a request waited in a server, that server's events
+give the reason: a worker, a connection, a lock, the processor.
 """
 
 from bisect import bisect_right
@@ -18,7 +18,7 @@ from splitbrain.experiments.exporters.spans import Span, Traced
 
 CLIENTS = "clients"
 NO_ANSWER = ("wait: timer retry", "wait: timer pause", "wait: timer deadline")
-"""Waits of a caller that is to ask again, or gives up."""
+"""Waits of a caller before it retries or gives up."""
 OF_PARTS = {"link": "network", "queue": "queue", "cpu": "handling", "disk": "disk write", "backlog": "free client"}
 """Kind of span -> what was waited for."""
 
@@ -29,9 +29,9 @@ Name: TypeAlias = tuple[int, int]
 class Place(NamedTuple):
     """Where time went, and for what."""
 
-    what: str  # was waited for: `network`, `disk write`, `worker`, `lock`, `cpu`, ...
+    what: str  # what was waited for: `network`, `disk write`, `worker`, `lock`, `cpu`, ...
     service: str
-    detail: str = ""  # the function that waited; of a network and of a connection, the service at the other end
+    detail: str = ""  # the function that waited; for a network or connection, the service at the other end
 
 
 class Portion(NamedTuple):
@@ -45,7 +45,7 @@ class Portion(NamedTuple):
 
 
 class Spent(NamedTuple):
-    """An operation of a client, and what its time went into."""
+    """An operation of a client, with a breakdown of its time."""
 
     operation: Operation
     begin_ns: int
@@ -59,7 +59,7 @@ class Spent(NamedTuple):
 
 
 class Note(NamedTuple):
-    """A server's own word on what a request waited for there."""
+    """A server's report of what a request waited for."""
 
     begin_ns: int
     end_ns: int
@@ -68,7 +68,7 @@ class Note(NamedTuple):
 
 
 class Notes:
-    """What servers noted of their requests."""
+    """The waits that servers reported, by node and request."""
 
     def __init__(self, entries: Iterable[Entry]) -> None:
         self._notes: dict[tuple[NodeId, Name], list[Note]] = defaultdict(list)
@@ -132,7 +132,7 @@ class Splitter:
         self._standstills = standstills
 
     def split(self, traced: Traced) -> Spent:
-        """What an operation's time went into."""
+        """The breakdown of an operation's time."""
         span = traced.span
         return Spent(traced.operation, span.start_ns, span.end_ns, tuple(self._split(span, _name(span), ())))
 

@@ -1,6 +1,6 @@
-"""When operations were slow: the stretch of a run in which the slow ones gather, if there is one.
+"""Finds the latency spike of a run: the period in which slow operations cluster, if there is one.
 
-It begins and ends where the count of slow operations beyond what is borne is largest. Source: Page, "Continuous
+It begins and ends where the count of slow operations beyond the tolerated share is largest. Source: Page, "Continuous
 inspection schemes", 1954 (CUSUM), with both ends open.
 """
 
@@ -10,13 +10,15 @@ from typing import NamedTuple
 
 from splitbrain.experiments.metrics.percentiles import percentile
 
-CALMEST = 0.25  # of the operations, in a row, say what is usual
+CALMEST = 0.25  # share of consecutive operations that define the usual p99
 LIMITS = ((1.0, 0.05, 0.03), (1.5, 0.05, 0.03), (3.0, 0.01, 0.01))
-"""Slower than so many times the usual p99; the share of such operations that is borne; how many of all there must be,
-for some meet in one queue by chance. Few that are much slower tell as much as many that are a little slow."""
-CHANCE = 8.0  # log likelihood ratio to an even spread; chance seldom comes to more
+"""Each limit is (multiple of the usual p99 that counts as slow, tolerated share of slow operations, minimum share of
+all operations). The minimum is needed because some operations meet in a queue by chance. A few much slower operations
+are as significant as many slightly slower ones.
+"""
+CHANCE = 8.0  # log likelihood ratio to an even spread; chance seldom gives more
 WORSE = 1.7  # times the p99 of the rest: less is no spike
-ENOUGH = 100  # operations that a p99 takes
+ENOUGH = 100  # operations needed for a p99
 
 
 class Timed(NamedTuple):
@@ -33,7 +35,7 @@ class Spike(NamedTuple):
     end_ns: int
     p99_ns: int
     calm_p99_ns: int  # of the rest of the run
-    limit_ns: float  # slower operations gather here
+    limit_ns: float  # operations slower than this cluster here
     surprise: float  # how unlikely that is by chance, as a log likelihood ratio
 
 
@@ -51,17 +53,17 @@ def find(operations: Sequence[Timed], from_ns: int, to_ns: int) -> tuple[Spike |
     """
     counted = [one for one in operations if from_ns <= one.begin_ns < to_ns]
     if len(counted) < 2 * ENOUGH:
-        raise TooFew(f"{len(counted)} operations are too few to tell one p99 from another; it takes {2 * ENOUGH}")
+        raise TooFew(f"{len(counted)} operations are too few to compare two p99 values; it takes {2 * ENOUGH}")
     usual_ns = _usual_ns(counted)
-    found = [_gathered(counted, times * usual_ns, borne, least) for times, borne, least in LIMITS]
+    found = [_gathered(counted, times * usual_ns, tolerated, least) for times, tolerated, least in LIMITS]
     spike = max((one for one in found if one is not None), key=lambda one: one.surprise, default=None)
     return spike, _p99_ns(counted) if spike is None else spike.calm_p99_ns
 
 
-def _gathered(operations: Sequence[Timed], limit_ns: float, borne: float, least: float) -> Spike | None:
-    """The stretch in which operations slower than this gather, if that is no chance and matters."""
+def _gathered(operations: Sequence[Timed], limit_ns: float, tolerated: float, least: float) -> Spike | None:
+    """The period in which operations slower than this cluster, if that is significant and large enough."""
     slow = [one.took_ns > limit_ns for one in operations]
-    begin, end = _densest(slow, borne)
+    begin, end = _densest(slow, tolerated)
     if sum(slow[begin:end]) < least * len(slow):
         return None
     inside, outside = operations[begin:end], [*operations[:begin], *operations[end:]]
@@ -86,13 +88,13 @@ def _p99_ns(operations: Sequence[Timed]) -> int:
     return found
 
 
-def _densest(slow: Sequence[bool], borne: float) -> tuple[int, int]:
-    """The stretch with the most slow ones beyond the share that is borne, as (begin, end)."""
+def _densest(slow: Sequence[bool], tolerated: float) -> tuple[int, int]:
+    """The period with the most slow operations beyond the tolerated share, as (begin, end)."""
     best, found, total, begin = 0.0, (0, 0), 0.0, 0
     for place, one in enumerate(slow):
         if total <= 0:
             total, begin = 0.0, place
-        total += one - borne
+        total += one - tolerated
         if total > best:
             best, found = total, (begin, place + 1)
     return found
@@ -105,7 +107,7 @@ def surprise(slow: Sequence[bool], begin: int, end: int) -> float:
 
 
 def _likelihood(found: int, size: int) -> float:
-    """The log likelihood of so many among so many, at their own rate."""
+    """The log likelihood of `found` among `size`, at the observed rate."""
     if found in (0, size):
         return 0.0
     return found * log(found / size) + (size - found) * log(1 - found / size)

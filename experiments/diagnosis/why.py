@@ -41,7 +41,7 @@ OF_PLACE: dict[str, Cause] = {
     "another request": "lock-contention",
     "time": "slow-code",
 }
-"""What was waited for in the end -> the cause, where nothing else has to be known."""
+"""The last resource in the chain of waits -> the cause, where that alone decides it."""
 
 
 class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
@@ -70,17 +70,17 @@ def why(stored: StoredRun, from_ns: int | None = None, to_ns: int | None = None)
 
 
 def explain(evidence: Evidence) -> Diagnosis:
-    """The same from the evidence."""
+    """Like `why`, from evidence that was already gathered."""
     timed = [spikes.Timed(one.begin_ns, one.took_ns) for one in evidence.operations]
     try:
         spike, calm_ns = spikes.find(timed, evidence.from_ns, evidence.to_ns)
     except spikes.TooFew as error:
         return Diagnosis(cause="unclear", evidence=(f"Unclear, because {error}.",))
     if spike is None:
-        said = [f"p99 is {spread(calm_ns)} all the time."]
+        sentences = [f"p99 is {spread(calm_ns)} all the time."]
         if lost := len(evidence.unanswered_ns):
-            said.append(f"{lost:,} operations got no answer, and don't count.")
-        return Diagnosis(cause="none", calm_p99_ms=ms(calm_ns), evidence=tuple(said))
+            sentences.append(f"{lost:,} operations got no answer, and don't count.")
+        return Diagnosis(cause="none", calm_p99_ms=ms(calm_ns), evidence=tuple(sentences))
     inquiry = Inquiry(evidence, spike)
     cause, service, because = cause_of(inquiry)
     servers = inquiry.servers(inquiry.excess[0].place)

@@ -36,16 +36,16 @@ VISIT = {
     "handling": "The work on a message of {service}",
     "time": "A pause in {detail} of {service}",
 }
-"""What was waited for -> what one wait is called."""
+"""What was waited for -> the name of one such wait."""
 
 
 def ms(time_ns: float) -> float:
-    """A time in ms, as precise as it is worth."""
+    """A time in ms, rounded for display."""
     return round(time_ns / 1e6, 1 if time_ns < 1e8 else 0)
 
 
 def spread(time_ns: float) -> str:
-    """The same with its unit."""
+    """A time in ms, rounded and with its unit."""
     return f"{ms(time_ns):,g} ms"
 
 
@@ -84,7 +84,7 @@ def changed(growth: Growth) -> str:
 
 
 def on_change(inquiry: Inquiry, changes: Sequence[Change]) -> str:
-    """Which servers started again, when, and as what."""
+    """Which servers restarted, when, and with which version or settings."""
     name = inquiry.evidence.topology.name
     nodes = ", ".join(dict.fromkeys(name(one.node) for one in changes))
     first = min(one.time_ns for one in changes) / 1e9
