@@ -1,4 +1,5 @@
-"""The store: one folder a run, complete by itself and valid at any moment; an index is always read from the folders.
+"""The store keeps runs on disk, one self-contained folder for each, valid at any moment. Read `folder.py` first;
+`tables.py` writes the Parquet files, and `query.py` answers SQL. The index is only a cache of the folders.
 
 runs/<when>-<name>-<short id>/
   experiment.yaml   as given              plan.json      as resolved, with its origin
@@ -7,9 +8,9 @@ runs/<when>-<name>-<short id>/
   history.parquet   events.parquet        metrics.parquet   once it is over
   verdicts.json     summary.json          the last to be written: a folder without it is running or cut off
   marks.json        tags and a note, if it has any
-runs/.index         what `list` shows, for speed alone: whoever finds it old, broken or gone makes it anew
+runs/.index         a cache of what `list` shows; rebuilt when it is old, broken or missing
 
-A name is imported when it is first asked for: `list` reads the index, and waits for no checker and no fabric.
+Names are imported on first use, so that `list` reads the index without loading any checker or fabric.
 """
 
 from importlib import import_module

@@ -1,10 +1,10 @@
-"""What can be wrong with a store."""
+"""The errors of a store."""
 
 
 class StoreError(Exception):
-    """A run, a group or a folder isn't there, can't be read or can't be written. Says which, and what there is."""
+    """A run, group or folder is missing, or can't be read or written. The message says which, and what exists."""
 
 
 def is_out_of_memory(error: BaseException) -> bool:
-    """Whether memory was too short, for Python or for DuckDB, which a short run does not load."""
+    """Whether Python or DuckDB ran out of memory. Does not import DuckDB, which a short run does not need."""
     return isinstance(error, MemoryError) or type(error).__name__ == "OutOfMemoryException"

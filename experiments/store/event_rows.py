@@ -1,4 +1,4 @@
-"""The rows of events on their way to a file: what will stand there, not the events."""
+"""Buffers events as the column values of a Parquet file, so that the event objects need not be kept."""
 
 import os
 from collections.abc import Mapping, Sequence
@@ -16,7 +16,7 @@ EVENT_COLUMNS = {"time_ns": "BIGINT", "node": "INTEGER", "name": "VARCHAR", "kin
 
 
 class EventRows:
-    """Columns that grow by events."""
+    """Columns to which events are appended."""
 
     def __init__(self, names: Mapping[NodeId, str]) -> None:
         """Args:
@@ -24,13 +24,13 @@ class EventRows:
         """
         self._names = names
         self._columns: dict[str, list[Any]] = {name: [] for name in EVENT_COLUMNS}
-        self.bytes = 0  # of the events' fields, about
+        self.bytes = 0  # approximate size of the events' fields
 
     def __len__(self) -> int:
         return len(self._columns["node"])
 
     def take(self, entries: Sequence[Written]) -> None:
-        """Add those of the next entries that are not of the history."""
+        """Add the next entries, except invokes and returns."""
         rows = [entry for entry in entries if type(entry[2]) not in OF_OPERATIONS]
         if not rows:
             return
@@ -45,18 +45,18 @@ class EventRows:
         self.bytes += sum(map(len, fields))
 
     def values(self) -> dict[str, list[Any]]:
-        """The columns of all rows, which are held no longer."""
+        """Return the columns of all rows, and empty the buffer."""
         given, self._columns, self.bytes = self._columns, {name: [] for name in EVENT_COLUMNS}, 0
         return given
 
     def columns(self) -> dict[str, Encoded]:
-        """The same as they stand in a file."""
+        """Like `values`, encoded for a Parquet file."""
         return {name: encoded(EVENT_COLUMNS[name], values) for name, values in self.values().items()}
 
 
 @cache
 def _tag(kind: type[Event]) -> str:
-    """What the file calls a kind of events."""
+    """The name of a kind of event in the file."""
     return str(kind.__struct_config__.tag)
 
 

@@ -28,13 +28,13 @@ NAME_LENGTH = 60  # of the experiment's part of a folder's name
 
 
 class _PlanFile(msgspec.Struct, frozen=True):
-    """What stands in `plan.json` besides the plan's own fields."""
+    """The fields of `plan.json` besides the plan's own."""
 
     origin: Origin
 
 
 class OpenRun:
-    """The folder of a run that goes on; its lock is held until it is left, or this process dies."""
+    """The folder of a run in progress. Its lock is held until the context exits or this process dies."""
 
     def __init__(self, path: Path, origin: Origin, lock: int) -> None:
         self.path = path
@@ -96,7 +96,7 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None) 
 
 
 def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> int:
-    """Write what a run folder begins with. Returns the descriptor that holds its lock."""
+    """Write the first files of a run folder. Returns the descriptor that holds its lock."""
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
     code = code_of(plain)
@@ -110,7 +110,7 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> int
 
 
 def open_run(path: Path) -> StoredRun:
-    """Read a run's folder. Raises StoreError if it is none, or can't be read."""
+    """Read a run's folder. Raises StoreError if it is not one, or can't be read."""
     path = path.absolute()
     try:
         data = (path / PLAN).read_bytes()
@@ -156,7 +156,7 @@ def folders(store: Path) -> list[Path]:
 
 
 def _state(path: Path) -> tuple[State, Summary | None]:
-    """A folder's state. The summary is looked for again behind the lock, which is let go after it was written."""
+    """A folder's state. The summary is read again after the lock check: the run may have ended in between."""
     summary = _summary(path)
     if summary is None and locked(path / LOCK):
         return "running", None
@@ -180,7 +180,7 @@ def _summary(path: Path) -> Summary | None:
 
 
 def write_atomically(path: Path, data: bytes) -> None:
-    """Write a file that is there whole or not at all, and on disk when this returns."""
+    """Write a file atomically. It is on disk when this returns."""
     draft = path.with_name(f".{path.name}")
     with draft.open("wb") as file:
         file.write(data)

@@ -1,9 +1,8 @@
 """What `list` shows of each run, kept in one file of the store so that 10,000 runs are listed in well under a second.
 
-The index is a memory of the folders, never a truth of its own: each entry carries the stamps of the files it was read
-from, and is read anew when they differ. So an index that is old, broken, deleted or from another machine costs time
-and nothing else. Two processes may write it at once: each puts a whole file in place, and what the other one had read
-meanwhile is read again by whoever comes next.
+The index is only a cache of the folders. Each entry has the stamps of the files that it was read from, and is read
+again when they differ. So an index that is old, broken, deleted or from another machine only costs time. Two processes
+may write it at once: each replaces the whole file, and the next reader rereads what is missing.
 """
 
 import fcntl
@@ -22,7 +21,7 @@ from splitbrain.experiments.store.marks import MARKS, Marks, read_marks
 
 INDEX = ".index"
 FORMAT = 1  # of the index, and of the files that it is read from
-SETTLED_NS = 100_000_000  # a folder that changed less than this before it was read may change again within one tick
+SETTLED_NS = 100_000_000  # a folder changed this recently may change again with the same timestamp
 PLAN, LOCK, SUMMARY = "plan.json", "lock", "summary.json"
 
 State: TypeAlias = Literal["running", "complete", "cut off", "failed", "interrupted", "unreadable"]
@@ -112,7 +111,7 @@ _index = msgspec.msgpack.Decoder(list[_Kept])
 
 
 def entries(store: Path) -> list[Entry]:
-    """All run folders of a store, the oldest first; those that can't be read say why, and come before.
+    """All run folders of a store, oldest first. Unreadable ones come first, each with the reason.
 
     Raises: StoreError if the store can't be read; one that isn't there is empty.
     """
@@ -121,7 +120,7 @@ def entries(store: Path) -> list[Entry]:
     read = 0
     for folder in _folders(store):
         stamp = _stamp(folder)
-        if stamp is None:  # no run's folder, or gone meanwhile
+        if stamp is None:  # not a run's folder, or removed meanwhile
             continue
         name = os.path.basename(folder)
         found = known.get(name)
@@ -150,9 +149,9 @@ def _folders(store: Path) -> list[str]:
 
 
 def _stamp(folder: str) -> Stamp | None:
-    """What changes when a run's files do: its folder, where files are put in place whole, its plan and its summary.
+    """A stamp that changes with a run's files: from its folder, which atomic writes touch, its plan and its summary.
 
-    None if there is no plan. The summary is looked at on its own, for an editor may write into it.
+    None if there is no plan. The summary has its own stamp, because an editor may change it in place.
     """
     try:
         plan, place = os.stat(f"{folder}/{PLAN}"), os.stat(folder)
@@ -215,7 +214,7 @@ def _ended(entry: Entry, summary: _Summary) -> Entry:
 
 
 def locked(lock: Path) -> bool:
-    """Whether another process holds the lock. Asks for a shared one, so that two who ask don't see each other."""
+    """Whether another process holds the lock. Tries a shared lock, so that two such checks don't see each other."""
     try:
         descriptor = os.open(lock, os.O_RDONLY)
     except FileNotFoundError:
@@ -230,7 +229,7 @@ def locked(lock: Path) -> bool:
 
 
 def _load(store: Path) -> dict[str, _Kept]:
-    """What the index holds; nothing if it is none, or broken. Its first bytes are a checksum of the rest."""
+    """The entries of the index; empty if it is missing or broken. Its first bytes are a checksum of the rest."""
     try:
         data = (store / INDEX).read_bytes()
         if data[:5] != _head(data[5:]):
@@ -241,7 +240,7 @@ def _load(store: Path) -> dict[str, _Kept]:
 
 
 def _save(store: Path, kept: Iterable[_Kept]) -> None:
-    """Put the index in place, whole; not in a read-only folder. What changed just now is left out, and read again."""
+    """Replace the index atomically, unless the folder is read-only. Entries that changed just now are left out."""
     data = msgspec.msgpack.encode(list(_settled(kept)))
     draft = store / f"{INDEX}.{os.urandom(4).hex()}"
     try:

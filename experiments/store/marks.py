@@ -18,14 +18,14 @@ LONGEST_NOTE = 10_000  # characters
 
 
 class Marks(msgspec.Struct, frozen=True, kw_only=True):
-    """What people have written on a run."""
+    """The tags and the note that users have put on a run."""
 
     tags: tuple[str, ...] = ()  # sorted
     note: str = ""
 
 
 def read_marks(folder: Path) -> Marks:
-    """A run's marks; none if it has no such file. Raises StoreError if the file is no marks."""
+    """A run's marks; empty if it has no such file. Raises StoreError if the file can't be read."""
     try:
         return msgspec.json.decode((folder / MARKS).read_bytes(), type=Marks)
     except FileNotFoundError:
@@ -35,7 +35,7 @@ def read_marks(folder: Path) -> Marks:
 
 
 def tag(folder: Path, *, add: tuple[str, ...] = (), remove: tuple[str, ...] = ()) -> Marks:
-    """Put tags on a run, and take others off. Raises StoreError for what is no tag, or can't be written."""
+    """Add and remove tags of a run. Raises StoreError for an invalid tag, or if they can't be written."""
     for name in add:
         if not TAG.fullmatch(name):
             raise StoreError(
@@ -47,7 +47,7 @@ def tag(folder: Path, *, add: tuple[str, ...] = (), remove: tuple[str, ...] = ()
 
 
 def note(folder: Path, text: str) -> Marks:
-    """Write a note on a run in place of the one that it has; an empty one takes it off. Raises StoreError."""
+    """Replace a run's note; an empty text removes it. Raises StoreError."""
     if len(text) > LONGEST_NOTE:
         raise StoreError(f"a note of {len(text):,} characters; {LONGEST_NOTE:,} are allowed")
     return _changed(folder, None, text.encode("utf-8", "backslashreplace").decode())
@@ -68,7 +68,7 @@ def _changed(folder: Path, tags: Callable[[Marks], tuple[str, ...]] | None, text
 
 
 def _write(path: Path, data: bytes) -> None:
-    """A whole file or none; the lock that is held makes the draft's name our own."""
+    """Write a file atomically. The caller holds the lock, so no other process uses the draft's name."""
     draft = path.with_name(f".{path.name}")
     with draft.open("wb") as file:
         file.write(data + b"\n")
@@ -79,7 +79,7 @@ def _write(path: Path, data: bytes) -> None:
 
 @contextmanager
 def _alone(folder: Path) -> Iterator[None]:
-    """Hold the folder's own lock, which says nothing of a run's state: of two who mark a run at once none is lost."""
+    """Lock the folder itself, so that concurrent changes of marks are not lost. This is not the run's lock file."""
     try:
         descriptor = os.open(folder, os.O_RDONLY)
     except OSError as error:

@@ -19,7 +19,7 @@ T = TypeVar("T")
 def find_run(store: Path, name: str) -> StoredRun:
     """The run that a name stands for.
 
-    Raises: StoreError if there is none or more than one, with the names that come near.
+    Raises: StoreError if there is none or more than one, with similar names.
     """
     given = Path(name)
     given = given.parent if given.name == PLAN else given
@@ -45,7 +45,7 @@ def find_group(store: Path, name: str) -> list[StoredRun]:
 
 
 def find_runs(store: Path, name: str) -> list[StoredRun]:
-    """What a name stands for where runs are only looked at: the last group of an experiment of this name, too.
+    """The runs that a name stands for in read-only commands, where an experiment's name means its last group.
 
     Raises: StoreError if the name stands for nothing, or for more than one run or group.
     """
@@ -85,7 +85,7 @@ def group_entries(store: Path, name: str) -> list[Entry]:
 
 
 def _named(known: Sequence[Entry], name: str) -> list[Entry]:
-    """The runs of this folder or id, or else with this tag, or else whose folder or id begins so."""
+    """The runs with this folder or id, or else with this tag, or else whose folder or id has this prefix."""
     exact = [entry for entry in known if name in (entry.folder, _id(entry))]
     tagged = [entry for entry in known if name in entry.tags]
     return exact or tagged or [entry for entry in known if name and _begins(entry, name)]
@@ -115,7 +115,7 @@ def _last(store: Path, known: Sequence[Entry], name: str) -> Entry:
 
 
 def _back(known: Sequence[T], steps: int, *, store: Path, kind: str, describe: Callable[[T], str]) -> T:
-    """The last but `steps` of what is known."""
+    """The item `steps` before the last one."""
     if not known:
         raise StoreError(f"there is no {kind} in {looked_in(store)}; `splitbrain run FILE` makes one")
     if steps >= len(known):
@@ -134,7 +134,7 @@ def _unknown(name: str, known: Sequence[str], store: Path) -> StoreError:
 
 
 def looked_in(store: Path) -> str:
-    """The whole path of an empty store, and what helps if there are runs elsewhere."""
+    """The absolute path of an empty store, with a hint in case the runs are elsewhere."""
     return f"{store.absolute()} (runs lie where they were started; --store names another folder)"
 
 
@@ -146,5 +146,5 @@ def some(names: Iterable[str]) -> str:
 
 
 def _id(entry: Entry) -> str:
-    """A run's short id; of one that can't be read what stands at the end of its folder's name."""
+    """A run's short id. For an unreadable run it is taken from the end of its folder's name."""
     return entry.run or entry.folder.rpartition("-")[2]

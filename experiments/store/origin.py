@@ -12,11 +12,11 @@ import msgspec
 LIBRARIES = ("splitbrain", "msgspec", "msgpack", "numpy", "duckdb", "pyzmq", "ray")
 GIT_TIMEOUT_S = 5
 INSTALLED = ".dist-info"
-HEAD = "# branch.oid "  # how `git status` tells the commit
+HEAD = "# branch.oid "  # prefix of the commit in the output of `git status`
 
 
 class Origin(msgspec.Struct, frozen=True, kw_only=True):
-    """Stands in `plan.json` beside the plan's own fields."""
+    """Stored in `plan.json` beside the plan's own fields."""
 
     run: str  # the short id
     group: str  # what one command started together
@@ -35,7 +35,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
 def versions() -> dict[str, str]:
     """Python's version, and those of the libraries that are installed.
 
-    Their folders are called NAME-VERSION.dist-info; to read the metadata in these takes a hundred times as long.
+    The versions come from the folder names, NAME-VERSION.dist-info; reading the metadata takes a hundred times as long.
     """
     installed: dict[str, str] = {}
     for folder in filter(os.path.isdir, sys.path):
@@ -47,7 +47,7 @@ def versions() -> dict[str, str]:
 
 @cache
 def machine() -> dict[str, str | int]:
-    """What this machine is; its name is left out, since run folders are passed on."""
+    """A description of this machine. Its name is left out, since run folders get shared."""
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
     return {
         "system": f"{platform.system()} {platform.release()}",
@@ -61,7 +61,8 @@ def machine() -> dict[str, str | int]:
 def commit() -> str | None:
     """The git commit of splitbrain's own code; None if that is not known.
 
-    A checkout asks git. An installed package knows what it was built from: the repository around it is the user's.
+    In a checkout git is asked. An installed package has a file with the commit it was built from, because any
+    repository around it is the user's.
     """
     checkout = Path(__file__).resolve().parents[2]
     if not (checkout / ".git").exists():
@@ -72,7 +73,7 @@ def commit() -> str | None:
         done = subprocess.run(command, cwd=checkout, capture_output=True, text=True, timeout=GIT_TIMEOUT_S, check=True)
     except (OSError, subprocess.SubprocessError):
         return None
-    told = done.stdout.splitlines()
-    found = next((line.removeprefix(HEAD) for line in told if line.startswith(HEAD)), "")
-    dirty = "-dirty" if any(not line.startswith("#") for line in told) else ""
+    lines = done.stdout.splitlines()
+    found = next((line.removeprefix(HEAD) for line in lines if line.startswith(HEAD)), "")
+    dirty = "-dirty" if any(not line.startswith("#") for line in lines) else ""
     return f"{found}{dirty}" if found.isalnum() else None

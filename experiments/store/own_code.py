@@ -1,4 +1,4 @@
-"""The user's own files in a run's folder, so that it opens also when they are gone from where they were."""
+"""Copies of the user's own files in a run's folder, so that the run still opens when the originals are gone."""
 
 from pathlib import Path
 
@@ -32,7 +32,7 @@ def _lies_in(source: Source, folders: set[Path]) -> bool:
 
 
 def use_code(folder: Path) -> None:
-    """Let a run's own classes be found, if their files are gone. What is there is used as it is now.
+    """Make a run's own classes loadable if their files are gone. Files that still exist are used as they are now.
 
     Raises: OSError, msgspec.DecodeError if there is such a file, and it can't be read.
     """

@@ -1,4 +1,4 @@
-"""Which texts a group of rows may hold, so that readers who seek others pass it by: a Bloom filter in blocks.
+"""A Bloom filter in blocks of the strings in a row group, so that readers can skip groups without a match.
 
 See https://github.com/apache/parquet-format/blob/master/BloomFilter.md; its hash is XXH64, https://xxhash.com.
 """
@@ -10,8 +10,8 @@ from struct import pack, unpack_from
 SALT = 0x47B6137B, 0x44974D91, 0x8824AD5B, 0xA2B7289D, 0x705495C7, 0x2DF1424B, 0x9EFC4947, 0x5C6BFB31
 PRIMES = 0x9E3779B185EBCA87, 0xC2B2AE3D27D4EB4F, 0x165667B19E3779F9, 0x85EBCA77C2B2AE63, 0x27D4EB2F165667C5
 WORD = (1 << 64) - 1
-MOST = 31  # bytes of a text: longer ones take another way through the hash
-A_BLOCK = 8  # texts
+MOST = 31  # most bytes of a string; XXH64 hashes longer ones differently
+A_BLOCK = 8  # strings per block
 
 
 def bloom(texts: Collection[str]) -> bytes | None:
@@ -52,6 +52,6 @@ def _xxh64(text: str) -> int | None:
 
 
 def _turned(number: int, bits: int) -> int:
-    """A word whose highest bits have become its lowest."""
+    """A 64-bit word rotated left."""
     number &= WORD
     return (number << bits | number >> 64 - bits) & WORD

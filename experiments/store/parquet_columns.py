@@ -1,4 +1,4 @@
-"""Columns as they stand in a Parquet file: which values there are, and these one after another or by a dictionary."""
+"""Encodes Parquet columns: which values are present, and then the values, plain or with a dictionary."""
 
 import struct
 from collections.abc import Collection, Sequence
@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.experiments.store.parquet_bloom import bloom
 
-MANY_TEXTS = 256  # different ones: fewer are numbered by a byte each
+MANY_TEXTS = 256  # most distinct strings of a dictionary, which numbers each by a byte
 LENGTH = struct.Struct("<I")
 
 
@@ -33,8 +33,8 @@ class Encoded(NamedTuple):
     data: bytes
     dictionary: bytes = b""
     texts: int = 0  # in the dictionary; 0: there is none
-    bounds: tuple[bytes, bytes] | None = None  # the least and the largest value, for readers who seek others
-    bloom: bytes | None = None  # the same for the texts of a dictionary
+    bounds: tuple[bytes, bytes] | None = None  # the smallest and largest value, so that readers can skip the group
+    bloom: bytes | None = None  # a Bloom filter of the dictionary, for the same purpose
     nulls: int = 0
 
     def size(self) -> int:
@@ -78,7 +78,7 @@ def varint(number: int) -> bytes:
 
 
 def levels(values: Sequence[Any], present: int) -> bytes:
-    """Which of the values there are: one run if all or none are, else a bit for each. () stands for those present."""
+    """Which values are present: one run if all or none are, else a bit for each. Empty `values`: all are present."""
     count = len(values) or present
     if present in (0, count):
         found = varint(count << 1) + bytes([present > 0])

@@ -1,7 +1,7 @@
-"""Writes Parquet files: to load a library that does takes as long as a short run, and its columns must be arrays.
+"""Writes Parquet files. A library for this takes as long to load as a short run, and needs its columns as arrays.
 
-Each column of a group of rows is one page, after a page with its dictionary if it holds few texts again and again. The
-format: https://github.com/apache/parquet-format (its metadata are Thrift's compact protocol).
+Each column of a group of rows is one page, after a page with its dictionary if it has few distinct strings. The format:
+https://github.com/apache/parquet-format (its metadata are Thrift's compact protocol).
 """
 
 import os
@@ -40,7 +40,7 @@ YES = Field(1, b"")
 
 
 class ParquetFile:
-    """A file that is written some rows at a time. It is a Parquet file once it has been ended."""
+    """A Parquet file that is written some rows at a time. It is valid only after `end`."""
 
     def __init__(self, path: Path, columns: Mapping[str, str]) -> None:
         """Args:
@@ -74,12 +74,12 @@ class ParquetFile:
             self.add_group(count, group)
 
     def add_group(self, count: int, columns: Mapping[str, Encoded]) -> None:
-        """Write so many rows, which readers will hold as a whole."""
+        """Write one row group, which readers load as a whole."""
         size = sum(map(Encoded.size, columns.values()))
         self._groups.append((count, size, {name: self._write(name, count, one) for name, one in columns.items()}))
 
     def end(self, *, without: Sequence[str] = ()) -> None:
-        """Write what readers look for first: where the columns are, but for those that none is to see."""
+        """Write the footer, which locates the columns. Those in `without` are left out, and so hidden from readers."""
         names = [name for name in self._columns if name not in without]
         groups = [
             _struct({1: _list(chunks[name] for name in names), 2: _long(size), 3: _long(count)})
@@ -89,7 +89,7 @@ class ParquetFile:
         schema = [_struct({4: _text("rows"), 5: _int(len(names))})]
         schema += [_column(name, self._columns[name]) for name in names]
         about = {1: _int(1), 2: _list(schema), 3: _long(rows), 4: _list(groups), 6: _text("splitbrain")}
-        usual_order = _struct({1: _struct({})})  # of a column's values, by which its bounds are to be taken
+        usual_order = _struct({1: _struct({})})  # the sort order that a column's bounds refer to
         footer = _struct(about | {7: _list([usual_order] * len(names))}).data
         self._file.write(footer + LENGTH.pack(len(footer)) + MAGIC)
         self._file.flush()
@@ -161,7 +161,7 @@ def _list(items: Iterable[Field]) -> Field:
 
 
 def _struct(fields: Mapping[int, Field]) -> Field:
-    """Fields by their numbers, in order; each but the first is less than 16 behind the one before."""
+    """A Thrift struct. Field numbers must ascend in steps of less than 16."""
     data, last = b"", 0
     for number, field in fields.items():
         data += bytes([(number - last) << 4 | field.kind]) + field.data

@@ -1,4 +1,4 @@
-"""SQL over all runs of a store: DuckDB tables in memory and views of the Parquet files. It reads, and only here.
+"""SQL over all runs of a store, with DuckDB tables in memory and views of the Parquet files. It only reads the store.
 
 The files of other folders, the network and every statement but one SELECT are refused, so a query that came from
 somewhere else can harm nothing.
@@ -31,13 +31,13 @@ OF_THE_QUERY = (
     duckdb.OutOfRangeException,
     duckdb.OutOfMemoryException,
 )
-"""What no file is to blame for."""
+"""Errors that come from the query, not from a broken file."""
 T = TypeVar("T")
 LOOKS_AROUND = re.compile(r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE)  # asks which tables there are
 
 
 class QueryError(Exception):
-    """A query that DuckDB refuses, or that is not one that reads. Says what is wrong and what there is."""
+    """A query that DuckDB refuses, or that is not a SELECT. The message says what is wrong and what exists."""
 
 
 class Subject(NamedTuple):
@@ -50,7 +50,7 @@ class Subject(NamedTuple):
 
 
 def silently(_: str) -> None:
-    """Leave out what can't be read, and say nothing."""
+    """A `Warn` that ignores the warning."""
 
 
 class Rows(NamedTuple):
@@ -67,9 +67,9 @@ def query(store: Path, sql: str, *, runs: Sequence[Entry] | None = None, warn: W
     Args:
         sql: one SELECT.
         runs: those that it is about; None: all.
-        warn: is told what the answer leaves out, and why.
+        warn: called with what the answer leaves out, and why.
 
-    Raises: QueryError for a query that is none, StoreError for a store that can't be read.
+    Raises: QueryError for an invalid query, StoreError for a store that can't be read.
     """
 
     def rows(connection: duckdb.DuckDBPyConnection) -> Rows:
@@ -87,7 +87,7 @@ STEERING = r"'[\x00-\x08\x0b-\x1f]'"
 def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str) -> str:
     """The same answer with an apostrophe before each text that a spreadsheet would take for a formula.
 
-    Texts that would steer a terminal are written as JSON has them.
+    Strings with terminal control characters are written as JSON.
     """
     shown = []
     for number, (name, kind, *_) in enumerate(connection.execute(f"DESCRIBE {sql}").fetchall(), 1):
@@ -108,7 +108,7 @@ def write(
     runs: Sequence[Entry],
     warn: Warn = silently,
 ) -> int:
-    """Write the answer to a file, which is there whole or not at all. Returns the number of rows.
+    """Write the answer to a file, atomically. Returns the number of rows.
 
     Raises: QueryError, StoreError as `query` does, and OSError.
     """
@@ -140,7 +140,7 @@ def _answer(
     warn: Warn,
     may_write: Path | None = None,
 ) -> T:
-    """What `ask` gets from a connection that holds what the query asks for. Files that can't be read are left out."""
+    """Call `ask` with a connection that has the query's tables. Files that can't be read are left out."""
     known = entries(store) if runs is None else runs
     for broken in (one for one in known if one.state == "unreadable"):
         warn(broken.problem)
@@ -157,7 +157,7 @@ def _answer(
 
 @contextmanager
 def _ready(sql: str, subject: Subject, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
-    """A connection that holds what a query asks for, and reaches nothing else. What DuckDB raises is a QueryError."""
+    """A connection with the query's tables and no access to anything else. DuckDB's errors become QueryError."""
     with duckdb.connect(config={"temp_directory": ""}) as connection:
         if [str(one.type) for one in _statements(connection, sql)] != ["StatementType.SELECT"]:
             raise QueryError(f"one SELECT is answered, and nothing else: {sql.strip()[:80] or 'there is none'}")
@@ -176,7 +176,7 @@ def _statements(connection: duckdb.DuckDBPyConnection, sql: str) -> list[Any]:
 
 
 def _explained(error: duckdb.Error) -> str:
-    """DuckDB's words, and the tables there are where one is missing."""
+    """DuckDB's message, with a list of the tables if one is missing."""
     text = str(error).strip()
     if "Table with name" in text:
         head = text.splitlines()[0]
@@ -187,13 +187,13 @@ def _explained(error: duckdb.Error) -> str:
 
 
 def _fill(connection: duckdb.DuckDBPyConnection, subject: Subject, sql: str, may_write: Path | None) -> None:
-    """Make the tables that a query names, then close the door."""
+    """Create the tables that a query names, then turn off external access and lock the configuration."""
     words = set(VIEWS) if LOOKS_AROUND.search(sql) else {word.lower() for word in re.findall(r"\w+", sql)}
     for name, make in TABLES.items():
         if name in words:
             _table(connection, name, *make(subject))
     where = f"{subject.store.resolve()}/"
-    allowed = ", ".join(map(parquet.quoted, (where, parquet.exactly(where))))  # it looks at the pattern, then at files
+    allowed = ", ".join(map(parquet.quoted, (where, parquet.exactly(where))))  # it checks the pattern, then the files
     connection.execute("SET autoinstall_known_extensions = false")
     connection.execute("SET autoload_known_extensions = false")
     connection.execute(f"SET allowed_directories = [{allowed}]")
@@ -218,7 +218,7 @@ def _table(
 
 
 def _cast(column: str, plain: str, kind: str) -> str:
-    value = f"CAST({_name(column)} AS {plain})"  # numpy says nothing of a column without any value
+    value = f"CAST({_name(column)} AS {plain})"  # numpy gives no type for a column without values
     if kind == "MAP(VARCHAR, VARCHAR)":
         return f"CAST(CAST({value} AS JSON) AS {kind})"
     if kind == "TIMESTAMP":
@@ -233,7 +233,7 @@ def _view(connection: duckdb.DuckDBPyConnection, name: str, paths: dict[str, str
         empty = ", ".join(f"NULL::{kind} AS {_name(column)}" for column, kind in {"run": "VARCHAR", **columns}.items())
         connection.execute(f"CREATE VIEW {name} AS SELECT {empty} WHERE false")
         return
-    connection.execute("CREATE SCHEMA IF NOT EXISTS files")  # of its own, so that SHOW TABLES shows ours alone
+    connection.execute("CREATE SCHEMA IF NOT EXISTS files")  # a separate schema, hidden from SHOW TABLES
     kinds = {"file": "VARCHAR", "run": "VARCHAR"}
     _table(connection, f"files.{name}", kinds, {"file": [*paths], "run": [*paths.values()]})
     source = parquet.files(paths, "filename = 'file', union_by_name = true")
@@ -318,8 +318,8 @@ def _settings(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
         except StoreError as error:  # removed a moment ago, or changed
             subject.warn(f"left out: {error}")
             continue
-        told = {**parameters_of(run.plan), **run.origin.environment()}
-        rows += [(one.run, path, tables.json_text(value)) for path, value in told.items()]
+        settings = {**parameters_of(run.plan), **run.origin.environment()}
+        rows += [(one.run, path, tables.json_text(value)) for path, value in settings.items()]
     return _as_columns(SETTINGS, rows)
 
 

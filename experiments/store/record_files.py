@@ -1,4 +1,4 @@
-"""The Parquet files that a query over a store reads: which there are, but for those that can't be read."""
+"""The Parquet files that a query over a store reads, without those that can't be read."""
 
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
@@ -58,7 +58,7 @@ def why_unreadable(path: str) -> str:
 
 
 def told_apart(runs: Iterable[Entry], warn: Warn) -> list[Entry]:
-    """The runs, each with an id of its own: a folder that was copied within its store is called by its name."""
+    """The runs with unique ids: a folder that was copied within its store gets its name as the id."""
     first: dict[str, Entry] = {}
     for one in sorted(runs, key=lambda one: (not one.folder.endswith(one.run), len(one.folder), one.folder)):
         first.setdefault(one.run, one)

@@ -1,4 +1,4 @@
-"""What a run recorded, out of its folder: from Parquet once the run is over, from the hosts' journals before."""
+"""Loads a run's record from its folder: from Parquet once the run is over, and from the hosts' journals before."""
 
 import heapq
 import shutil
@@ -22,15 +22,15 @@ from splitbrain.experiments.store.folder import StoredRun, open_run
 
 JOURNALS = "journal"
 AT_ONCE = 4_096  # entries
-LOOKS_EVERY = 64  # times that entries come, at how large the journals are
-MANY_BYTES = 8_000_000  # of journals; they most often hold more events than a recording does
+LOOKS_EVERY = 64  # batches of entries between checks of the journals' size
+MANY_BYTES = 8_000_000  # of journals; these usually have more events than a recording holds
 LONG_BYTES = 40_000_000  # of journals; if they hold fewer events than that, these are too large to be held
 
 
 def load_recording(folder: Path) -> Recording:
     """The recording of a run, over or cut off.
 
-    Raises: StoreError if the folder is no run's, or recorded what this splitbrain doesn't know.
+    Raises: StoreError if the folder is not a run's, or has events that this splitbrain doesn't know.
     """
     stored = open_run(folder)
     plan = stored.plan
@@ -42,7 +42,7 @@ def load_recording(folder: Path) -> Recording:
             rare = tuple(kind for kind in (*kinds, *FABRIC_EVENTS) if common is None or kind not in common.counts)
             entries = tables.read_events(folder, kinds, only=None if common is None else rare)
             again = Entries(folder, plan)
-            recording = _recording(plan, entries, again=again, told_until_ns=until_ns, common=common)
+            recording = _recording(plan, entries, again=again, end_ns=until_ns, common=common)
             return msgspec.structs.replace(recording, history=tables.read_history(folder))
         return _recording(plan, _merged(folder, plan), again=Entries(folder, plan))
 
@@ -55,7 +55,7 @@ def lacking(run: StoredRun, file: str) -> StoreError:
 
 
 def _nothing_lost(run: StoredRun) -> None:
-    """Refuse a run whose record was there, or half of it is: an empty history would pass for a run without operations.
+    """Refuse a run whose record is lost in whole or in part: it would look like a run without operations.
 
     Raises: StoreError.
     """
@@ -66,7 +66,7 @@ def _nothing_lost(run: StoredRun) -> None:
 
 @contextmanager
 def tabled(stored: StoredRun) -> Iterator[StoredRun]:
-    """A run whose record can be read as tables: itself, or while it goes on or if it was cut off a copy for the moment.
+    """A run with readable tables: the run itself, or a temporary copy if it is in progress or was cut off.
 
     Raises: StoreError if its journals can't be read.
     """
@@ -87,7 +87,7 @@ class Sealing:
 
     def __init__(self, folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] = lambda _: None) -> None:
         """Args:
-        follow: is given all entries in order of time, many at once; what it raises is raised.
+        called with batches of all entries in order of time; its exceptions propagate.
         """
         self._folder, self._plan, self._follow = folder, plan, follow
         topology = topology_of(plan)
@@ -105,9 +105,9 @@ class Sealing:
         self._follow(entries)
 
     def told(self) -> Recording:
-        """The recording. The files are on disk when this returns; only then the journals go.
+        """The recording. The files are on disk when this returns, and only then are the journals deleted.
 
-        They stay for those who judge if there are too many events to hold, until `drop_journals` is called.
+        If there are too many events to hold, the journals stay for the checkers until `drop_journals` is called.
 
         Raises: StoreError if the journals must be read once more and can't be.
         """
@@ -161,7 +161,7 @@ class Entries:
 
 @contextmanager
 def _explained(folder: Path) -> Iterator[None]:
-    """What a record that can't be read raises, as an error that names its folder."""
+    """Turn errors from reading a record into a StoreError that names its folder."""
     try:
         yield
     except (msgspec.MsgspecError, tables.UnreadableTable, LookupError, TypeError, ValueError) as error:
@@ -193,7 +193,7 @@ def _recording(
     entries: Iterable[Entry],
     *,
     again: Entries,
-    told_until_ns: int = 0,
+    end_ns: int = 0,
     common: Common | None = None,
 ) -> Recording:
     recording = record(
@@ -202,7 +202,7 @@ def _recording(
         plan.warm_up_ns,
         entries,
         again=again,
-        told_until_ns=told_until_ns,
+        told_until_ns=end_ns,
         common=common,
     )
     return with_plan(recording, plan)

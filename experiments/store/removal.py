@@ -1,4 +1,4 @@
-"""Take runs out of a store: those that are named, or those no longer needed. Never one in progress."""
+"""Removes runs from a store: those that are named, or those no longer needed, but never one in progress."""
 
 import fcntl
 import os
@@ -107,7 +107,7 @@ def _ours(folder: Path) -> Iterator[None]:
 
 
 def size_bytes(path: Path) -> int:
-    """What a folder's files take."""
+    """The total size of a folder's files."""
     if not path.is_dir():
         return path.lstat().st_size
     return sum(file.lstat().st_size for file in path.rglob("*"))

@@ -16,7 +16,7 @@ EACH_SECOND = """
            quantile_disc((return_ns - intended_ns) / 1e6, 0.99) FILTER (answered) AS latency_p99_ms
     FROM source GROUP BY ALL ORDER BY ALL
 """
-"""How DuckDB finds them for a history that is too long to hold."""
+"""The query by which DuckDB computes them for a history that is too long to hold."""
 
 SECOND_COLUMNS = {
     "second": "BIGINT",
@@ -33,7 +33,7 @@ SOURCE = ("intended_ns", "region", "function", "outcome", "answered", "return_ns
 
 
 def each_second(history: Mapping[str, Sequence[Any]]) -> dict[str, list[Any]]:
-    """The same of a history's columns, without DuckDB, which takes longer to load than a short run."""
+    """Like EACH_SECOND, from a history's columns. It avoids DuckDB, which takes longer to load than a short run."""
     outcomes: dict[tuple[int, str, str], list[str]] = defaultdict(list)
     latencies: dict[tuple[int, str, str], list[int | None]] = defaultdict(list)  # of those that were answered
     for intended_ns, region, function, outcome, answered, return_ns in zip(*map(history.get, SOURCE), strict=True):
@@ -50,7 +50,7 @@ def each_second(history: Mapping[str, Sequence[Any]]) -> dict[str, list[Any]]:
 
 
 def _percentile_ms(ordered_ns: Sequence[int], percent: int) -> float | None:
-    """The least of these that as many in a hundred do not exceed; None without any."""
+    """A percentile by nearest rank, in ms; None without values."""
     if not ordered_ns:
         return None
     above = len(ordered_ns) * (100 - percent) // 100

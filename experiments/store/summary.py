@@ -41,7 +41,7 @@ class GroupExpected(Expected, frozen=True, kw_only=True):
 
 
 class FaultEffect(msgspec.Struct, frozen=True, kw_only=True):
-    """An injected fault, and what came of it."""
+    """An injected fault and its effect."""
 
     fault: str
     detail: str  # the nodes or links that it hit
@@ -84,7 +84,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     interrupted: bool = False
     failed: str | None = None  # why the fabric failed
     notes: tuple[str, ...] = ()
-    too_small: bool = False  # the machine could not keep up: what the run says of performance says nothing
+    too_small: bool = False  # the machine could not keep up, so the performance figures mean nothing
     start_s: float | None = None  # until all nodes ran, on Ray
     memory_mb: float | None = None  # of the hosts' processes at the end, on Ray
     effects: Effects | None = None  # None: nothing readable was recorded, or an earlier release ran it

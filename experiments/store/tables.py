@@ -1,6 +1,6 @@
 """A run as Parquet files: the history, the events and the metrics of each second, one row each.
 
-Values are JSON text, so that any reader of Parquet finds its way; times are integer nanoseconds since the start.
+Values are JSON text, so that any Parquet reader can use them; times are integer nanoseconds since the start.
 """
 
 import errno
@@ -62,10 +62,10 @@ HISTORY_COLUMNS = {
     "error": "VARCHAR",
     "ended_ns": "BIGINT",
 }
-PART = 20_480  # rows that are held in memory on their way to a file, in whole vectors of DuckDB
-GROUP = "8MB"  # of a file's rows at most that are written at once: some hold a whole log
-WAITING = 20_000  # operations that wait for one that was invoked before them, at most
-SLICE_S = 60  # of the run whose metrics are made at once
+PART = 20_480  # rows buffered before a write; a multiple of DuckDB's vector size
+GROUP = "8MB"  # largest row group; single rows can hold a whole log
+WAITING = 20_000  # most operations that may wait for an earlier one to end
+SLICE_S = 60  # seconds of the run whose metrics are computed at once
 
 
 class UnreadableTable(Exception):
@@ -93,7 +93,7 @@ def write_history(folder: Path, recording: Recording) -> None:
 
 
 def _write_table(path: Path, kinds: dict[str, str], columns: dict[str, Any]) -> None:
-    """Write columns to a file that is there whole or not at all."""
+    """Write columns to a file, atomically."""
     with ParquetFile(draft(path), kinds) as file:
         file.add(columns)
         file.end()
@@ -101,12 +101,12 @@ def _write_table(path: Path, kinds: dict[str, str], columns: dict[str, Any]) -> 
 
 
 def draft(path: Path) -> Path:
-    """Where a file stands until it is whole."""
+    """The temporary path of a file that is being written."""
     return path.with_name(f".{path.name}")
 
 
 def keep(path: Path) -> None:
-    """Put a draft, which is whole, into its place; it is on disk when this returns."""
+    """Rename a complete draft to its final path; it is on disk when this returns."""
     with draft(path).open("rb") as file:
         os.fsync(file.fileno())
     draft(path).rename(path)
@@ -114,7 +114,7 @@ def keep(path: Path) -> None:
 
 
 class HistoryParts:
-    """Joins clients' events to operations and writes them as a stream; it holds no more than HELD."""
+    """Pairs clients' events into operations and writes them as a stream; it holds no more than HELD."""
 
     def __init__(self, folder: Path, topology: Topology) -> None:
         self._folder = folder
@@ -187,7 +187,7 @@ def write_seconds(folder: Path) -> None:
 
 
 class EventParts:
-    """Writes events a part at a time. Of each it holds what will stand in the file, not the event."""
+    """Writes events in parts. It buffers their column values, not the event objects."""
 
     def __init__(self, folder: Path, topology: Topology) -> None:
         self._path = folder / EVENTS
@@ -195,7 +195,7 @@ class EventParts:
         self._file: ParquetFile | None = None  # None: nothing is written yet
 
     def take(self, entries: Sequence[Written]) -> None:
-        """Keep of the next entries what is not of the history."""
+        """Add the next entries, except invokes and returns."""
         self._rows.take(entries)
         if len(self._rows) >= PART or self._rows.bytes >= BYTES:
             self._write_part()
@@ -214,12 +214,12 @@ class EventParts:
 
 
 def names_of(topology: Topology) -> dict[NodeId, str]:
-    """What nodes are called."""
+    """The name of each node."""
     return dict(enumerate(map(topology.name, range(len(topology.regions)))))
 
 
 def read(folder: Path, events: tuple[type[Event], ...]) -> tuple[list[Entry], Sequence[Operation]]:
-    """The entries but for invokes and returns, and the history that those made.
+    """All entries except invokes and returns, and the history made of those.
 
     Raises: UnreadableTable if a file is no Parquet file with the right columns.
     """
@@ -227,7 +227,7 @@ def read(folder: Path, events: tuple[type[Event], ...]) -> tuple[list[Entry], Se
 
 
 def read_history(folder: Path) -> Sequence[Operation]:
-    """The history, where it lies if it is a long one. Raises UnreadableTable."""
+    """The history; a long one stays in its file. Raises UnreadableTable."""
     path = folder / HISTORY
     with _explained(path), short_connection() as connection:
         ((count,),) = connection.execute(f"SELECT count(*) FROM {parquet.FILE}", [parquet.exactly(path)]).fetchall()
@@ -244,7 +244,7 @@ def end_ns_of(folder: Path) -> int:
 
 
 def common_events(folder: Path, events: tuple[type[Event], ...]) -> Common | None:
-    """The kinds of events of which a recording does not hold all, as it would find them; None if it holds them all.
+    """The kinds of events that are too many for a recording to hold; None if it can hold all.
 
     Raises: UnreadableTable; KeyError for an event that no actor of the run emits.
     """
@@ -297,7 +297,7 @@ def history_columns(topology: Topology, history: Sequence[Operation]) -> dict[st
 
 
 def event_columns(topology: Topology, rows: Sequence[Written]) -> dict[str, Any]:
-    """The columns of the file for some events, for programs that had them from a release."""
+    """The columns of the file for some events. Kept because earlier releases had it."""
     found = EventRows(names_of(topology))
     found.take(rows)
     return dict(found.values())
@@ -333,7 +333,7 @@ def json_text(value: Any) -> str | None:
 
 def array(values: Sequence[Any], kind: str) -> Any:
     """A column for DuckDB; None is NULL."""
-    import numpy as np  # here: to read a run takes none
+    import numpy as np  # imported here: reading a run does not need it
 
     if kind == "VARCHAR":
         return np.fromiter(values, object, len(values))
@@ -358,7 +358,7 @@ def write_rows_of(path: Path, rows: "duckdb.DuckDBPyRelation") -> None:
 
 
 def _rows(path: Path, columns: Sequence[str], *, kinds: Sequence[str] | None = None) -> Iterator[tuple[Any, ...]]:
-    """The rows in the order in which they were written, which a small connection keeps of a filtered file too."""
+    """The rows in the order in which they were written; the connection keeps that order with a filter too."""
     names = ", ".join(f'"{name}"' for name in columns)
     where, values = ("", []) if kinds is None else ("WHERE list_contains(?, kind)", [list(kinds)])
     with _explained(path), connection_for(path) as connection:
@@ -369,7 +369,7 @@ def _rows(path: Path, columns: Sequence[str], *, kinds: Sequence[str] | None = N
 
 @contextmanager
 def _explained(path: Path) -> Iterator[None]:
-    """What DuckDB can't read, as an error that names the file."""
+    """Turn DuckDB's errors into an UnreadableTable that names the file."""
     import duckdb
 
     try:

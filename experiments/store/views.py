@@ -18,7 +18,7 @@ RUN = Column("VARCHAR", "the run's id")
 RUNS = {
     "run": RUN,
     "folder": Column("VARCHAR", "its folder in the store"),
-    "group": Column("VARCHAR", 'what one command started together; a word of SQL, so written "group"'),
+    "group": Column("VARCHAR", 'the runs that one command started together; an SQL keyword, so write "group"'),
     "created": Column("TIMESTAMP", "when it started, UTC"),
     "experiment": Column("VARCHAR", "the file's name"),
     "variant": Column("VARCHAR", "NULL without variants"),
@@ -35,7 +35,7 @@ RUNS = {
     "virtual_s": Column("DOUBLE", "how long it was in simulated time"),
     "tags": Column("VARCHAR[]", "list_contains(tags, 'main') asks for one"),
     "note": Column("VARCHAR", "'' without one"),
-    "params": Column("MAP(VARCHAR, VARCHAR)", "what it sets apart from the file's base: params['cluster.nodes']"),
+    "params": Column("MAP(VARCHAR, VARCHAR)", "the settings that differ from the file's base: params['cluster.nodes']"),
 }
 """Beside these, a column for each metric without labels that any run has: latency_p99_ms, availability, ..."""
 
@@ -59,7 +59,7 @@ SETTINGS = {
     "value": Column("VARCHAR", "as a file would write it"),
 }
 _HISTORY = {
-    "process": "the client process; one that got no answer goes on as another",
+    "process": "the client process; one that got no answer continues under a new number",
     "node": "the client's node",
     "region": "the client's region",
     "workload": "by its name in the file",
@@ -73,11 +73,11 @@ _HISTORY = {
     "answered": "whether in time: by ok, or by a definite answer about the state",
     "result": "the answer, as JSON",
     "error": "a name in actors/errors.py",
-    "ended_ns": "the latest time at which it took effect, if the history has it; else NULL",
+    "ended_ns": "when the client learned the outcome or gave up; NULL if it never did",
 }
 _EVENTS = {
     "time_ns": "since the start",
-    "node": "its number; -1 for what is no node's",
+    "node": "the node's number; -1 if the event belongs to no node",
     "name": "the node's name: n1, n2, ...",
     "kind": "RoleChanged, Committed, FaultInjected, ...",
     "fields": "the event's fields, as JSON: fields->>'role'",
