@@ -1,1 +1,4 @@
-"""Recorded and running experiments in the formats of other tools: Prometheus, Grafana, Perfetto, OpenTelemetry."""
+"""Exports recorded and running experiments in the formats of other tools. For Prometheus read `meters.py` first;
+`scrape.py` serves its counts and `openmetrics.py` writes them. For traces read `spans.py` first; `chrome_trace.py`
+writes them for Perfetto and `otlp.py` for OpenTelemetry. `grafana/` pushes dashboards.
+"""

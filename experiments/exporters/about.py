@@ -1,4 +1,4 @@
-"""The labels by which other tools know a run."""
+"""The labels that identify a run in other tools."""
 
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.parameters import system_names

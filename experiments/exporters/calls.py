@@ -1,4 +1,4 @@
-"""Calls between services as operations: each with a name, and that of the operation for which it was made."""
+"""Calls between services as operations, each with its own name and that of the operation that caused it."""
 
 from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator
@@ -21,7 +21,7 @@ class Call(NamedTuple):
     """A call from its beginning on."""
 
     name: Name
-    cause: Name | None  # the operation for which it was made; None: the service's own idea
+    cause: Name | None  # the operation for which it was made; None: the service started it itself
     root: Name  # the first cause of all: what a client or a service began by itself
     node: NodeId  # that called
     began_ns: int
@@ -62,7 +62,7 @@ class Calls:
             self._ended.append((call, self._operation(call, end, time_ns)))
 
     def ended_before(self, time_ns: int | None) -> Iterator[tuple[Call, Operation]]:
-        """The next ones, as far as they ended before that time; None: all."""
+        """The next calls that ended before that time; None: all."""
         while self._ended:
             call, operation = self._ended[0]
             if time_ns is not None and (operation.ended_ns or 0) >= time_ns:
@@ -76,7 +76,7 @@ class Calls:
         return call is not None and call.name == name
 
     def oldest_ns(self, now_ns: int) -> int:
-        """When the first of those began that are open; now, if none is."""
+        """The start of the oldest open call; `now_ns` if none is open."""
         return min((call.began_ns for call in self._open.notes()), default=now_ns)
 
     def forget(self, before_ns: int) -> None:

@@ -117,7 +117,7 @@ class Causes:
         return self._seen(self._ended, process, time_ns)
 
     def waited_for_disk(self, node: NodeId, from_ns: int, to_ns: int) -> bool:
-        """Whether a sync of the node's disk came to its end in this time, both ends included but the first."""
+        """Whether a sync of the node's disk ended after `from_ns` and no later than `to_ns`."""
         ends = self._synced[node]
         return bisect_right(ends, to_ns) > bisect_right(ends, from_ns)
 
@@ -127,7 +127,7 @@ class Causes:
         return steps[bisect_left(steps, time_ns, key=attrgetter("time_ns")) :]
 
     def is_time_to_forget(self) -> bool:
-        """Whether enough has gathered for `forget` to be worth its time."""
+        """Whether enough entries have accumulated to make `forget` worthwhile."""
         return self._entries >= FORGET_EVERY
 
     def forget(self, before_ns: int) -> None:
@@ -153,7 +153,7 @@ class Causes:
         return message.process >= FIRST_PROCESS and message.kind in REQUESTS
 
     def unhandled(self) -> list[Message]:
-        """The messages that arrived nowhere so far, in the order of sending."""
+        """The messages that were not handled so far, in the order of sending."""
         left = [message for waiting in self._on_the_way.values() for message in waiting]
         return sorted(left, key=lambda message: (message.left_ns, message.source, message.target))
 

@@ -1,10 +1,10 @@
 """A recorded run as Chrome trace JSON, which Perfetto (https://ui.perfetto.dev) and chrome://tracing open.
 
-A process for each region with a thread for each node, whose slices are handler runs, and one for its disk; a flow for
-each message, from the run that sent it to the one that took it; an asynchronous slice for each operation in its
-client's process, with its hops and their parts inside, calls between services among them; those that nobody waited for
-have a slice of their own in their service's process; a process of faults, each a slice, with marks at its two ends.
-Written as it is read, so that a large run needs little memory.
+Each region is a process. Each node has a thread whose slices are handler runs, and a thread for its disk. Each message
+is a flow from the sending handler to the receiving one. Each operation is an asynchronous slice in its client's
+process, which contains its hops, their parts, and calls between services. Calls that no caller waited for have their
+own slice in their service's process. Faults are slices in a separate process, with a mark at each end. The file is
+written as a stream, so that a large run needs little memory.
 
 Source: "Trace Event Format" (Chromium project).
 """
@@ -21,7 +21,7 @@ from splitbrain.experiments.recording import FaultRecord
 
 FAULTS = 1  # the process of faults; those of regions follow
 DISKS = 1_000_000  # threads of disks are numbered from here
-LEAST_NS = 1  # what a handler is drawn with that took no time, since flows end at slices
+LEAST_NS = 1  # drawn length of a handler that took no time, since flows must end at slices
 Fields: TypeAlias = dict[str, Any]
 
 
@@ -33,15 +33,15 @@ class Places:
         self._regions = list(dict.fromkeys(topology.regions))
 
     def of(self, node: NodeId) -> Fields:
-        """Where the events of a node stand."""
+        """The process and thread for the events of a node."""
         return {"pid": FAULTS + 1 + self._regions.index(self._topology.regions[node]), "tid": node + 1}
 
     def of_disk(self, node: NodeId) -> Fields:
-        """Where the syncs of a node's disk stand."""
+        """The process and thread for the syncs of a node's disk."""
         return {**self.of(node), "tid": DISKS + node + 1}
 
     def names(self) -> Iterator[Fields]:
-        """What viewers call the processes and threads."""
+        """The metadata events that name the processes and threads."""
         yield _named("process_name", "faults", {"pid": FAULTS, "tid": 0})
         for number, region in enumerate(self._regions):
             yield _named("process_name", region, {"pid": FAULTS + 1 + number, "tid": 0})
@@ -60,7 +60,7 @@ def events(
     """The events of a trace, one after another.
 
     Args:
-        end_ns: when a fault counts as ended that was never healed.
+        end_ns: the end time for faults that were never healed.
     """
     places = Places(topology)
     yield from places.names()
@@ -145,7 +145,7 @@ def _lost(message: Message, topology: Topology, places: Places) -> Fields:
 
 
 def apart(span: Span) -> Iterator[Span]:
-    """An operation, and the calls made for it that are not on its path: they overlap with what is."""
+    """An operation, and its calls that are off its path: these overlap the path, so each needs its own slice."""
     if span.operation is not None:
         yield span
     waiting = list(span.children)

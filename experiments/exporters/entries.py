@@ -1,4 +1,4 @@
-"""The entries of a recorded run as a stream, so that a large run never stands in memory as a whole."""
+"""The entries of a recorded run as a stream, so that a large run is never in memory as a whole."""
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

@@ -1,4 +1,4 @@
-"""A file made of lines, there whole or not at all."""
+"""Writes a text file atomically."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -9,7 +9,7 @@ DRAFT = ".part"
 
 
 def write_lines(path: Path, lines: Iterable[str]) -> int:
-    """Write lines that bring their line feeds. Gives the file's size in bytes. Raises BadRequest if it can't be."""
+    """Write lines that include their line feeds. Returns the file's size in bytes. Raises BadRequest on failure."""
     draft = path.with_name(path.name + DRAFT)
     try:
         with draft.open("w", encoding="utf-8") as file:

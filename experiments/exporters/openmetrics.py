@@ -80,7 +80,7 @@ def series_of(
 
 
 def _events_of(recording: Recording) -> Iterator[tuple[int, NodeId, Event | Operation]]:
-    """All that counts, not yet in order."""
+    """All events and operations that the meters count, unsorted."""
     for seen in recording.events:
         yield seen.time_ns, seen.node, seen.event
     for fault in recording.faults:
@@ -159,7 +159,7 @@ def braces(labels: Labels) -> str:
 
 
 def escaped(value: str) -> str:
-    """A label's value, with what would end it escaped, or steer the terminal that shows it."""
+    """A label's value with quotes, backslashes, line feeds and terminal control characters escaped."""
     return printable(value).replace("\\", "\\\\").replace("\n", "\\n").replace('"', '\\"')
 
 

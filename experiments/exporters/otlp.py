@@ -1,8 +1,8 @@
 """A recorded run's operations as OpenTelemetry traces: OTLP in its JSON form, as OTLP/HTTP takes it.
 
-A trace for each operation, whose spans belong to the nodes that they went on at; one more trace for the run's faults.
-A service's call belongs to the trace of what it was made for, also if it ends later.
-Each line is a whole `ExportTraceServiceRequest`, which can be posted to `/v1/traces` by itself.
+Each operation is a trace, whose spans belong to the nodes where they happened. One more trace holds the run's faults. A
+service's call belongs to the trace of the operation that caused it, even if it ends later. Each line is a whole
+`ExportTraceServiceRequest`, which can be posted to `/v1/traces` by itself.
 
 Source: OpenTelemetry Protocol 1.x, "JSON Protobuf Encoding": ids in hexadecimal, 64-bit integers as text.
 """
@@ -39,7 +39,7 @@ class Writer:
         """Requests with some operations each, then one with the faults.
 
         Args:
-            end_ns: when a fault counts as ended that was never healed.
+            end_ns: the end time for faults that were never healed.
         """
         spans: dict[NodeId, list[Fields]] = {}
         for number, one in enumerate(traced):
@@ -83,7 +83,7 @@ class Writer:
         }
 
     def _about(self, span: Span, operation: Operation, traced: Traced) -> Fields:
-        """What stands at an operation's own span, and at that of a call."""
+        """The name, attributes and status of an operation's or a call's own span."""
         about = {
             "splitbrain.part": span.kind,
             "splitbrain.on_path": span.on_path,
@@ -96,7 +96,7 @@ class Writer:
             **({"splitbrain.whole": traced.whole} if span is traced.span else {}),
         }
         status = {"code": OK} if operation.outcome == "ok" else {"code": ERROR, "message": operation.error or ""}
-        name = span.name.removesuffix(f" {operation.key}")  # by which pages list what is alike
+        name = span.name.removesuffix(f" {operation.key}")  # viewers group spans by name
         return {"name": name, "attributes": _attributes(about), "status": status}
 
     def _fault(self, fault: FaultRecord, end_ns: int) -> Fields:

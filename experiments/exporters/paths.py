@@ -1,4 +1,4 @@
-"""The way of one operation across nodes: its span, with hops that follow each other without a gap.
+"""The path of one operation across nodes: its span, with hops that follow each other without a gap.
 
 They are found backwards, from the step that ended the operation to the message that caused it, and so on. A call that a
 service made for the operation is one hop, with hops of its own inside.
@@ -20,7 +20,7 @@ Kind: TypeAlias = Literal[
 
 
 class Span(msgspec.Struct, frozen=True, kw_only=True):
-    """A stretch of time in which something went on at one node, or between two. Times are ns since the run's start."""
+    """A period of activity at one node, or between two. Times are ns since the run's start."""
 
     kind: Kind
     name: str
@@ -31,7 +31,7 @@ class Span(msgspec.Struct, frozen=True, kw_only=True):
     target: NodeId | None = None  # of a message and a link
     on_path: bool = True
     operation: Operation | None = None  # of an operation and a call
-    id: str = ""  # the same
+    id: str = ""  # of an operation and a call
 
 
 class Traced(msgspec.Struct, frozen=True, kw_only=True):
@@ -58,7 +58,7 @@ def _end(operation: Operation) -> int:
 
 
 class Way(NamedTuple):
-    """Between which steps and moments an operation went."""
+    """The first and last step of an operation, and its start and end."""
 
     process: int
     begin: Step | None
@@ -87,7 +87,7 @@ def trace(operation: Operation, causes: Causes, made: Sequence[Made] = (), *, na
 
 
 def trace_call(operation: Operation, causes: Causes, made: Sequence[Made], *, service: str, name: str) -> Made:
-    """The same of a call; it lasts from step to step, so that it fits into the path of what it was made for."""
+    """Like `trace`, for a call. It lasts from step to step, so that it fits into the path of its parent."""
     begin, last = _steps(operation, causes)
     start_ns = operation.invoke_ns if begin is None else begin.time_ns
     end_ns = _end(operation) if last is None else last.time_ns
@@ -109,7 +109,7 @@ def _named(span: Span, operation: Operation, name: str) -> Span:
 
 
 def _children(way: Way, causes: Causes, made: Sequence[Made]) -> tuple[list[Span], bool]:
-    """What happened on the way and beside it, and whether the way is known from end to end."""
+    """The spans on and beside the path, and whether the path is known from end to end."""
     hops, whole = Path(way, causes, made).hops()
     children = [hop.span(causes) for hop in hops]
     if hops and hops[-1].after.time_ns < way.end_ns:  # on Ray, messages leave once all handlers that were due have run
@@ -123,7 +123,7 @@ def _children(way: Way, causes: Causes, made: Sequence[Made]) -> tuple[list[Span
 
 
 class Hop:
-    """One leg of an operation's way: from one step's moment to another's, by a message, a call or by waiting."""
+    """One leg of an operation's path, from one step to another: a message, a call or a wait."""
 
     def __init__(
         self, before: Step | None, after: Step, message: Message | None, *, start_ns: int, call: Made | None = None
@@ -151,7 +151,7 @@ class Hop:
 
 
 class Path:
-    """The way of one operation, found from its end to its beginning."""
+    """The path of one operation, traced back from its end to its start."""
 
     def __init__(self, way: Way, causes: Causes, made: Sequence[Made] = ()) -> None:
         self._way = way
@@ -184,7 +184,7 @@ class Path:
         return _merged_waits(found[::-1]), whole
 
     def _chain(self, step: Step) -> list[Hop]:
-        """Back from a step by what caused it, as long as that belongs to this operation's time."""
+        """Follow the causes back from a step, as long as they belong to this operation."""
         hops = []
         while step is not self._begin and (hop := self._cause_of(step)) is not None:
             hops.append(hop)
@@ -213,9 +213,9 @@ class Path:
         return step is not self._begin and step.time_ns < self._way.start_ns
 
     def _joined(self, last: Step, chain: list[Hop]) -> tuple[list[Hop], Step] | None:
-        """Cut a chain that leads nowhere where it first touches a node that had this operation's request by then.
+        """Cut a chain that does not reach the start, at the first node that already had this operation's request.
 
-        Gives the hops from there on with the wait in that node and the request's own way to it, and the step that sent
+        Returns the hops from there on, with the wait in that node and the request's hop to it, and the step that sent
         the request.
         """
         steps = [last, *map(_before, chain)]
@@ -234,7 +234,7 @@ class Path:
 
 
 def _merged_waits(hops: list[Hop]) -> list[Hop]:
-    """Make one hop of waits for the same timer that follow each other: the node had set it anew for others."""
+    """Merge consecutive waits for the same timer: the node had reset it for other operations."""
     merged: list[Hop] = []
     for hop in hops:
         last = merged[-1] if merged else None
@@ -251,7 +251,7 @@ def _before(hop: Hop) -> Step:
 
 
 def message_span(message: Message, after: Step, start_ns: int, *, causes: Causes, on_path: bool = True) -> Span:
-    """A message from the moment of the handler that asked for it to that of the one that took it, in parts."""
+    """The span of a message from the sending handler to the receiving one, with its parts."""
     source, target = message.source, message.target
     left_ns = min(max(message.left_ns, start_ns), after.time_ns)
     handled_ns = min(left_ns, start_ns + (message.sender.took_ns if message.sender is not None else 0))
@@ -286,7 +286,7 @@ def message_span(message: Message, after: Step, start_ns: int, *, causes: Causes
 def _beside(hops: list[Hop], causes: Causes, way: Way) -> list[Span]:
     """The messages that steps on the path sent besides, as far as they were handled before the operation's end.
 
-    Those of calls are left out, which have spans of their own, and what the same client asked for other operations.
+    Messages of calls are left out, since they have their own spans; so are requests for other operations.
     """
     on_path = {id(hop.message) for hop in hops}
     found = []

@@ -21,7 +21,7 @@ CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 class Endpoint:
     """Serves metrics while it is entered.
 
-    Raises: BadRequest if the port can't be had.
+    Raises: BadRequest if the port can't be bound.
     """
 
     def __init__(self, port: int) -> None:
@@ -58,7 +58,7 @@ class Endpoint:
                 self.wfile.write(text)
 
             def log_message(self, format: str, *args: object) -> None:
-                """A scrape is no news."""
+                """Do not log scrapes."""
 
         return Handler
 

@@ -26,20 +26,20 @@ class ServiceMeters:
         self._latency_ns: Counter[Asks] = Counter()
 
     def asked(self, event: Invoke, service: str) -> None:
-        """A client has asked."""
+        """Record the start of a client's request."""
         self._open[event.process] = (service, event.workload), event.intended_ns
 
     def answered(self, event: Return, time_ns: int) -> None:
-        """A client knows the outcome."""
+        """Record the outcome of a client's request."""
         if event.process in self._open:
             self._know(self._open.pop(event.process), event, time_ns)
 
     def called(self, node: NodeId, event: CallBegan, caller: str, time_ns: int) -> None:
-        """A server of a service has called another one."""
+        """Record the start of a call to another service."""
         self._calls.begin(node, event, ((event.service, caller), time_ns - event.waited_ns))
 
     def end_calls(self, node: NodeId, event: CallEnded | NodeStopped, time_ns: int) -> None:
-        """A server knows the outcome of a call, or has crashed."""
+        """Record the outcome of a call, or end all calls of a server that crashed."""
         for asked, end in self._calls.ended_by(node, event):
             self._know(asked, Return(end.process, end.outcome, end.value, end.error), time_ns)
 

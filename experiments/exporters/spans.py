@@ -1,4 +1,4 @@
-"""Spans of operations across nodes: what each one's time went into, from its invoke to its return.
+"""Spans of operations across nodes: where each one spent its time, from its invoke to its return.
 
 An operation's span holds hops, one after another, which fill it without gaps: a message from the handler run that asked
 for it to the one that took it, or a wait inside a node. A hop's own parts fill it likewise: `handler` (real time),
@@ -7,11 +7,11 @@ for it to the one that took it, or a wait inside a node. A hop's own parts fill 
 
 The hops are found backwards, from the step that ended the operation to the message that caused it, and so on. Where
 that leads to something older than the operation's request (a batch that an earlier acknowledgement set off), the
-request waited in that node until then. Beside the hops on this path stand those messages of the same steps that were
-handled while the operation was open, with `on_path` false: a quorum's other members.
+request waited in that node until then. Other messages of the same steps that were handled while the operation was open,
+such as those to a quorum's other members, are included with `on_path` false.
 
-A call that a service made for the operation is a span with hops of its own. On the path it stands where its hops would;
-one that nobody waited for stands beside. One that outlasted the operation stands alone, with its parent's name.
+A call that a service made for the operation is a span with its own hops. On the path it replaces those hops; a call
+that no caller waited for is off the path. One that outlasted the operation is a separate span that names its parent.
 """
 
 from collections import Counter, defaultdict
@@ -36,7 +36,7 @@ __all__ = ["Happened", "Hop", "Kind", "Path", "Span", "Traced", "check_recorded"
 
 
 class Happened(msgspec.Struct, frozen=True, kw_only=True):
-    """What a run did, in order: one of these."""
+    """One item in the stream of a run; exactly one field is set."""
 
     step: Step | None = None
     sync: Sync | None = None
@@ -58,7 +58,7 @@ def check_recorded(stored: StoredRun) -> None:
 def happenings(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None) -> Iterator[Happened]:
     """All steps and lost messages of a run and the operations that began and ended in a stretch of time.
 
-    Steps come in order of time, an operation behind all that happened up to its end.
+    Steps come in order of time, and each operation after all that happened up to its end.
 
     Raises: BadRequest if the run was recorded without messages, StoreError if it can't be read.
     """
@@ -95,14 +95,14 @@ def happenings(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None)
 
 
 class Upcoming:
-    """Operations in order of their end, of which one at a time is known; those that never ended are left out."""
+    """Operations in order of their end, with a look-ahead of one; those that never ended are left out."""
 
     def __init__(self, found: Iterator[Operation]) -> None:
         self._found = found
         self._next = next(found, None)
 
     def ended_before(self, time_ns: int | None) -> Iterator[Operation]:
-        """The next ones, as far as they ended before that time; None: all."""
+        """The next operations that ended before that time; None: all."""
         while self._next is not None and self._next.ended_ns is not None:
             if time_ns is not None and self._next.ended_ns >= time_ns:
                 return
@@ -111,7 +111,7 @@ class Upcoming:
 
 
 class Tracer:
-    """Traces what has ended, and keeps calls until that has ended for which they were made."""
+    """Traces operations and calls as they end. A call is kept until its parent has ended."""
 
     def __init__(self, causes: Causes, calls: Calls, begun: Mapping[int, int]) -> None:
         """`begun`: how many operations of each client process are left out, since they came before."""
@@ -121,7 +121,7 @@ class Tracer:
         self._made: dict[Name, list[Made]] = defaultdict(list)
 
     def ended_before(self, time_ns: int | None, waiting: Upcoming) -> Iterator[Traced]:
-        """What ended before that time, None: all; but for calls that are a part of what goes on."""
+        """The traces of all that ended before that time (None: all), except calls whose parent is still open."""
         for call, operation in self._calls.ended_before(time_ns):
             parts = self._made.pop(call.name, ())
             made = trace_call(operation, self._causes, parts, service=call.event.service, name=_id(call.name))

@@ -1,5 +1,6 @@
-"""Runs in Grafana: a data source, a folder, a dashboard and an annotation for each fault, kept as this code has them.
+"""Pushes runs to Grafana: a data source, a folder, a dashboard, and an annotation for each fault. Read `dashboard.py`
+first, which builds them; `server.py` sends them.
 
-The contracts that requests keep to are this project's reading of Grafana's HTTP API documentation; no Grafana server
-was used to make or to test them.
+The requests follow this project's reading of Grafana's HTTP API documentation. No Grafana server was used to write or
+test them.
 """

@@ -16,12 +16,12 @@ TAG = "splitbrain"
 LEAST_VERSION = (9, 0)  # of Grafana: `folderUid` of dashboards and `dashboardUID` of annotations
 SCHEMA_VERSION = 36  # of the dashboard's JSON, Grafana 9.0's
 MARGIN_MS = 5_000  # shown in front of and behind the runs
-UID_LENGTH = 40  # Grafana's most
+UID_LENGTH = 40  # the longest uid that Grafana allows
 Fields: TypeAlias = dict[str, Any]
 
 
 def dashboard_uid(experiment: str) -> str:
-    """The uid of an experiment's dashboard: readable, and its own however long the name is."""
+    """The uid of an experiment's dashboard: readable, and unique however long the name is."""
     slug = re.sub(r"[^a-z0-9]+", "-", experiment.lower()).strip("-")
     digest = blake2b(experiment.encode(), digest_size=4).hexdigest()
     return f"sb-{slug[: UID_LENGTH - len('sb--') - len(digest)]}-{digest}"
@@ -76,7 +76,7 @@ def annotation(fault: FaultRecord, run: str, uid: str, *, start_ns: int, end_ns:
 
     Args:
         start_ns: the wall time of the run's start.
-        end_ns: when a fault ends that was never healed, since the run's start.
+        end_ns: the end time for a fault that was never healed, since the run's start.
     """
     healed_ns = fault.healed_ns if fault.healed_ns is not None else max(end_ns, fault.injected_ns)
     return {
@@ -84,7 +84,7 @@ def annotation(fault: FaultRecord, run: str, uid: str, *, start_ns: int, end_ns:
         "time": (start_ns + fault.injected_ns) // 1_000_000,
         "timeEnd": (start_ns + healed_ns) // 1_000_000,
         "tags": sorted({TAG, f"run:{run}", f"fault:{fault.number}", fault.fault}),
-        "text": escape(printable(f"{fault.fault} {fault.detail}".strip()), quote=False),  # Grafana takes it for HTML
+        "text": escape(printable(f"{fault.fault} {fault.detail}".strip()), quote=False),  # Grafana renders it as HTML
     }
 
 

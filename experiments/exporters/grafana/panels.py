@@ -186,7 +186,7 @@ def written(panel: Panel, number: int, *, source: str, at: tuple[int, int]) -> d
 
     Args:
         source: the uid of the data source.
-        at: where it stands, in columns of 24 and rows.
+        at: its position, in grid columns (of 24) and rows.
     """
     data_source = {"type": "prometheus", "uid": source}
     targets = [

@@ -1,7 +1,7 @@
-"""A Grafana server as this code uses it, and what can go wrong on the way there, in words.
+"""A client for a Grafana server, which turns failures into readable errors.
 
-`grafana_api` sends the requests. What it lacks goes by its raw calls: the health, a data source by its uid,
-`dashboardUID` in annotations.
+`grafana_api` sends the requests. Its raw calls are used for what it lacks: the health check, a data source by its uid,
+and `dashboardUID` in annotations.
 """
 
 import re
@@ -21,15 +21,15 @@ T = TypeVar("T")
 
 
 class GrafanaError(Exception):
-    """Grafana can't be reached, doesn't let us in, or answers what it should not. Says which, and what to do."""
+    """Grafana can't be reached, denies access, or answers unexpectedly. The message says which, and what to do."""
 
 
 class Grafana:
     """One server. Every call raises GrafanaError."""
 
     def __init__(self, url: str, token: str, *, timeout_s: float = TIMEOUT_S) -> None:
-        """`url`: with its scheme, and a path if Grafana stands behind one. Raises GrafanaError if it is none."""
-        if not re.fullmatch(r"[!-~]+", token):  # a message of the libraries would show it
+        """`url`: with its scheme, and a path if Grafana is served under one. Raises GrafanaError if it is invalid."""
+        if not re.fullmatch(r"[!-~]+", token):  # else a library's error message would show it
             raise GrafanaError("the token holds what no token does: blanks, line feeds or characters outside ASCII")
         parts = urlsplit(url)
         try:
@@ -76,7 +76,7 @@ class Grafana:
                 raise self._not_ours("data source", source["name"], again) from again
 
     def _not_ours(self, what: str, name: str, error: GrafanaClientError) -> GrafanaError:
-        """Why a data source or a folder that is there can't be brought to our state."""
+        """The error for an existing data source or folder that can't be updated."""
         named = f"{self.url} has a {what} {name!r}"
         if error.status_code in (NOT_FOUND, CONFLICT):
             return GrafanaError(f"{named} that is not ours (another uid); rename it or remove it, and push again")
@@ -101,13 +101,13 @@ class Grafana:
                 raise self._not_ours("folder", folder["title"], again) from again
 
     def put_dashboard(self, dashboard: Fields) -> str:
-        """Create or replace the dashboard of its uid. Gives its address."""
+        """Create or replace the dashboard of its uid. Returns its address."""
         whole = {"dashboard": dashboard, "folderUid": FOLDER_UID, "overwrite": True, "message": "splitbrain"}
         answer = self._call("write the dashboard", lambda: self._api.POST("/dashboards/db", json=whole))
         return self._address(str(self._fields(answer, "dashboard").get("url", f"/d/{dashboard['uid']}")))
 
     def _address(self, path: str) -> str:
-        """The address of a page: a server that knows that it stands below a path puts that in front itself."""
+        """The URL of a page. A server that is configured with a path prefix already includes it in `path`."""
         below = urlsplit(self.url).path
         return self.url.removesuffix(below) + path if path.startswith(f"{below}/") else self.url + path
 
@@ -151,7 +151,7 @@ class Grafana:
             raise self._refused(doing, error) from error
 
     def _api_call(self, call: Callable[[], T]) -> T:
-        """A call; what is no refusal of this one request becomes a GrafanaError."""
+        """Make a call. Every failure except a refusal of this one request becomes a GrafanaError."""
         try:
             return call()
         except GrafanaUnauthorizedError as error:
@@ -162,7 +162,7 @@ class Grafana:
             raise GrafanaError(f"{self.url} did not answer within {self._timeout_s:g} s") from error
         except requests.exceptions.ConnectionError as error:
             raise GrafanaError(f"no server answers at {self.url}: {_reason(error)}") from error
-        except (requests.exceptions.JSONDecodeError, TypeError) as error:  # the library trips over a list or a text
+        except (requests.exceptions.JSONDecodeError, TypeError) as error:  # the library fails on a list or a string
             raise GrafanaError(
                 f"{self.url} answers, but not in JSON: is it a Grafana server, and is its path right?"
             ) from error
@@ -206,5 +206,5 @@ def _short(value: Any) -> str:
 
 
 def _reason(error: Exception) -> str:
-    """The last words of a long chain, which say what happened."""
+    """The last part of a long chained message, which names the cause."""
     return str(error).rpartition(": ")[2].strip("')> ") or type(error).__name__
