@@ -1,9 +1,12 @@
-"""What a node does, as state machines that reach clocks, disks and other nodes through `node.py` alone.
+"""The code that runs on a node: protocols, services and clients, written as state machines (actors).
 
-node      what an actor may ask of its node, and the tables and methods that it has
+An actor reaches clocks, disks and other nodes only through the `Node` API, so the same code runs on the simulator and
+in real processes. Read `node.py` first.
+
+node      the `Node` API, and `Actor`, the base class with its handler tables
 service   servers whose functions are `async def`s and call one another
-client    the processes that carry out a `workload`; they ask by the same code as services do, `caller`
-history   operations as they are recorded; `events/` has what else observers hear
-systems/  the table of all that a file can name under `system:`, from `protocols/` and `services/`
-state/    what protocols are built of, without a node; so are `versions/`, `clocks/` and `replicated_types/`
+client    the processes that run a `workload`; clients and services both send requests through `caller`
+history   the recorded operations; `events/` has further events for observers
+systems/  the table of the systems that a file can name under `system:`; their code is in `protocols/` and `services/`
+state/    data structures for protocols, which need no node; likewise `versions/`, `clocks/` and `replicated_types/`
 """

@@ -1,6 +1,6 @@
-"""How an actor asks servers: it follows redirects, asks again, and gives up in time.
+"""Sending requests to servers: redirects, retries and time-outs.
 
-Clients and services ask by this same code. Each slot has at most one command open, under a name that no other has.
+Clients and services share this code. Each slot has at most one open command, with a unique (process, serial).
 """
 
 from bisect import bisect_right, insort
@@ -25,7 +25,7 @@ FOREVER = 1 << 62  # ns
 DUE_NS = itemgetter(0)
 
 Due: TypeAlias = tuple[int, int, int]
-"""What is due when, as (time, process, serial): it is a command's, and ends with it."""
+"""A queue entry (due time, process, serial). It belongs to one command, and is ignored once that has ended."""
 
 
 @dataclass(slots=True)
@@ -35,32 +35,32 @@ class Slot:
     process: int
     serial: int = 0
     open: Command | None = None
-    target: NodeId = NOBODY  # whom it was sent to last; NOBODY once that server refused
-    resting: bool = False  # it takes its time after an operation, as a load fault says
-    attempts: int = 0  # how often it was sent for want of an answer
-    service: str = ""  # whose servers it asks
+    target: NodeId = NOBODY  # the server it was last sent to; NOBODY once that server refused
+    resting: bool = False  # pausing after an operation, because of a load fault
+    attempts: int = 0  # how often it was sent, retries included
+    service: str = ""  # the service that it calls
     until_ns: int = 0  # when it gives up
-    to: NodeId = NOBODY  # the only server that will do, if one was named
+    to: NodeId = NOBODY  # the only server to ask, if the caller named one
 
 
 class Route(msgspec.Struct):
-    """What an actor knows of the servers of a service, and by that whom it asks."""
+    """An actor's knowledge of a service's servers, used to choose the server to ask."""
 
     servers: list[NodeId]
     near: list[NodeId]  # those of its own region, or all
     leader: NodeId | None = None
-    silent: NodeId = NOBODY  # the server that let a command time out last
+    silent: NodeId = NOBODY  # the server at which a command last timed out
     silent_ns: int = 0  # when that was
 
     def shun(self, server: NodeId, now_ns: int) -> None:
-        """Go elsewhere first than to a server that did not answer."""
+        """Avoid a server that did not answer."""
         self.silent, self.silent_ns = server, now_ns
         if self.leader == server:
             self.leader = None
 
 
 class Patience(Protocol):
-    """How long a caller waits, and how often it asks: the settings of a workload, or of a service."""
+    """The time-out and retry settings of a caller: those of a workload, or of a service."""
 
     @property
     def timeout_ns(self) -> int: ...
@@ -73,15 +73,15 @@ class Patience(Protocol):
 
 
 class Caller(Actor):
-    """The part of an actor that has commands open at servers."""
+    """The base class of actors that send commands to servers."""
 
     def __init__(self, node: Node, settings: Settings, patience: Patience) -> None:
         super().__init__(node, settings)
         self.patience = patience
         self.slots: list[Slot] = []
-        self.places: dict[int, int] = {}  # of a process's slot
+        self.places: dict[int, int] = {}  # process -> index of its slot
         self.routes: dict[str, Route] = {}  # by service
-        # A slot is no name for what is due, for a process that replaces another in it counts its serials anew.
+        # Entries name the process, not the slot, because a slot's new process restarts its serials.
         self.deadlines: list[Due] = []
         self.pauses: list[Due] = []
         self.retries: list[Due] = []
@@ -90,32 +90,32 @@ class Caller(Actor):
         self.budgets: dict[str, RetryBudget] = {}  # by service, if retries have one
 
     def route_to(self, servers: Sequence[NodeId]) -> Route:
-        """A route to servers of whom nothing is known yet."""
+        """A new route to these servers, with no known leader."""
         regions = self.node.regions
         here = regions[self.node.id]
         return Route(list(servers), [server for server in servers if regions[server] == here] or list(servers))
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
-        """What a slot's server is sent."""
+        """The request message for a slot's open command."""
         assert slot.open is not None
         return Request(slot.open)
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
-        """A slot's command has come to this."""
+        """Called when a slot's command ends, with its error or value."""
         if error is None and self.patience.retry.budget is not None:
             self.budget_of(slot).earn()
 
     def budget_of(self, slot: Slot) -> RetryBudget:
-        """What pays for further attempts at the service that a slot asks."""
+        """The retry budget for the service that a slot calls."""
         if slot.service not in self.budgets:
             self.budgets[slot.service] = RetryBudget(self.patience.retry.budget or 0.0)
         return self.budgets[slot.service]
 
     def asked_again(self, slot: Slot) -> None:
-        """A slot's command is sent once more."""
+        """Called when a slot's command is sent again."""
 
     def launch(self, slot: Slot, target: NodeId, now_ns: int) -> None:
-        """Send the command that a slot has just opened, and see to it that it ends when its time is up."""
+        """Send the command that a slot has just opened, and schedule its time-out and first retry."""
         slot.attempts, slot.target = 1, target
         self.node.send(target, self.request_for(slot, now_ns))
         self.limit(slot, now_ns)
@@ -123,7 +123,7 @@ class Caller(Actor):
             self.plan_retry(slot)
 
     def limit(self, slot: Slot, now_ns: int) -> None:
-        """See to it that a slot's command ends when its time is up."""
+        """Schedule the time-out of a slot's command."""
         due, deadlines = (slot.until_ns, slot.process, slot.serial), self.deadlines
         if not deadlines or deadlines[-1][0] <= slot.until_ns:
             deadlines.append(due)
@@ -137,10 +137,10 @@ class Caller(Actor):
         slot.target = target
         self.node.send(target, self.request_for(slot, self.node.monotonic_ns()))
 
-    # whom to ask
+    # choosing a server
 
     def choose(self, route: Route, servers: list[NodeId]) -> NodeId:
-        """Whom to ask: the leader if known, else one of these servers, but not one that was silent."""
+        """The server to ask: the leader if known, else one of these servers, except the one that was silent."""
         if route.leader is not None:
             return route.leader
         if len(route.servers) == 1:
@@ -150,18 +150,18 @@ class Caller(Actor):
     def awake(self, route: Route, servers: list[NodeId]) -> list[NodeId]:
         """These servers without the one that was silent, which gets another chance after a while.
 
-        It may be the only one that can help: a leader that is the only member left, for those outside don't know it.
+        It may be the only one that can help: a leader that is the only member left is unknown to the others.
         """
         if route.silent == NOBODY or self.node.monotonic_ns() - route.silent_ns >= self.patience.timeout_ns:
             return servers
         return [server for server in servers if server != route.silent]
 
     def ask_next(self, slot: Slot) -> None:
-        """Ask again, whoever may help now."""
+        """Send the command again: to the named server if there is one, else to a newly chosen one."""
         route = self.routes[slot.service]
         self.ask(slot, self.choose(route, route.servers) if slot.to == NOBODY else slot.to)
 
-    # what is due
+    # timers
 
     def plan_retry(self, slot: Slot) -> None:
         """Ask again after a while, if the policy allows one more attempt."""
@@ -176,7 +176,7 @@ class Caller(Actor):
             self.node.set_timer("retry", self.retries[0][0] - now_ns)
 
     def on_retry(self) -> None:
-        """No answer so far: ask another server than the silent one, under the same number."""
+        """Retry unanswered commands under the same serial, avoiding the server that was silent."""
         now_ns = self.node.monotonic_ns()
         for process, serial in self.due(self.retries, "retry"):
             slot = self.slot_of(process, serial)
@@ -190,14 +190,14 @@ class Caller(Actor):
             self.plan_retry(slot)
 
     def on_pause(self) -> None:
-        """Pauses are over: ask again, the leader that others found or any server."""
+        """Resend the commands whose pause is over: to the leader if it is known by now, else to any server."""
         for process, serial in self.due(self.pauses, "pause"):
             slot = self.slot_of(process, serial)
             if slot is not None:
                 self.ask_next(slot)
 
     def on_deadline(self) -> None:
-        """Give up on commands without an answer; go elsewhere than to the silent server first."""
+        """Give up on commands whose time-out has passed, and avoid the servers that did not answer."""
         for process, serial in self.due(self.deadlines, "deadline"):
             slot = self.slot_of(process, serial)
             if slot is None:
@@ -207,7 +207,7 @@ class Caller(Actor):
             self.end(slot, "no-leader" if slot.target == NOBODY else "timed-out", None)
 
     def due(self, waiting: list[Due], timer: str) -> list[tuple[int, int]]:
-        """Take what is due off a queue in order of time, as (process, serial), and set its timer for the rest."""
+        """Pop the due entries of a queue sorted by time, as (process, serial), and set its timer for the rest."""
         now = self.node.monotonic_ns()
         over = []
         for due_ns, process, serial in waiting:
@@ -221,19 +221,25 @@ class Caller(Actor):
     # answers
 
     def slot_of(self, process: int, serial: int) -> Slot | None:
-        """The process that has this command open; None if it ended before."""
+        """The slot in which this command is open; None if the command has ended."""
         place = self.places.get(process)
         slot = None if place is None else self.slots[place]
         return slot if slot is not None and slot.serial == serial and slot.open is not None else None
 
     def told(self, slot: Slot, error: str | None) -> str | None:
-        """What follows from an answer: services keep no sessions, so of several copies another may have been done."""
+        """The error to record for a reply.
+
+        Services keep no sessions, so if one of several copies was refused, another may have been carried out.
+        """
         if error is None or slot.attempts == 1 or error.partition(": ")[0] not in OWN_WORDS:
             return error
         return "copy-refused" if outcome_of(error) == "fail" else error
 
     def on_redirect(self, server: NodeId, redirect: Redirect) -> None:
-        """Ask the leader named, or after a pause anybody; if only this server will do, after a pause this one."""
+        """Ask the leader that the redirect names, or any server after a pause.
+
+        A command for one named server goes to that server again, after a pause.
+        """
         slot = self.slot_of(redirect.process, redirect.serial)
         if slot is None or slot.target != server:
             return

@@ -55,7 +55,7 @@ class Client(Caller):
     """A pool of client processes. It follows redirects, and gives up after the workload's time-out."""
 
     settings_type = ClientSettings
-    functions: ClassVar[tuple[str, ...]] = ()  # operations that it can ask for; (): all of the workload's
+    functions: ClassVar[tuple[str, ...]] = ()  # the operations that it supports; (): all of the workload's
     volatile: ClassVar = {
         "load": Load,
         "slots": list[Slot],
@@ -78,7 +78,7 @@ class Client(Caller):
         super().__init__(node, settings, settings.workload)
         self.settings = settings
         self.slots = [Slot(process) for process in settings.processes]
-        self.places = {process: place for place, process in enumerate(settings.processes)}  # of a process's slot
+        self.places = {process: place for place, process in enumerate(settings.processes)}  # process -> its slot
         self.routes[""] = self.route_to(node.peers)
         self.issued = 0
         self.fresh = settings.first_fresh + settings.pool
@@ -88,11 +88,11 @@ class Client(Caller):
         self.rests: list[Due] = []
         self.load = Load()
         self.arrival_ns = 0  # when the next operation is due
-        self.rate, self.phase_end_ns = 0.0, 0  # this pool's operations a second until then; to be looked up at first
+        self.rate, self.phase_end_ns = 0.0, 0  # this pool's operations per second, and until when; looked up later
         self.started_ns = self.stop_ns = 0
         self.calls, self.arrivals = node.random("calls"), node.random("arrivals")
         self.hot = node.random("hot key")
-        self.desk: Any = None  # what the compiled handlers know of it: `quick_client.pyx`
+        self.desk: Any = None  # the state of the compiled handlers: `quick_client.pyx`
 
     @property
     def leader(self) -> NodeId | None:
@@ -100,7 +100,7 @@ class Client(Caller):
         return self.routes[""].leader
 
     def restore(self, state: Mapping[str, Any]) -> None:
-        """See `Actor.restore`; where each process stands follows from the slots."""
+        """See `Actor.restore`; `places` and `idle` are rebuilt from the slots."""
         super().restore(state)
         self.desk = None
         self.places = {slot.process: place for place, slot in enumerate(self.slots)}
@@ -144,7 +144,7 @@ class Client(Caller):
         self.plan_arrival(min(self.phase_end_ns, now_ns), now_ns)
 
     def look_at_phase(self, now_ns: int) -> None:
-        """Find out this pool's rate, and how long it holds."""
+        """Look up this pool's current rate, and when it ends."""
         workload = self.settings.workload
         rate, end_ns = workload.rate_at(now_ns - self.started_ns)
         self.rate = rate * self.load.rate_factor * len(self.slots) / workload.clients
@@ -153,7 +153,7 @@ class Client(Caller):
     def on_arrival(self) -> None:
         """Operations of an open loop are due: start them, or let them wait for a free process.
 
-        Where a busy machine calls late, several are due. Their rate must not follow from how often it calls.
+        On a busy machine the timer fires late and several are due. The rate must not depend on how often it fires.
         """
         now = self.node.monotonic_ns()
         while now < self.stop_ns:
@@ -203,7 +203,7 @@ class Client(Caller):
         return self.settings.workload.call(self.calls, unique, self.seen)
 
     def value_for(self, slot: Slot, call: Call, key: str) -> Value:
-        """The value that a call sends, for the key that it is really made on."""
+        """The value that a call sends, given its final key."""
         return call.value
 
     def reads_near(self, command: Command) -> bool:
@@ -227,7 +227,7 @@ class Client(Caller):
         self.node.emit(Retried(slot.process, slot.attempts))
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
-        """Record the outcome; then the process goes on, under a new number if the old operation may still happen."""
+        """Record the outcome, and continue; after an `info` outcome the process gets a new number."""
         assert slot.open is not None
         super().end(slot, error, value)
         outcome = errors.outcome_of(error)
@@ -246,7 +246,7 @@ class Client(Caller):
             self.go_on(number)
 
     def take_seat(self, slot: Slot) -> None:
-        """A process that there was not before takes the place of a slot's."""
+        """Replace a slot's process by one with an unused number."""
         number = self.places.pop(slot.process)
         slot.process, slot.serial = self.fresh, 0
         self.places[slot.process] = number
@@ -267,7 +267,7 @@ class Client(Caller):
             heappush(self.idle, number)
 
     def on_rest(self) -> None:
-        """Processes have paused long enough: they go on."""
+        """Continue the processes whose pause is over."""
         for process, _ in self.due(self.rests, "rest"):
             number = self.places[process]
             self.slots[number].resting = False
@@ -313,7 +313,7 @@ class Client(Caller):
     # messages and timers
 
     def on_reply(self, server: NodeId, reply: Reply) -> None:
-        """The operation is over."""
+        """End the operation that the reply answers."""
         slot = self.slot_of(reply.process, reply.serial)
         if slot is not None:
             stays = not self.settings.any_server and slot.open is not None and not self.reads_near(slot.open)

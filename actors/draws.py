@@ -1,4 +1,4 @@
-"""Draws that are the same on every machine.
+"""Random draws that are the same on every machine.
 
 `random.Random.random()` is exact everywhere; a logarithm's last bit is not (it is libm's). So the draws here use only
 comparisons and sums.
@@ -14,7 +14,7 @@ Item = TypeVar("Item")
 def between(rng: random.Random, least: int, most: int) -> int:
     """Draw an integer evenly from least..most: the same one as `rng.randint`, in less than half of its time.
 
-    A Raft server draws with each message that it gets from its leader.
+    A Raft server calls this for each message from its leader.
     """
     count = most - least + 1
     bits = count.bit_length()

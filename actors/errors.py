@@ -45,7 +45,7 @@ OWN_WORDS: dict[str, ErrorMeaning] = {
     "busy": ErrorMeaning("fail", False, "the service had no room or time for it, and did nothing"),
     "failed": ErrorMeaning("info", False, "the service failed on it; what it had begun may be done"),
 }
-"""The prefix of a service's own errors, as in `refused: sold out`. So they never clash with those of the table."""
+"""The prefixes of a service's own errors, as in `refused: sold out`. They prevent clashes with `ERRORS`."""
 
 
 def meaning_of(error: str | None) -> ErrorMeaning | None:

@@ -1,7 +1,7 @@
 """Flows: `async def` functions that wait for answers, without an event loop, threads or a clock.
 
-A flow runs inside the handler that woke it, up to its next `await`; what it sends and saves is recorded as any
-handler's is. Between two awaits nobody else runs. Flows go on in the order in which what they wait for came.
+A flow runs inside the handler that woke it, up to its next `await`; its sends and saves are recorded like any
+handler's. No other flow runs between two awaits. Flows resume in the order in which their promises ended.
 """
 
 from collections import deque
@@ -14,17 +14,17 @@ from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.message import Value
 
 Steps: TypeAlias = Coroutine["Promise", None, Any]
-"""What calling an `async def` gives."""
+"""The coroutine that calling an `async def` returns."""
 
 
 class Failed(Exception):
-    """A call did not end well, and may have been carried out, or be carried out later: `timed-out`, for one."""
+    """A call failed, but may have been carried out, or may be later; for example `timed-out`."""
 
     kind: ClassVar = "failed"
 
     def __init__(self, error: str, value: Value = None, *, told: str | None = None) -> None:
         """Args:
-        told: the error as another service's answer has it; None if it is one's own word.
+        told: the error as it came in another service's reply; None if this service raised it.
         """
         super().__init__(error)
         self.error = error
@@ -33,45 +33,45 @@ class Failed(Exception):
 
     @property
     def answer(self) -> str:
-        """The error that a request is answered with that ends so.
+        """The error in the reply to a request that ends with this exception.
 
-        A service that lets the failure of a call pass may have had its effect by an earlier one.
+        An uncaught failure of a call is indefinite, because an earlier call may have taken effect.
         """
         return f"{self.kind}: {self.error}" if self.told is None else "call-failed"
 
 
 class Refused(Failed):
-    """The answer is no, and nothing was done: `sold out`."""
+    """The request was refused, and nothing was done: `sold out`."""
 
     kind = "refused"
 
 
 class Busy(Refused):
-    """Nothing was done, for want of room or time: `overloaded`. Counts against availability."""
+    """Nothing was done, for lack of capacity or time: `overloaded`. Counts against availability."""
 
     kind = "busy"
 
 
 def failure(error: str, value: Value) -> Failed:
-    """The exception for an error that another service's answer has."""
+    """The exception for an error in another service's reply."""
     meaning = meaning_of(error)
     kind = Failed if meaning is None or meaning.outcome == "info" else Refused if meaning.answered else Busy
     _, colon, word = error.partition(": ")
     return kind(word if colon else error, value, told=error)
 
 
-class Promise(msgspec.Struct, eq=False):  # a struct, for it is made in a third of the time
-    """What a call, a pause or a flow will come to. Any number of flows may await it, before and after that is known."""
+class Promise(msgspec.Struct, eq=False):  # a struct, because it is built in a third of the time
+    """The future result of a call, a sleep or a flow. Any number of flows may await it, before or after it ends."""
 
     flows: "Flows"
     done: bool = False
     value: Any = None
-    why: Exception | None = None  # it failed
+    why: Exception | None = None  # the exception, if it failed
     waiting: list["Flow | First"] = []
-    heard: bool = False  # somebody was told that it failed
+    heard: bool = False  # its failure has been passed on to a waiter
 
     def end(self, value: Any = None, why: Exception | None = None) -> None:
-        """It has come to this: a value, or a failure. Only the first time counts."""
+        """Set the result: a value, or a failure. Only the first call counts."""
         if not self.done:
             self.done, self.value, self.why = True, value, why
             if self.waiting:
@@ -90,18 +90,18 @@ class Promise(msgspec.Struct, eq=False):  # a struct, for it is made in a third 
 
 
 class Named(Promise, eq=False):
-    """A promise that says what is waited for: for those who look where time goes."""
+    """A promise with a label for what is awaited, which traces show."""
 
     what: str = ""
 
 
 class First(Promise, eq=False):
-    """What the first of several comes to that ends well; if none does, how the last one failed."""
+    """The result of the first of several promises to succeed; if none does, the last failure."""
 
-    promises: list[Promise] = []  # that are still open
+    promises: list[Promise] = []  # those still open
 
     def hear(self, promise: Promise) -> None:
-        """One of them has ended. So may others have that are yet to tell it, some by this very end."""
+        """Called when one of the promises has ended. Others may have ended too, and not have reported it yet."""
         if self.done:
             return
         self.promises.remove(promise)
@@ -113,7 +113,7 @@ class First(Promise, eq=False):
 
 
 def first_of(flows: "Flows", promises: Sequence[Promise]) -> First:
-    """A promise of the first of these that ends well. Raises ValueError if there is none."""
+    """A promise of the first of these to succeed. Raises ValueError if there is none."""
     if not promises:
         raise ValueError("there is nothing to wait for")
     first = First(flows, promises=[one for one in dict.fromkeys(promises) if not one.done])
@@ -134,12 +134,12 @@ class Flow(Promise, eq=False, kw_only=True):
     """A running `async def`, and a promise of what it returns."""
 
     steps: Steps
-    request: Any  # that it works for; None if it is nobody's
-    answers: bool  # what it returns is the answer to its request
+    request: Any  # the request that it works for; None for a background flow
+    answers: bool  # its return value is the answer to its request
 
     @property
     def name(self) -> str:
-        """What its `async def` is called."""
+        """The name of its `async def`."""
         return str(getattr(self.steps, "__qualname__", self.steps))
 
 
@@ -149,21 +149,21 @@ class Flows:
     __slots__ = ("alive", "ended", "ready", "request", "running")
 
     def __init__(self, ended: Callable[[Flow], None]) -> None:
-        self.ended = ended  # called at the end of each flow, ahead of those that wait for it
-        self.alive: dict[Flow, None] = {}  # in the order of their beginnings
+        self.ended = ended  # called at the end of each flow, before its waiters resume
+        self.alive: dict[Flow, None] = {}  # in order of start
         self.ready: deque[Flow] = deque()
         self.running = False
-        self.request: Any = None  # that the running flow works for
+        self.request: Any = None  # the request that the running flow works for
 
     def begin(self, steps: Steps, request: Any, *, answers: bool = False) -> Flow:
-        """Start a flow: at once, or behind the one that runs."""
+        """Start a flow: at once, or after the running one."""
         flow = Flow(self, steps=steps, request=request, answers=answers)
         self.alive[flow] = None
         self.go_on(flow)
         return flow
 
     def wake(self, promise: Promise) -> None:
-        """Let those go on that waited for a promise, at once or behind the flow that runs."""
+        """Resume the waiters of a promise: at once, or after the running flow."""
         waiting = promise.waiting
         if len(waiting) == 1 and isinstance(only := waiting[0], Flow):  # nearly always
             waiting.clear()
@@ -184,7 +184,7 @@ class Flows:
         return before
 
     def let_go(self, before: bool) -> None:
-        """Run what was woken meanwhile, unless somebody else holds it still."""
+        """Run the flows that were woken since `hold`, unless an outer `hold` is still in force."""
         self.running = before
         if self.ready and not before:
             self.go_on(self.ready.popleft())
@@ -221,14 +221,14 @@ class Flows:
             self.running, self.request = False, before
 
     def close(self) -> None:
-        """End all flows where they stand, for their node has crashed: in order, and none wakes another one.
+        """Close all flows after their node has crashed, in order of start. None of them wakes another.
 
-        Python would do it when it likes, and their `finally` would run in the middle of something else.
+        Otherwise the garbage collector would close them at any time, and run their `finally` amid other code.
         """
         self.running = True
         while self.alive:
             flow = next(iter(self.alive))
-            del self.alive[flow]  # at once, for its `finally` may spawn others, which end before they begin
+            del self.alive[flow]  # at once, because its `finally` may spawn other flows, which are closed unstarted
             for _ in range(A_FEW):  # one that awaits in its `finally` is not over yet
                 try:
                     flow.steps.close()
@@ -247,7 +247,7 @@ def not_awaitable(what: Any) -> TypeError:
 
 
 def shown(value: Any) -> Any:
-    """What a service holds, as plain data for whoever looks into it: of a promise what it has come to."""
+    """A service's attribute as plain data, for inspection. A promise is shown as its value, or as "open"."""
     if isinstance(value, Promise):
         return shown(value.value) if value.done else "open"
     if isinstance(value, dict):

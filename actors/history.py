@@ -22,7 +22,7 @@ class Invoke(Event, frozen=True):
     function: str
     key: str
     value: Value
-    intended_ns: int  # when an open loop meant to send it; latency counts from here, checkers never look
+    intended_ns: int  # when an open loop meant to send it; latency counts from here, checkers ignore it
 
 
 class Return(Event, frozen=True):
@@ -35,7 +35,7 @@ class Return(Event, frozen=True):
 
 
 OF_OPERATIONS = (Invoke, Return)
-"""What operations are made of."""
+"""The events from which operations are built."""
 
 
 class Abandoned(Event, frozen=True):
@@ -59,13 +59,13 @@ class CallBegan(Event, frozen=True):
     """A service calls another one. `process` has this one call open, as a client process has its operation."""
 
     process: int
-    cause: int  # the process whose request is being answered; -1 if the service calls on its own account
+    cause: int  # the process whose request is being answered; -1 for a call outside any request
     cause_serial: int  # number of that process's operation, from 1
     service: str
     function: str
     key: str
     value: Value
-    waited_ns: int = 0  # for one of the `connections` of its server; the event's own time is when it left
+    waited_ns: int = 0  # time spent waiting for one of the `connections`; the event's time is when it was sent
 
 
 class CallEnded(Event, frozen=True):

@@ -1,4 +1,4 @@
-"""Entries of a table that nobody has used for a while, so that a service need not remember them for ever."""
+"""Finds table entries that have not changed for a while, so that a service can drop them."""
 
 from collections.abc import Mapping
 from typing import Generic, TypeVar
@@ -8,7 +8,7 @@ Entry = TypeVar("Entry")
 
 
 class Idle(Generic[Key, Entry]):
-    """Looks at a table again and again, for entries that are still the same. They need no times for that."""
+    """Compares a table with an earlier copy of it to find unchanged entries, so entries need no timestamps."""
 
     def __init__(self, after_ns: int) -> None:
         self.after_ns = after_ns
@@ -16,7 +16,7 @@ class Idle(Generic[Key, Entry]):
         self.before: dict[Key, Entry] = {}  # the table as it was
 
     def found(self, table: Mapping[Key, Entry], now_ns: int) -> list[Key]:
-        """Those that have been the same for `after_ns` at least, and for twice that at most.
+        """The keys whose entries have been unchanged for at least `after_ns`, and at most twice that.
 
         Args:
             now_ns: by a clock that never jumps.

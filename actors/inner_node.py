@@ -7,7 +7,7 @@ from splitbrain.actors.node import Node
 
 
 class InnerNode:
-    """See `Node`. What concerns the whole server is the server's own."""
+    """See `Node`. Calls that concern the whole server are passed on to the server's node."""
 
     def __init__(self, node: Node) -> None:
         self.node = node

@@ -57,7 +57,7 @@ def check(declared: Mapping[str, str]) -> None:
 
 
 def attribute_at(path: str) -> Any:
-    """What a module holds under this name. Raises ImportError, and AttributeError."""
+    """The module attribute with this dotted path. Raises ImportError or AttributeError."""
     module, _, name = path.rpartition(".")
     return getattr(import_module(module), name)
 

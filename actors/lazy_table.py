@@ -1,7 +1,7 @@
 """A table whose rows are imported when they are first asked for.
 
-Every command knows the names of all systems, faults and checkers, and needs three or four of them: to import all of
-them takes longer than most commands do.
+Every command knows the names of all systems, faults and checkers, but needs only three or four of them. Importing them
+all takes longer than most commands do.
 """
 
 from collections.abc import Iterator, Mapping, MutableMapping
@@ -12,13 +12,13 @@ T = TypeVar("T")
 
 
 class LazyTable(MutableMapping[str, T]):
-    """Name -> object, from the places of the objects."""
+    """Name -> object, imported from its `module:object` path."""
 
     def __init__(self, package: str, places: Mapping[str, str]) -> None:
         """
         Args:
-            package: the one that holds all of the modules.
-            places: name -> where its object stands in the package, as `module:object`.
+            package: the package that holds all of the modules.
+            places: name -> the path of its object in the package, as `module:object`.
         """
         self._package = package
         self._places = dict(places)

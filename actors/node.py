@@ -50,7 +50,7 @@ class Node(Protocol):
 
     @property
     def memory_left(self) -> float:
-        """The share of its machine's memory that this node may use: 1, unless a fault gives some to others."""
+        """The share of its machine's memory that this node may use: 1, unless a fault has reduced it."""
 
     @property
     def peers(self) -> Sequence[NodeId]:
@@ -129,7 +129,7 @@ class Actor:
     Volatile state is the attributes named in `volatile`, so that `state` and `restore` are one piece of code.
     """
 
-    __slots__ = ("node",)  # a subclass without slots has a dict, as ever
+    __slots__ = ("node",)  # a subclass without slots has a dict, as usual
 
     settings_type: ClassVar[type[Settings]] = Settings
     handlers: ClassVar[Mapping[type[Message], Handler]] = {}
@@ -139,9 +139,9 @@ class Actor:
     logs: ClassVar[Mapping[str, Any]] = {}  # the item type of each log on disk
     beyond_model: ClassVar[tuple[str, ...]] = ("bit_rot", "lost_writes", "misdirected_read", "wipe")
     """Faults that this system does not claim to survive: named mixes leave them out unless a file asks for them."""
-    client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if `Client` can't use it
+    client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if `Client` does not fit
     leader_names: ClassVar[tuple[str, ...]] = ()  # further names of its leader in schedules, such as coordinator
-    calls_model: ClassVar[str | None] = None  # of its functions, for checkers: see `Workload.model`
+    calls_model: ClassVar[str | None] = None  # the model of its functions, for checkers: see `Workload.model`
     any_server: ClassVar[bool] = False  # whether clients may use any server, not just the last that answered
     versions: ClassVar[int] = 1  # the latest version of its code and messages, which reads those of all earlier ones
     snapshot_type: ClassVar[Any] = None  # the type of a snapshot on disk, if the actor makes any
@@ -172,7 +172,7 @@ class Actor:
 
     @classmethod
     def made_for(cls, node: Node, settings: Any) -> "Actor":
-        """The actor of a node that a file gives this class: one of it, unless several servers work in another way."""
+        """Create the actor for a node: an instance of this class, unless a system uses another for several servers."""
         return cls(node, settings)
 
     @classmethod
@@ -194,7 +194,7 @@ class Actor:
         """Begin, or begin again after a crash: read the disk, set the first timers."""
 
     def crashed(self) -> None:
-        """Called after a crash: free what Python would else clean up at any time. Calls to the node have no effect."""
+        """Called after a crash, to free what Python would else collect at any time. Node calls have no effect."""
 
     def check(self) -> None:
         """Assert the invariants of this node's state; run after each handler if the run checks them."""
@@ -213,7 +213,7 @@ class Actor:
     def changed_parts(self) -> "Mapping[str, Actor]":
         """Actors inside this one that handlers may have changed since the last call, by name.
 
-        A run that checks invariants looks at these after each handler, in place of a whole that consists of many.
+        A run that checks invariants checks only these after each handler, instead of the whole actor.
         """
         return {}
 
@@ -230,10 +230,10 @@ class Actor:
 
 
 def hook_of(actor: Actor, name: str) -> Callable[[], Any]:
-    """What a fabric calls of an actor without arguments: its `crashed`, `check`, `grows` or `state`.
+    """The actor's `crashed`, `check`, `grows` or `state` method, which a fabric calls without arguments.
 
-    Who writes a service need not know these names: an attribute that hides one is passed over, and so is a method that
-    takes arguments.
+    The author of a service may use these names by accident, so an attribute that hides one is skipped, and so is a
+    method that takes arguments.
     """
     for kind in type(actor).__mro__:
         own = vars(kind).get(name)

@@ -1,6 +1,6 @@
-"""A retry budget: each success earns a part of a retry. So retries stay a share of what goes well.
+"""A retry budget: each success earns a fraction of a retry, so retries stay a share of the successful calls.
 
-Where a server fails now and then, nobody notices the budget. Where it is overloaded few calls go well, the budget is
+If a server fails only now and then, the budget has no effect. If it is overloaded, few calls succeed, the budget is
 soon spent, and retries no longer multiply the load.
 
 Source: the token bucket for retries of gRPC (proposal A6) and of the AWS SDKs.
@@ -15,7 +15,7 @@ class RetryBudget(msgspec.Struct):
     """Tokens, kept in millionths so that sums are exact: a success earns `share` of one, a retry takes one."""
 
     share: float
-    most: int = 10  # tokens that can be saved up, and that there are at first
+    most: int = 10  # the most tokens that can be saved up, and the initial number
     millionths: int = -1
 
     def __post_init__(self) -> None:
@@ -23,11 +23,11 @@ class RetryBudget(msgspec.Struct):
             self.millionths = self.most * MILLION
 
     def earn(self) -> None:
-        """A call went well."""
+        """Credit a successful call."""
         self.millionths = min(self.most * MILLION, self.millionths + round(self.share * MILLION))
 
     def spend(self) -> bool:
-        """Whether there may be a retry now; if so it is paid for."""
+        """Take a token for a retry if there is one; returns whether there was."""
         if self.millionths < MILLION:
             return False
         self.millionths -= MILLION

@@ -5,8 +5,8 @@
             name = await self.call("names", "read", key)
             return f"hello {name}"
 
-A caller is a client: it speaks `Request`, `Reply` and `Redirect`, so every system can be called, and a command keeps
-its number through retries. Observers are told of a call as they are of a client's operation.
+A calling service acts as a client: it uses `Request`, `Reply` and `Redirect`, so it can call every system, and a
+command keeps its number through retries. A call emits events, as a client's operation does.
 
 A fabric starts a service as it starts any actor: an `ActorSpec(Greeter, ServiceSettings())` for each of its servers, in
 a `Topology` that says which node belongs to which service.
@@ -32,8 +32,8 @@ __all__ = ["Busy", "Failed", "Refused", "Service", "ServiceSettings"]
 class Service(Actor):
     """A server whose functions are its methods `on_NAME(self, key)` or `on_NAME(self, key, value)`.
 
-    What they return is the answer; `raise Refused("sold out")` says no, and that nothing was done. If the failure of a
-    call is not caught, its caller hears that all is open. Requests may come twice.
+    The return value is the answer. `raise Refused("sold out")` refuses, and promises that nothing was done. If the
+    failure of a call is not caught, the caller gets an indefinite error. Requests may arrive twice.
     """
 
     settings_type = ServiceSettings
@@ -43,16 +43,16 @@ class Service(Actor):
     quick: ClassVar = compiled("splitbrain.actors.quick_service.QUICK") or {}
 
     def __init_subclass__(cls) -> None:
-        """Find the functions, and see that nothing of the service's own is replaced."""
+        """Collect the functions, and check that the subclass replaces nothing that `Service` needs."""
         super().__init_subclass__()
         if taken := next((name for name in vars(cls) if name in OWN or _hides_a_table(cls, name)), None):
-            raise TypeError(f"{cls.__name__}: every service has a {taken!r} already; call yours otherwise")
+            raise TypeError(f"{cls.__name__}: every service has a {taken!r} already; give yours another name")
         if taken := next(
             (name for name, timer in Service.timers.items() if cls.timers.get(name, timer) is not timer), None
         ):
-            raise TypeError(f"{cls.__name__}: every service has a timer {taken!r} already; call yours otherwise")
+            raise TypeError(f"{cls.__name__}: every service has a timer {taken!r} already; give yours another name")
         if iscoroutinefunction(vars(cls).get("start")):
-            raise TypeError(f"{cls.__name__}: `start` can't wait; let it `self.spawn` what does")
+            raise TypeError(f"{cls.__name__}: `start` can't wait; pass the code that waits to `self.spawn`")
         own_init = vars(cls).get("__init__")
         if isinstance(own_init, FunctionType) and own_init.__code__.co_argcount == 1:
             raise TypeError(f"{cls.__name__}: a service sets its attributes in `start`, not in `__init__`")
@@ -66,11 +66,11 @@ class Service(Actor):
         super().__init__(node, settings)
         self.settings = settings
         self._engine = self.engine_type(self, self.functions, settings)
-        self.__dict__["call"] = self._engine.call  # at once: the way by the method below would cost a tenth of a call
+        self.__dict__["call"] = self._engine.call  # bound directly: the method below would add a tenth to a call's cost
 
     @property
     def request(self) -> Asked:
-        """The request that is being answered, or worked for: its `name`, `client`, `command` and `until_ns`."""
+        """The request that the running flow works for: its `name`, `client`, `command` and `until_ns`."""
         asked: Asked | None = self._engine.flows.request
         if asked is None:
             raise RuntimeError("no request is being answered here")
@@ -86,45 +86,45 @@ class Service(Actor):
         to: NodeId | None = None,
         timeout_ns: int = 0,
     ) -> Promise:
-        """Ask another service, now; `await` what comes of it, now or later.
+        """Call another service now, and return a promise of the result, to `await` now or later.
 
-        Where it is awaited it raises `Refused` if nothing was done, else `Failed`.
+        Awaiting a failed call raises `Refused` if nothing was done, else `Failed`.
 
         Args:
-            to: the server that is asked, and no other; None: the leader, if there is one, else any, near ones first.
+            to: the only server to ask; None: the leader, if there is one, else any, near ones first.
             timeout_ns: how long to wait for the answer; 0: as the settings say.
         """
         return self._engine.call(service, function, key, value, to=to, timeout_ns=timeout_ns)
 
     def spawn(self, steps: Steps) -> Flow:
-        """Run an `async def` of one's own beside this one; await it to have what it returns."""
+        """Run a coroutine concurrently with this one; await the result to get its return value."""
         return self._engine.spawn(steps)
 
     def sleep(self, time_ns: int, what: str = "time") -> Promise:
-        """Await this to let time pass. `what` is waited for, as traces say it, such as a `disk read`."""
+        """Await this to let time pass. `what` labels the wait in traces, such as `disk read`."""
         return self._engine.sleep(time_ns, what)
 
     def promise(self, what: str = "another request") -> Promise:
-        """What flows may await until somebody calls its `end`.
+        """A new promise, which flows can await until its `end` is called.
 
         Args:
-            what: is waited for, as traces say it, such as a `lock`.
+            what: the label of the wait in traces, such as `lock`.
         """
         return Named(self._engine.flows, what=what)
 
     def first(self, promises: Sequence[Promise]) -> Promise:
-        """What the first of them comes to that ends well; if none does, how the last one failed."""
+        """A promise of the first of these to succeed; if none does, of the last failure."""
         return first_of(self._engine.flows, promises)
 
     def state(self) -> dict[str, Any]:
-        """Its own attributes. Flows can't be saved, so that nothing is restored from this."""
+        """The service's own attributes. Flows can't be saved, so a service can't be restored from this."""
         return {name: shown(value) for name, value in vars(self).items() if name not in OWN}
 
     def crashed(self) -> None:
-        """See `Actor.crashed`: flows end, and what they have in `finally` runs here."""
+        """See `Actor.crashed`: closes all flows, which runs their `finally` blocks."""
         self._engine.flows.close()
 
-    # Lambdas, for a handler of a name would be replaced by a function that is called so.
+    # Lambdas, because `Actor.__init_subclass__` would replace a named handler by a subclass's method of that name.
     handlers: ClassVar = {
         Request: lambda self, client, request: self._engine.on_request(client, request),
         Reply: lambda self, server, reply: self._engine.on_reply(server, reply),
@@ -141,10 +141,10 @@ class Service(Actor):
 
 
 def _hides_a_table(kind: type[Service], name: str) -> bool:
-    """Whether a method has the name of what every class of actors says of itself, such as `bounds`."""
+    """Whether a method hides a class attribute or class method of `Actor`, such as `bounds`."""
     every = vars(Actor)
     return name in every and not isinstance(every[name], FunctionType) and isinstance(vars(kind)[name], FunctionType)
 
 
 OWN = frozenset(("request", "call", "spawn", "sleep", "promise", "first", "node", "settings", "functions", "_engine"))
-"""What a class of the user's own must leave alone."""
+"""The names that a subclass must not define."""

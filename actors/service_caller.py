@@ -1,4 +1,4 @@
-"""How a service calls others: by the code of every caller, with a process and a promise for each open call."""
+"""A service's calls to other services: a `Caller` with a process and a promise for each open call."""
 
 from collections import Counter, defaultdict, deque
 from dataclasses import dataclass
@@ -16,20 +16,20 @@ from splitbrain.actors.request import Command, Reply, TimedRequest
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings
 from splitbrain.actors.workload import Retry
 
-FIRST_PROCESS = 1 << 40  # from here on processes are services' own, not clients'
-A_LIFE = 1 << 20  # how many of them one incarnation of a node uses in a row
+FIRST_PROCESS = 1 << 40  # process numbers from here on belong to services, not to clients
+A_LIFE = 1 << 20  # process numbers in one block of a node's incarnation
 MOST_LIVES = 1 << 20  # incarnations of a node
 ATOMS = frozenset((int, str, type(None), float, bool))
 
 
 class ServiceSettings(Settings, frozen=True):
-    """What a file may say of any service."""
+    """The settings that every service has."""
 
     timeout_ns: DurationNs = SECOND  # how long its calls wait for an answer, unless a call says otherwise
     retry: Retry = Retry()  # how often, and when, it repeats a call that gets no answer
-    retry_pause_ns: DurationNs = 50 * MS  # before a call asks again when nobody knew the leader
+    retry_pause_ns: DurationNs = 50 * MS  # the pause before a call is sent again when no server knew the leader
     connections: int | None = None  # calls that a server may have open at each service; others wait for one to end
-    workers: int | None = None  # requests in work at once; without it any number
+    workers: int | None = None  # requests processed at once; unlimited if left out
     queue: int | None = None  # requests that may wait for a worker; one more is refused
 
     def problems(self) -> list[tuple[str, str]]:
@@ -39,33 +39,33 @@ class ServiceSettings(Settings, frozen=True):
             if (getattr(self, name) or 1) < 1 or getattr(self, name) == 0:
                 found.append((name, "there must be 1 at least; leave it out for any number"))
         if self.queue is not None and (self.workers is None or self.queue < 0):
-            wrong = "nobody waits for a worker without `workers`" if self.workers is None else "it can't be below 0"
+            wrong = "it needs `workers`, or no request waits" if self.workers is None else "it can't be below 0"
             found.append(("queue", wrong))
         return found
 
 
 class Asked(msgspec.Struct):
-    """The request that is answered, or worked for."""
+    """A request that a service is working on."""
 
     client: NodeId
     command: Command
-    came_ns: int  # when it came, by this node's monotonic clock
+    came_ns: int  # when it arrived, by this node's monotonic clock
     until_ns: int  # when its caller stops waiting
-    began_ns: int = -1  # when a worker began with it, if workers are counted
+    began_ns: int = -1  # when a worker started on it, if workers are limited
 
     @property
     def name(self) -> str:
-        """The same in each copy of it, and nobody else's."""
+        """A name that is unique to the request, and the same in each copy of it."""
         return f"{self.command.process}.{self.command.serial}"
 
 
 @dataclass(slots=True)
 class Call(Slot):
-    """A process that calls other services, and what its open call will come to."""
+    """A process that calls other services, with the promise of its open call."""
 
     promise: Any = None
     asked: Asked | None = None  # the request that it is made for
-    began_ns: int = 0  # when the service wanted it
+    began_ns: int = 0  # when the service made the call, before any wait for a connection
 
 
 class ServiceCaller(Caller):
@@ -121,7 +121,7 @@ class ServiceCaller(Caller):
         self.routes[service] = self.route_to(self.node.services[service])
 
     def leave(self, call: Call, now_ns: int) -> None:
-        """A call leaves for its server."""
+        """Send a call to its server."""
         self.tell(call, now_ns - call.began_ns)
         target = call.to
         if target == NOBODY:
@@ -130,7 +130,7 @@ class ServiceCaller(Caller):
         self.launch(call, target, now_ns)
 
     def tell(self, call: Call, waited_ns: int) -> None:
-        """Tell observers that a call begins."""
+        """Emit `CallBegan` for a call."""
         command, asked = call.open, call.asked
         assert command is not None
         cause, serial = (-1, 0) if asked is None else (asked.command.process, asked.command.serial)
@@ -146,10 +146,10 @@ class ServiceCaller(Caller):
         return call
 
     def new_process(self, place: int) -> int:
-        """A number that no process had before, of whatever node and incarnation."""
+        """A process number that no node has used in any incarnation."""
         block, place_in_life = divmod(self.used, A_LIFE)
         self.used += 1
-        life = block * MOST_LIVES + self.node.incarnation  # who has used up its numbers goes on above all others'
+        life = block * MOST_LIVES + self.node.incarnation  # each further block lies above all incarnations' blocks
         number = life * A_LIFE + place_in_life + 1
         process = FIRST_PROCESS + number * len(self.node.regions) + self.node.id
         self.places[process] = place
@@ -165,7 +165,7 @@ class ServiceCaller(Caller):
         self.node.emit(Retried(slot.process, slot.attempts))
 
     def on_reply(self, _: NodeId, reply: Reply) -> None:
-        """A call is over."""
+        """End the call that the reply answers."""
         slot = self.slot_of(reply.process, reply.serial)
         if slot is not None:
             error = reply.error
@@ -184,7 +184,7 @@ class ServiceCaller(Caller):
         outcome = "ok" if error is None else outcome_of(error)
         self.node.emit(CallEnded(slot.process, outcome, value, error))
         slot.open = None
-        if outcome == "info":  # what was asked may still be done: nobody uses its number again
+        if outcome == "info":  # the command may still be carried out, so its process number is never reused
             slot.process, slot.serial = self.new_process(self.places.pop(slot.process)), 0
         self.idle.append(slot)
         if error == "no-such-function":
@@ -199,7 +199,7 @@ class ServiceCaller(Caller):
             slot.promise.end(value, None if error is None else failure(error, value))
 
     def disconnect(self, service: str) -> None:
-        """A call has ended: the next one leaves that waits for a connection and has time left."""
+        """Free a connection, or pass it to the next waiting call that has not timed out."""
         waiting, now_ns = self.unconnected[service], self.node.monotonic_ns()
         while waiting:
             call, serial = waiting.popleft()
@@ -209,7 +209,7 @@ class ServiceCaller(Caller):
         self.connected[service] -= 1
 
     def due(self, waiting: list[Due], timer: str) -> list[tuple[int, int]]:
-        """See `Caller.due`; what has ended meanwhile is dropped, so that it wakes nobody."""
+        """See `Caller.due`. Entries of ended commands are dropped, so that no timer is set for them."""
         now_ns, over, place = self.node.monotonic_ns(), [], 0
         for due_ns, process, serial in waiting:
             if self.slot_of(process, serial) is not None:
@@ -223,7 +223,7 @@ class ServiceCaller(Caller):
 
 
 def plain(value: Any) -> Value:
-    """A value as every fabric hands it on: lists become tuples. Raises TypeError for what can't be sent."""
+    """A value in the form in which fabrics send it: lists become tuples. Raises TypeError if it can't be sent."""
     kind = type(value)
     if kind in ATOMS or (kind is tuple and ATOMS.issuperset(map(type, value))):  # such as the values of a batch
         return value  # type: ignore[no-any-return]

@@ -1,4 +1,4 @@
-"""What a service need not see of itself: the requests that it works on, its flows, and its open calls."""
+"""The internals of a service: the requests that it works on, its flows, and its open calls."""
 
 from bisect import insort
 from collections import deque
@@ -16,11 +16,11 @@ from splitbrain.actors.service_caller import ATOMS, Asked, ServiceCaller, Servic
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.watched_flows import WatchedFlows
 
-OLDEST_COPY_NS = 600 * SECOND  # a copy of a request that is older than this does not come any more
+OLDEST_COPY_NS = 600 * SECOND  # no copy of a request is assumed to arrive later than this
 
 
 class Function(NamedTuple):
-    """What a service answers: `def on_read(self, key)` is its function `read`."""
+    """A function of a service: `def on_read(self, key)` is its function `read`."""
 
     method: Callable[..., Any]
     takes_value: bool
@@ -28,7 +28,7 @@ class Function(NamedTuple):
 
 
 class FlowFailed(Event, frozen=True):
-    """A spawned flow has failed, and nobody asked what became of it for as long as a call may take."""
+    """A spawned flow has failed, and was not awaited within the service's call time-out."""
 
     flow: str
     error: str
@@ -46,7 +46,7 @@ class Worked(Event, frozen=True):
 
 
 class ServiceEngine(ServiceCaller):
-    """Works on a service's requests, and asks other services for it."""
+    """Processes a service's requests, and makes its calls to other services."""
 
     def __init__(self, service: Actor, functions: Mapping[str, Function], settings: ServiceSettings) -> None:
         super().__init__(service.node, settings, flows_of(service.node, self.flow_ended))
@@ -54,14 +54,14 @@ class ServiceEngine(ServiceCaller):
         self.functions = functions
         self.working = 0
         self.queued: deque[Asked] = deque()
-        self.heard: dict[int, tuple[int, int]] = {}  # process -> its last serial, and how many copies were taken of it
+        self.heard: dict[int, tuple[int, int]] = {}  # process -> its last serial, and the number of its copies accepted
         self.silent = Idle[int, tuple[int, int]](OLDEST_COPY_NS)
         self.may_refuse = settings.queue is not None
-        self.protected = False  # whether cures of overload stand around it: see `services/overload`
-        self.unheard: deque[tuple[int, Flow]] = deque()  # failed flows, and when to tell of them
+        self.protected = False  # whether overload protection is on: see `services/overload`
+        self.unheard: deque[tuple[int, Flow]] = deque()  # failed flows, and when to emit `FlowFailed` for them
         self.sleeps: list[tuple[int, int, Promise]] = []
         self.slept = 0
-        self.desk: Any = None  # what the compiled handlers know of it: `quick_service.pyx`
+        self.desk: Any = None  # the state of the compiled handlers: `quick_service.pyx`
 
     # requests
 
@@ -83,10 +83,10 @@ class ServiceEngine(ServiceCaller):
         return queue is None or self.working < (workers or 0) or len(self.queued) < queue
 
     def takes(self, asked: Asked, *, room: bool) -> bool:
-        """Whether to work on a request. Who hears that there was no room relies on it that no copy is ever taken."""
+        """Whether to accept a request. After a `busy` answer, no later copy of that request may be accepted."""
         command = asked.command
         serial, copies = self.heard.get(command.process, (0, 1))
-        if command.serial < serial:  # its caller has gone on
+        if command.serial < serial:  # its caller has moved on to a later request
             return False
         is_new = command.serial > serial
         taken = room and (is_new or copies > 0)
@@ -99,7 +99,7 @@ class ServiceEngine(ServiceCaller):
         return taken
 
     def work(self, asked: Asked, now_ns: int) -> None:
-        """Let the function run that a request names."""
+        """Run the function that a request names."""
         command, service, flows = asked.command, self.service, self.flows
         function = self.functions.get(command.function)
         if function is None:
@@ -114,7 +114,7 @@ class ServiceEngine(ServiceCaller):
             return
         value, error = None, None
         before, flows.request = flows.request, asked
-        held = flows.hold()  # whom it wakes goes on behind it
+        held = flows.hold()  # flows that it wakes resume after it
         try:
             value = function.method(service, *given)
         except Failed as why:
@@ -124,7 +124,7 @@ class ServiceEngine(ServiceCaller):
         flows.let_go(held)
 
     def flow_ended(self, flow: Flow) -> None:
-        """A flow is through: if it was a function's, its caller hears of it, and the next request gets the worker."""
+        """Called when a flow ends. If it ran a function, answer the caller and give the worker to the next request."""
         why = flow.why
         if not flow.answers:
             if isinstance(why, Failed) and not flow.waiting:
@@ -136,7 +136,7 @@ class ServiceEngine(ServiceCaller):
         self.free_worker()
 
     def free_worker(self) -> None:
-        """A worker has no request any more: it takes the next one."""
+        """Release a worker, which takes the next queued request."""
         self.working -= 1
         while self.queued and (self.settings.workers is None or self.working < self.settings.workers):
             self.work(self.next_queued(), self.node.monotonic_ns())
@@ -146,7 +146,7 @@ class ServiceEngine(ServiceCaller):
         return self.queued.popleft()
 
     async def without_worker(self, promise: Promise) -> Any:
-        """Await what only another request can bring, such as a lock: that request may need the worker."""
+        """Release the worker while awaiting another request, such as a lock's holder, which may need the worker."""
         if self.flows.request is None:
             return await promise
         self.free_worker()
@@ -156,7 +156,7 @@ class ServiceEngine(ServiceCaller):
             self.working += 1
 
     def on_unheard(self) -> None:
-        """Tell observers of flows that failed a while ago, and that nobody has awaited since."""
+        """Emit `FlowFailed` for flows that failed a time-out ago and were not awaited since."""
         now_ns = self.node.monotonic_ns()
         while self.unheard and self.unheard[0][0] <= now_ns:
             _, flow = self.unheard.popleft()
@@ -166,7 +166,7 @@ class ServiceEngine(ServiceCaller):
             self.node.set_timer("unheard", self.unheard[0][0] - now_ns)
 
     def answer(self, asked: Asked, value: Any, error: str | None) -> None:
-        """Tell a caller what its request came to."""
+        """Send the reply to a request."""
         command = asked.command
         if asked.began_ns >= 0:
             waited_ns, worked_ns = asked.began_ns - asked.came_ns, self.node.monotonic_ns() - asked.began_ns
@@ -187,7 +187,7 @@ class ServiceEngine(ServiceCaller):
     # time
 
     def sleep(self, time_ns: int, what: str = "time") -> Promise:
-        """See `Service.sleep`. Raises TypeError for a fraction: whoever writes one means seconds."""
+        """See `Service.sleep`. Raises TypeError for a float, which was probably meant as seconds."""
         if isinstance(time_ns, float):
             raise TypeError(f"sleep takes whole nanoseconds, and not {time_ns}: 50 ms are 50_000_000")
         promise, now_ns = Named(self.flows, what=what), self.node.monotonic_ns()
@@ -199,7 +199,7 @@ class ServiceEngine(ServiceCaller):
         return promise
 
     def on_sleep(self) -> None:
-        """Some have slept long enough."""
+        """End the sleeps that are due."""
         now_ns, over = self.node.monotonic_ns(), 0
         while over < len(self.sleeps) and self.sleeps[over][0] <= now_ns:
             over += 1
@@ -216,12 +216,12 @@ class ServiceEngine(ServiceCaller):
 
 def flows_of(node: Node, ended: Callable[[Flow], None]) -> Flows:
     """The runner of a node's flows; if messages are recorded, it reports what the flows wait for."""
-    told = getattr(node, "waited", None)
-    return Flows(ended) if told is None else WatchedFlows(ended, told, node.monotonic_ns)
+    on_waited = getattr(node, "waited", None)
+    return Flows(ended) if on_waited is None else WatchedFlows(ended, on_waited, node.monotonic_ns)
 
 
 def function_of(method: Callable[..., Any]) -> Function:
-    """What a method answers. One that takes something else may be a timer's handler; it is a mistake only if asked."""
+    """The `Function` of a method. One with other arguments may be a timer's handler, so it fails only if called."""
     code = method.__code__
     takes, needs = code.co_argcount, code.co_argcount - len(method.__defaults__ or ())
     if needs <= 3 and (takes >= 2 or code.co_flags & CO_VARARGS):
@@ -234,7 +234,7 @@ def function_of(method: Callable[..., Any]) -> Function:
 
 
 class Misuse(TypeError):
-    """A mistake in a function of a service that shows when it has returned, with the place where it stands."""
+    """A mistake in a service's function that shows outside its body; `place` is the function's source position."""
 
     def __init__(self, message: str, function: Callable[..., Any]) -> None:
         super().__init__(message)

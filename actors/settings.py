@@ -78,5 +78,5 @@ def _units(annotation: Any) -> tuple[Unit, ...]:
 
 
 def file_key(field: str) -> str:
-    """The key in a file for a field's name: without the unit at its end, for the value has one."""
+    """The key in a file for a field: its name without `_ns`, because the value in the file has a unit."""
     return field.removesuffix("_ns")

@@ -1,4 +1,4 @@
-"""Clients that only read in the end, when all that was under way has come to something."""
+"""Clients that only read during the last stretch of a run, so that work in progress can finish."""
 
 from typing import Any, ClassVar
 
@@ -14,16 +14,16 @@ class SettlingWorkload(Workload, frozen=True):
     settle_ns: DurationNs = 0
 
     def settled_call(self, number: int) -> Call:
-        """The read number `number` of that stretch."""
+        """The read with this number in the last stretch."""
         raise NotImplementedError
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
-        return super().problems() + ([("settle_ns", "a time from 0 on")] if self.settle_ns < 0 else [])
+        return super().problems() + ([("settle_ns", "it can't be below 0")] if self.settle_ns < 0 else [])
 
 
 class SettlingClient(Client):
-    """A pool of them. Other workloads run as with any other system."""
+    """A client pool for a `SettlingWorkload`. It runs other workloads as `Client` does."""
 
     volatile: ClassVar = {**Client.volatile, "settled": int}
 
@@ -44,5 +44,5 @@ class SettlingClient(Client):
         return self.node.monotonic_ns() >= self.stop_ns - workload.settle_ns
 
     def settled_number(self) -> int:
-        """The number of this read: no other pool has it."""
+        """The number of this read, unique across all pools."""
         return self.settled * self.settings.pools + self.settings.pool

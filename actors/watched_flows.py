@@ -1,4 +1,4 @@
-"""Flows that tell what they wait for, and where in the code: like a profiler that looks at the stacks of threads."""
+"""Flows that report what they wait for, and where in the code, as a profiler does for threads."""
 
 from collections.abc import Callable
 from inspect import iscoroutine
@@ -7,11 +7,11 @@ from typing import Any, TypeAlias
 from splitbrain.actors.flow import First, Flow, Flows, Named, Promise, Steps
 
 Waited: TypeAlias = Callable[[int, int, str, str, int], None]
-"""Told of each wait that is over: process and serial of the request, what for, where in the code, since when in ns."""
+"""Callback after each wait: the request's process and serial, the wait's label, its place in the code, start in ns."""
 
 
 class WatchedFlows(Flows):
-    """Runs the flows of one node whose messages are recorded. What they do is the same."""
+    """Runs the flows of a node whose messages are recorded. The flows behave as without it."""
 
     __slots__ = ("clock", "told")
 
@@ -27,7 +27,7 @@ class WatchedFlows(Flows):
 
 
 class WatchedSteps:
-    """The steps that answer a request, and how long each `await` takes. Calls are left out: they have own events."""
+    """Wraps the coroutine that answers a request, and reports each wait. Calls are left out: they have own events."""
 
     def __init__(self, steps: Any, request: Any, flows: WatchedFlows) -> None:
         self._steps = steps
@@ -50,7 +50,7 @@ class WatchedSteps:
 
 
 def what_of(promise: Promise) -> str:
-    """What is waited for; "" for the answer to a call."""
+    """The label of a wait; "" for the answer to a call."""
     if isinstance(promise, First):
         return next(filter(None, map(what_of, promise.promises)), "")
     if isinstance(promise, Flow):

@@ -28,7 +28,7 @@ class Phase(Settings, frozen=True):
         """See `Settings.problems`."""
         found = []
         if self.for_ns <= 0:
-            found.append(("for_ns", "a phase must last longer than nothing"))
+            found.append(("for_ns", "a phase's duration must be above 0"))
         if self.rate <= 0:
             found.append(("rate", "a rate must be above 0"))
         return found
@@ -41,7 +41,7 @@ class Retry(Settings, frozen=True):
     after_ns: DurationNs = 500 * MS  # without an answer
     backoff: float = 2.0  # each wait is this many times the one before
     jitter: Share = 0.0  # each wait is longer by up to this share of itself, drawn anew
-    budget: Share | None = None  # retries for each operation that goes well, and 10 at first; without it any number
+    budget: Share | None = None  # retries earned per successful operation, plus 10 at first; else unlimited
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -87,9 +87,9 @@ class Workload(Settings, frozen=True):
         if self.retry_pause_ns <= 0:
             found.append(("retry_pause_ns", "a pause must be above 0"))
         if self.phases and self.rate is not None:
-            found.append(("rate", "the phases say the rate; leave this one out"))
+            found.append(("rate", "the phases set the rate; leave this one out"))
         if self.retry.attempts > 1 and self.retry.after_ns >= self.timeout_ns:
-            found.append(("retry.after_ns", "a client that has given up asks no more; it must be below the time-out"))
+            found.append(("retry.after_ns", "it must be below the time-out, at which a client gives up"))
         return found
 
     @property

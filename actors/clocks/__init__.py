@@ -1,6 +1,6 @@
-"""Clocks for nodes whose wall clocks are wrong: each gives stamps, and says what these promise.
+"""Clocks for nodes whose wall clocks are wrong. Each gives timestamps, and documents their guarantees.
 
-Each is built with the node that it belongs to, so that a service uses one in a line: `HybridClock(self.node)`.
+Read `hybrid.py` first: it defines `Stamp`. Each clock is built from its node: `HybridClock(self.node)`.
 """
 
 from typing import Protocol
@@ -9,10 +9,10 @@ from splitbrain.actors.message import NodeId
 
 
 class TimeOfDay(Protocol):
-    """What stamps are made from: a node, or its `SyncedClock`."""
+    """The time source of stamps: a node, or its `SyncedClock`."""
 
     @property
     def id(self) -> NodeId: ...
 
     def now_ns(self) -> int:
-        """The time since 1970, as far as it is known there."""
+        """The time since 1970 by this source, in ns."""

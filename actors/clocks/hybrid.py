@@ -1,8 +1,8 @@
 """Hybrid logical clocks: stamps that respect cause and effect, and stay near the time of day.
 
-A stamp is a time and a counter. The time is the latest that the node has read on its wall clock or heard from others.
-While that time stands still the counter goes on. So of two events where one can have led to the other, the later one
-has the larger stamp, however wrong the wall clocks are.
+A stamp is a time and a counter. The time is the latest that the node has read on its wall clock or received from
+others. While that time stands still, the counter increases. So if one event can have caused another, the later one has
+the larger stamp, however wrong the wall clocks are.
 
     clock = HybridClock(self.node)
     stamp = clock.tick()  # of a write, or of a message that leaves
@@ -24,33 +24,33 @@ from splitbrain.actors.settings import MS
 
 
 class Stamp(NamedTuple):
-    """When something happened. They compare in the order of their fields, and no two events have the same one."""
+    """The timestamp of an event. Stamps compare field by field, and no two events have the same one."""
 
     time_ns: int  # since 1970
-    counter: int = 0  # goes on while the time stands still
+    counter: int = 0  # increases while the time stands still
     node: NodeId = 0  # the node that gave it
 
 
 class FarAhead(Failed):
-    """A stamp that the own wall clock is too far behind to believe: one of the two clocks is wrong."""
+    """A received stamp is too far ahead of the local wall clock: one of the two clocks is wrong."""
 
 
 class HybridClock(msgspec.Struct):
     """The clock of one node. It never goes back while the node runs.
 
-    A crash forgets it. Who keeps stamps on disk gives the largest of them as `latest` at the next start.
+    A crash resets it. A service that keeps stamps on disk passes the largest as `latest` at the next start.
     """
 
     node: TimeOfDay
-    most_ahead_ns: int = 500 * MS  # how far a stamp may be ahead of the own wall clock
+    most_ahead_ns: int = 500 * MS  # how far a stamp may be ahead of the local wall clock
     latest: Stamp = Stamp(0)
 
     def tick(self) -> Stamp:
-        """The stamp of what happens now: a write, or a message that leaves."""
+        """The stamp of a local event: a write, or a message that is sent."""
         return self._later_than(self.latest)
 
     def receive(self, stamp: tuple[int, int, NodeId]) -> Stamp:
-        """The stamp of an arrival: later than that of the message, and than all before it.
+        """The stamp of a message's arrival: later than the message's stamp, and than all earlier ones.
 
         Raises FarAhead, and leaves the clock as it was, if the stamp is more than `most_ahead_ns` ahead.
         """

@@ -1,7 +1,7 @@
-"""Clocks that know how wrong they may be: they tell an interval that holds the true time.
+"""Clocks with a known error bound: they return an interval that contains the true time.
 
-A write is stamped with the interval's end, and nobody is told of it before that moment has passed for sure. So each
-write that begins later has a later stamp, on whatever node: stamps are in the order of real time. The price is that
+A write is stamped with the interval's end, and is not acknowledged or visible until that moment has certainly passed.
+So each write that begins later has a later stamp, on any node: stamps are in the order of real time. The cost is that
 wait, of about twice the error.
 
     clock = IntervalClock(self.node, most_off_ns=7_000_000)
@@ -20,7 +20,7 @@ from splitbrain.actors.clocks.hybrid import Stamp
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Node
 
-LOOK_AGAIN_NS = 100_000  # a clock that stands still would else be looked at without end
+LOOK_AGAIN_NS = 100_000  # the shortest sleep; else a frozen clock would be polled in a busy loop
 
 
 class Interval(NamedTuple):
@@ -31,7 +31,7 @@ class Interval(NamedTuple):
 
 
 class IntervalClock:
-    """The wall clock of a node that is never off by more than `most_off_ns`. If it is, nothing of this holds."""
+    """The wall clock of a node that is never off by more than `most_off_ns`. If it is, the guarantees fail."""
 
     def __init__(self, node: Node, most_off_ns: int) -> None:
         self.node = node
@@ -43,17 +43,17 @@ class IntervalClock:
         return self.node.id
 
     def now(self) -> Interval:
-        """When it is now."""
+        """The interval that contains the current time."""
         now_ns = self.node.now_ns()
         return Interval(now_ns - self.most_off_ns, now_ns + self.most_off_ns)
 
     def tick(self) -> Stamp:
-        """The stamp of what happens now. It is not in the past on any right clock."""
+        """The stamp of a local event. It is not in the past on any correct clock."""
         self.latest = Stamp(max(self.now().latest_ns, self.latest.time_ns + 1), 0, self.node.id)
         return self.latest
 
     async def pass_by(self, stamp: Stamp, sleep: Callable[[int], Awaitable[None]]) -> None:
-        """Commit wait: return once a stamp is in the past on every right clock.
+        """Commit wait: return once a stamp is in the past on every correct clock.
 
         Args:
             sleep: `Service.sleep`.

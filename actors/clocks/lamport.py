@@ -1,7 +1,8 @@
 """Lamport's clock: a counter that respects cause and effect, and knows nothing of the time of day.
 
-A node counts its events. With each message goes the count, and who receives a larger one goes on from there. So of two
-events where one can have led to the other, the later one has the larger stamp. Of two others the stamps tell nothing.
+A node counts its events. Each message carries the count, and a receiver with a smaller count continues from the
+message's. So if one event can have caused another, the later one has the larger stamp. The stamps of concurrent events
+say nothing about their order.
 
 It is a `HybridClock` whose wall clocks all stand still.
 
@@ -18,24 +19,24 @@ from splitbrain.actors.node import Node
 
 
 class Count(NamedTuple):
-    """Which event it was. They compare in the order of their fields, and no two events have the same one."""
+    """The Lamport stamp of an event. Stamps compare field by field, and no two events have the same one."""
 
     number: int
     node: NodeId
 
 
 class LamportClock(msgspec.Struct):
-    """The clock of one node. A crash forgets it: who keeps stamps on disk gives the largest `number` at the start."""
+    """The clock of one node. A crash resets it: pass the largest stored stamp's `number` at the next start."""
 
     node: Node
     number: int = 0
 
     def tick(self) -> Count:
-        """The stamp of what happens now: a write, or a message that leaves."""
+        """The stamp of a local event: a write, or a message that is sent."""
         self.number += 1
         return Count(self.number, self.node.id)
 
     def receive(self, stamp: tuple[int, NodeId]) -> Count:
-        """The stamp of an arrival: later than that of the message, and than all before it."""
+        """The stamp of a message's arrival: later than the message's stamp, and than all earlier ones."""
         self.number = max(self.number, stamp[0])
         return self.tick()

@@ -1,14 +1,14 @@
 """Clocks that are set by a time server, in the manner of NTP, and know by how much they may be off.
 
-A node asks the server for the time, and notes when the question left and the answer came. It can't know how long each
-way took, and takes both for alike. So half of what one way takes longer becomes an error of the clock, which nobody
-notices. But it is never more than half of the round trip: that bound is known.
+A node asks the server for the time, and notes when the request left and the answer came. It can't measure each
+direction, and assumes that both take equally long. So half of their difference becomes an undetected error of the
+clock. That error has a known bound: half of the round trip.
 
     self.time = SyncedClock(self.node)
     self.spawn(self.time.follow(self, "time"))  # the name of the service that has the time
 
-Of the last answers the one with the smallest bound counts: a quick one, until it is old. The clock is led to the right
-time slowly. It never goes back.
+Of the last answers, the one with the smallest bound is used: a quick one, until it is old. The clock is slewed to the
+right time, and never goes back.
 
 Source: RFC 5905, "Network Time Protocol version 4", 2010: offset and delay in section 8, the filter in section 10. NTP
 also learns how fast the node's clock runs, and compares several servers; this clock does neither.
@@ -25,13 +25,13 @@ from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS, SECOND
 
 MILLION = 1_000_000
-ANSWERS = 8  # that are kept
+ANSWERS = 8  # answers that are kept
 SLEW_PPM = 83_333  # how much faster or slower a clock runs until it is right: the default of the NTP client chrony
 JUMP_NS = 128 * MS  # a clock that is behind by more is set at once, as the reference client of NTP does
 
 
 class Answer(NamedTuple):
-    """What a node learnt from asking a time server once."""
+    """The result of one request to a time server."""
 
     ahead_ns: int  # how far the server's time was ahead of the node's monotonic clock
     trip_ns: int  # there and back
@@ -39,7 +39,7 @@ class Answer(NamedTuple):
 
     def most_off_ns(self, now_ns: int, drift_ppm: int) -> int:
         """The largest error of the time by this answer."""
-        passed_ns = now_ns - self.asked_ns  # a clock that is slow has seen less than that
+        passed_ns = now_ns - self.asked_ns  # a slow clock measures less than the true time
         return self.trip_ns // 2 + passed_ns * drift_ppm // (MILLION - drift_ppm) + 2  # and fractions of a ns
 
 
@@ -52,15 +52,15 @@ def answer_of(asked_ns: int, received_ns: int, answered_ns: int, heard_ns: int) 
 class SyncedClock(IntervalClock):
     """A node's clock that follows a time server. Faults of the node's wall clock do not reach it.
 
-    Its intervals hold the true time if the server's clock is right, and the node's monotonic clock runs at its rate but
-    for `drift_ppm`. Spanner takes 200 for that.
+    Its intervals contain the true time if the server's clock is right, and the node's monotonic clock drifts by at most
+    `drift_ppm`. Spanner assumes 200.
     """
 
     def __init__(self, node: Node, drift_ppm: int = 200) -> None:
         super().__init__(node, 0)
         self.drift_ppm = drift_ppm
         self.answers: deque[Answer] = deque(maxlen=ANSWERS)
-        self.read_ns = node.monotonic_ns()  # when the time was told last
+        self.read_ns = node.monotonic_ns()  # when `now_ns` was last called
         self.ahead_ns = node.now_ns() - self.read_ns  # how far it was ahead of the monotonic clock then
 
     async def follow(self, service: Service, server: str, every_ns: int = SECOND) -> None:
@@ -94,7 +94,7 @@ class SyncedClock(IntervalClock):
         return now_ns + self.ahead_ns
 
     def correction_ns(self, missing_ns: int, passed_ns: int) -> int:
-        """How much of what is missing to the right time to add, when so much time has passed."""
+        """The part of the error `missing_ns` to correct after `passed_ns`: slewed, unless far behind."""
         if missing_ns > JUMP_NS:
             return missing_ns
         most_ns = passed_ns * SLEW_PPM // MILLION

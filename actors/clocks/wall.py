@@ -1,4 +1,4 @@
-"""The wall clock as it is: stamps that promise nothing. Other clocks of this package are there to replace it."""
+"""The plain wall clock: stamps without guarantees. The other clocks of this package replace it."""
 
 import msgspec
 
@@ -12,5 +12,5 @@ class WallClock(msgspec.Struct):
     node: TimeOfDay
 
     def tick(self) -> Stamp:
-        """The stamp of what happens now."""
+        """The stamp of a local event."""
         return Stamp(self.node.now_ns(), 0, self.node.id)

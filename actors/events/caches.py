@@ -1,16 +1,16 @@
-"""Events of a cache's readers: whom they ask when a value is not fresh."""
+"""Events of a cache's readers: what they do when a value is not fresh."""
 
 from splitbrain.actors.message import Event
 
 
 class Refill(Event, frozen=True):
-    """A reader asks the database for a value, to put it in the place of another one in the cache."""
+    """A reader asks the database for a value, to replace the one in the cache."""
 
     key: str
-    replaces: int  # that other one's version
+    replaces: int  # the version of the cached value
 
 
 class StaleAnswer(Event, frozen=True):
-    """A reader takes a value whose lifetime is over."""
+    """A reader uses an expired value."""
 
     key: str

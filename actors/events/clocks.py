@@ -4,6 +4,6 @@ from splitbrain.actors.message import Event
 
 
 class Stamped(Event, frozen=True):
-    """A write has got its stamp."""
+    """A write was given its stamp."""
 
     time_ns: int  # the stamp's, since 1970

@@ -4,7 +4,7 @@ from splitbrain.actors.message import Event
 
 
 class Promised(Event, frozen=True):
-    """A participant can't go back any more, and waits for the coordinator's decision."""
+    """A participant has prepared, can no longer abort by itself, and waits for the coordinator's decision."""
 
     transaction: str
 
@@ -23,7 +23,7 @@ class TakenBack(Event, frozen=True):
 
 
 class OrderKept(Event, frozen=True):
-    """An order is on the disk, and others are to hear of it."""
+    """An order is on disk, and its event is to be published to other services."""
 
     key: str
 

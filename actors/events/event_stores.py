@@ -1,4 +1,4 @@
-"""Events of event stores, and of those who make something of what is stored."""
+"""Events of event stores, and of the read models and services that use them."""
 
 from splitbrain.actors.message import Event
 
@@ -18,7 +18,7 @@ class EventsShown(Event, frozen=True):
 
 
 class ModelReplaced(Event, frozen=True):
-    """A read model that was built from all old events answers from now on, in place of another one."""
+    """A read model that was rebuilt from all old events answers from now on, in place of another one."""
 
     model: str
     position: int
@@ -26,7 +26,7 @@ class ModelReplaced(Event, frozen=True):
 
 
 class Replayed(Event, frozen=True):
-    """A service has read what a stream has come to: from a snapshot, if there is one, and the events behind it."""
+    """A service has rebuilt a stream's state, from a snapshot if there is one, and the events after it."""
 
     stream: str
     events: int

@@ -1,4 +1,4 @@
-"""Events of servers that hold many groups: in which one something happened."""
+"""Events of servers that hold many groups. Each names the group in which it happened."""
 
 from typing import TypeAlias
 

@@ -9,6 +9,6 @@ class SlowQuery(Event, frozen=True):
     function: str
     key: str
     took_ns: int
-    locked_ns: int  # waited for the lock on its row
-    read_ns: int  # waited for the disk
-    rows: int  # that it looked at
+    locked_ns: int  # time waiting for the lock on its row
+    read_ns: int  # time waiting for the disk
+    rows: int  # rows examined

@@ -17,7 +17,7 @@ class CaughtUp(Event, frozen=True):
 
 
 class RegionMarked(Event, frozen=True):
-    """What the emitting directory takes a region for from now on: ready, behind or down."""
+    """The state that the emitting directory assumes for a region from now on: ready, behind or down."""
 
     region: str
     state: str

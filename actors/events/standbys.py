@@ -4,7 +4,7 @@ from splitbrain.actors.message import Event
 
 
 class Promoted(Event, frozen=True):
-    """The emitting server is the primary from now on; its log has the earlier ones' up to this position."""
+    """The emitting server is the primary from now on; its log holds earlier primaries' up to this position."""
 
     term: int
     position: int

@@ -4,7 +4,7 @@ from splitbrain.actors.message import Event
 
 
 class RowsWritten(Event, frozen=True):
-    """Rows were added, and what went to the disk for that."""
+    """Rows were added: their size, and the bytes written to disk for them."""
 
     row_bytes: int
     disk_bytes: int

@@ -4,7 +4,7 @@ from splitbrain.actors.message import Event
 
 
 class Rebalanced(Event, frozen=True):
-    """A member of a group came or went, and its partitions are dealt anew."""
+    """A member joined or left a group, and the group's partitions are reassigned."""
 
     group: str
     generation: int
@@ -12,7 +12,7 @@ class Rebalanced(Event, frozen=True):
 
 
 class Evicted(Event, frozen=True):
-    """A consumer is out of its group: it was silent, or did not ask for records in time."""
+    """A consumer was removed from its group: it was silent, or did not poll in time."""
 
     group: str
     member: str
@@ -20,16 +20,16 @@ class Evicted(Event, frozen=True):
 
 
 class Lagged(Event, frozen=True):
-    """A consumer has committed what it read of a partition, and is so far behind now: more than before, or less."""
+    """A consumer has committed its offset in a partition, and its lag has changed."""
 
     group: str
     partition: int
-    records: int  # that it was behind
+    records: int  # the lag
 
 
 class Missed(Event, frozen=True):
-    """What a consumer was to read next had been removed from the log: it reads on elsewhere."""
+    """The records that a consumer was to read next were removed from the log, so it continues at another offset."""
 
     group: str
     partition: int
-    records: int  # offsets that it passes by; 0 if it goes back
+    records: int  # offsets that it skips; 0 if it goes back

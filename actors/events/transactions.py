@@ -4,7 +4,7 @@ from splitbrain.actors.message import Event
 
 
 class TriedAgain(Event, frozen=True):
-    """A client process begins a transaction anew that the store has aborted."""
+    """A client process retries a transaction that the store has aborted."""
 
     process: int
     attempt: int  # 2 for the first time

@@ -1,13 +1,13 @@
-"""Replicated data types: values that replicas change by themselves, and that merge without a conflict.
+"""Replicated data types (CRDTs): values that replicas change independently, and that merge without a conflict.
 
-Each is a frozen value with a `join`, which is commutative, associative and idempotent: changes may come late, twice and
-in any order. An operation returns a change, which is a value of the same type that holds nothing but the news. Joined
+Each is a frozen value with a `join`, which is commutative, associative and idempotent: changes may arrive late, twice
+and in any order. An operation returns a change (a delta): a value of the same type that holds only what is new. Joined
 to the old value it gives the new one, and a replica may send either of them to the others.
 
-The stamp of a change says when it was made, and by whom. A replica's number is its own for ever, and it must never
-forget a change that it has told of.
+The stamp of a change has its time and its replica. A replica's number is never reused, and a replica must never forget
+a change that it has sent.
 
-To add one: its file here, and its line in TYPES and TypeName.
+Read `counter.py` first, then `dotted.py`. To add one: its file here, and its line in TYPES and TypeName.
 """
 
 from typing import ClassVar, Literal, Protocol, Self, TypeAlias
@@ -24,25 +24,25 @@ from splitbrain.actors.replicated_types.text import Text
 
 
 class Replicated(Protocol):
-    """What every one of them is."""
+    """The interface of every replicated type."""
 
     operations: ClassVar[tuple[str, ...]]
-    """Methods that take a stamp and a value, and return the change. Raise ValueError for what they can't take."""
+    """Methods that take a stamp and a value, and return the change. They raise ValueError for an invalid value."""
 
     @property
     def value(self) -> Value:
-        """What people see of it."""
+        """The value that users see."""
 
     @property
     def entries(self) -> int:
-        """How many events it keeps track of, to be merged."""
+        """How many events it tracks for merging."""
 
     def join(self, other: Self) -> Self:
-        """All that either knows."""
+        """Merge two values."""
 
 
 State: TypeAlias = Counter | AddWinsSet | RemoveWinsSet | Map | LastWriter | MultiValue | Text
-"""As a message holds them."""
+"""The union of these types, for fields of messages."""
 
 TypeName: TypeAlias = Literal["counter", "add-wins-set", "remove-wins-set", "map", "last-writer", "multi-value", "text"]
 
@@ -58,5 +58,5 @@ TYPES: dict[TypeName, type[State]] = {
 
 
 def overhead_bytes(state: State) -> int:
-    """The size of what a value needs to be merged: all of it, encoded, but what people see."""
+    """The size of a value's metadata for merging: its encoded size, less that of the value that users see."""
     return len(order(state)) - len(order(state.value))

@@ -1,6 +1,6 @@
-"""A set in which an element stays that one replica adds while another removes it.
+"""A set in which an add wins over a concurrent remove of the same element.
 
-A remove takes away the adds that its replica knew, so that one it had not heard of survives.
+A remove cancels only the adds that its replica knew, so a concurrent add survives.
 
 Source: Shapiro and others 2011 (OR-Set), without its tombstones as in Almeida and others 2018.
 """
@@ -14,7 +14,7 @@ from splitbrain.actors.versions.vector import Dot
 
 
 class AddWinsSet(Dotted, frozen=True):
-    """Elements, each under the adds that are not removed."""
+    """Elements, each with the dots of its adds that are not removed."""
 
     operations: ClassVar = ("add", "remove")
 
@@ -25,14 +25,14 @@ class AddWinsSet(Dotted, frozen=True):
         return tuple(elements[key] for key in sorted(elements))
 
     def adds_of(self, element: Value) -> list[Dot]:
-        """The events that put an element there."""
+        """The events that added an element."""
         wanted = order(element)
         return [dot for dot, other in self.there if order(other) == wanted]
 
     def add(self, at: Stamp, element: Value) -> "AddWinsSet":
-        """Put an element there; one event is enough for it, so this one takes the place of those before."""
+        """Add an element. One event is enough, so this one replaces the element's earlier adds."""
         return self.replaced(at.node, self.adds_of(element), element)
 
     def remove(self, at: Stamp, element: Value) -> "AddWinsSet":
-        """Take away what is known of an element."""
+        """Remove the known adds of an element."""
         return self.replaced(at.node, self.adds_of(element))

@@ -1,7 +1,7 @@
 """A counter: each replica counts by itself, and the value is the sum.
 
-Of each replica the larger figures are the later ones, for they only grow. That is why what was taken away is counted
-beside what was added, and not subtracted.
+A replica's totals only grow, so the larger one is the later one. That is why decrements are counted separately from
+increments, and not subtracted.
 
 Source: Shapiro, Preguiça, Baquero, Zawirski, "A comprehensive study of convergent and commutative replicated data
 types", 2011 (PN-Counter).
@@ -31,7 +31,7 @@ class Counter(Message, frozen=True):
         return len(self.rows)
 
     def join(self, other: "Counter") -> "Counter":
-        """All that either knows."""
+        """Merge two counters."""
         rows = {replica: (added, taken) for replica, added, taken in self.rows}
         for replica, added, taken in other.rows:
             known = rows.get(replica, (0, 0))

@@ -1,8 +1,7 @@
-"""What sets, registers and maps have in common: things that are there, each under the event that put it there.
+"""The common base of sets, registers and maps: items, each tagged with the event that added it.
 
-An event is a dot: the n-th of its replica. Whoever knows an event whose thing he does not have knows that it was
-removed; whoever has never heard of it is yet to get it. That alone decides how two replicas merge, without a
-tombstone.
+An event is a dot: the n-th of its replica. If a replica knows an event but lacks its item, the item was removed. If it
+does not know the event, the item has not arrived yet. That is enough to merge two replicas without tombstones.
 
 Source: Almeida, Shoker, Baquero, "Delta state replicated data types", 2018 (causal CRDTs).
 """
@@ -21,18 +20,18 @@ order = msgspec.msgpack.Encoder().encode
 
 
 class Dotted(Message, frozen=True):
-    """Things sorted by their dots, and all events that are known."""
+    """Items sorted by their dots, and all known events."""
 
     there: tuple[tuple[Dot, Value], ...] = ()
     known: Context = NOTHING_SEEN
 
     @property
     def entries(self) -> int:
-        """How many events it keeps track of: its size without the things."""
+        """How many events it tracks: its size without the items."""
         return len(self.known.vector) + len(self.known.dots) + len(self.there)
 
     def join(self, other: Self) -> Self:
-        """Keep what both have, and what one has and the other has never heard of."""
+        """Keep the items that both have, and those that one has and whose event the other does not know."""
         mine, theirs = dict(self.there), dict(other.there)
         gone, known = other.known.among(mine) - theirs.keys(), self.known.among(theirs)
         kept = [one for one in self.there if one[0] not in gone]
@@ -40,10 +39,10 @@ class Dotted(Message, frozen=True):
         return type(self)(tuple(sorted(kept, key=itemgetter(0))), self.known.join(other.known))
 
     def replaced(self, replica: int, old: Iterable[Dot], *new: Any) -> Self:
-        """The change that puts new things in the place of old ones.
+        """The change that replaces old items by new ones.
 
-        It knows these events alone. If it leaves nothing else there, it knows all: then it may overtake those that it
-        builds on, and what these had replaced goes as well.
+        The change knows only these events. But if it replaces every item, it knows all events: then it may overtake the
+        changes that it builds on, and the items that those replaced are removed as well.
         """
         ahead = [n for actor, n in self.known.dots if actor == replica]
         last = max([counter(self.known.vector, replica), *ahead])

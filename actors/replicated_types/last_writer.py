@@ -1,4 +1,4 @@
-"""A register that keeps the value with the latest stamp, and forgets the other one without a word.
+"""A register that keeps the value with the latest stamp, and silently drops the other one.
 
 Source: Shapiro and others 2011 (LWW-Register).
 """
@@ -27,5 +27,5 @@ class LastWriter(Message, frozen=True):
         return self if self.stamp >= other.stamp else other
 
     def write(self, at: Stamp, value: Value) -> "LastWriter":
-        """Write a value. If the clock is behind what is there, it is lost at once."""
+        """Write a value. It is lost at once if its stamp is older than the stored one."""
         return LastWriter(at, value)

@@ -1,9 +1,9 @@
 """A map from names to sets, registers and maps.
 
-All that stands under a name belongs to the map's own events. So a removed name goes with all that its replica knew of
-it, and comes back with what another one changed there meanwhile. A counter can't stand in it: its figures are no
-events, and after a remove nobody could tell which of them are gone (Baquero, Almeida, Lerche, "The problem with
-embedded CRDT counters and a solution", 2016).
+The values under all names share the map's events. So a remove drops all that its replica knew under the name, and the
+name comes back with the concurrent changes of other replicas. A map can't hold a counter: its totals are not events, so
+after a remove it is unknown which of them are gone (Baquero, Almeida, Lerche, "The problem with embedded CRDT counters
+and a solution", 2016).
 
 Source: Almeida and others 2018 (a map of causal CRDTs).
 """
@@ -20,12 +20,12 @@ from splitbrain.actors.versions.vector import NOTHING_SEEN, Dot
 
 
 class Map(Dotted, frozen=True):
-    """Triples of a name, the type of what stands there, and a thing of that type. A name has a place for each type."""
+    """Triples of a name, a type, and an item of that type. A name has a separate value for each type."""
 
     operations: ClassVar = ("change", "remove")
 
     def things(self) -> Iterator[tuple[Dot, str, str, Value]]:
-        """All things with their names and types."""
+        """All items with their dots, names and types."""
         there: Any = self.there
         return ((dot, *triple) for dot, triple in there)
 
@@ -36,12 +36,12 @@ class Map(Dotted, frozen=True):
         return tuple((name, self.at(name, kind).value) for name, kind in places)
 
     def at(self, name: str, kind: Any) -> Any:
-        """What stands under a name, as a value of its own type."""
+        """The value of this type under a name."""
         things = tuple((dot, thing) for dot, *place, thing in self.things() if place == [name, kind])
         return PARTS[kind](things, self.known)
 
     def change(self, at: Stamp, given: Value) -> "Map":
-        """Change what stands under a name: (name, type, operation, its value). Raises ValueError."""
+        """Change the value under a name: (name, type, operation, its value). Raises ValueError."""
         if not isinstance(given, tuple) or len(given) != 4:
             raise ValueError(f"a change in a map is (name, type, operation, value), and not {given!r}")
         place: Any = given
@@ -55,7 +55,7 @@ class Map(Dotted, frozen=True):
         return Map(there, with_events(NOTHING_SEEN, events))
 
     def remove(self, at: Stamp, name: Value) -> "Map":
-        """Take away what is known under a name."""
+        """Remove all known items under a name."""
         return self.replaced(at.node, [dot for dot, other, *_ in self.things() if order(other) == order(name)])
 
 

@@ -1,7 +1,7 @@
-"""A register that keeps all values that were written at the same time: siblings.
+"""A register that keeps all concurrently written values, as siblings.
 
-Two writes are concurrent if neither replica knew the other's. Stamps don't decide that; they only put siblings in
-order, for those who want the last one.
+Two writes are concurrent if neither replica knew the other's. Stamps don't decide that; they only order the siblings,
+for readers that want the last one.
 
 Source: Shapiro and others 2011 (MV-Register), by the events of Almeida and others 2018.
 """
@@ -28,13 +28,13 @@ class MultiValue(Dotted, frozen=True):
 
     @property
     def value(self) -> tuple[Value, ...]:
-        """All siblings; one value if nobody wrote at the same time."""
+        """All siblings; one value if there were no concurrent writes."""
         return tuple(value for _, value in self.siblings)
 
     def write(self, at: Stamp, value: Value) -> "MultiValue":
-        """Write a value in the place of all that are there."""
+        """Write a value that replaces all siblings."""
         return self.write_over(at, (dot for dot, _ in self.there), value)
 
     def write_over(self, at: Stamp, old: Iterable[Dot], *values: Value) -> "MultiValue":
-        """Write values in the place of some siblings."""
+        """Write values that replace some siblings."""
         return self.replaced(at.node, old, *((at, value) for value in values))

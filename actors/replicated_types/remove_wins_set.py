@@ -1,6 +1,6 @@
-"""A set in which an element goes that one replica removes while another adds it: for permissions, say.
+"""A set in which a remove wins over a concurrent add of the same element: for permissions, say.
 
-A remove is a thing of its own that stays until an add has seen it.
+A remove is stored as an item of its own, until an add that has seen it replaces it.
 
 Source: Almeida and others 2018 (remove-wins set).
 """
@@ -20,7 +20,7 @@ class RemoveWinsSet(Dotted, frozen=True):
 
     @property
     def value(self) -> tuple[Value, ...]:
-        """The elements that somebody added and nobody removed meanwhile, sorted."""
+        """The elements that were added, and not removed later or concurrently, sorted."""
         pairs: Any = [pair for _, pair in self.there]
         removed = {order(element) for element, added in pairs if not added}
         elements = {order(element): element for element, _ in pairs}
@@ -32,9 +32,9 @@ class RemoveWinsSet(Dotted, frozen=True):
         return [dot for dot, (other, _) in pairs if order(other) == order(element)]
 
     def add(self, at: Stamp, element: Value) -> "RemoveWinsSet":
-        """Put an element there, whatever was known of it."""
+        """Add an element, replacing its known adds and removes."""
         return self.replaced(at.node, self.events_of(element), (element, True))
 
     def remove(self, at: Stamp, element: Value) -> "RemoveWinsSet":
-        """Take an element away, and all adds that are made meanwhile."""
+        """Remove an element; this also cancels concurrent adds."""
         return self.replaced(at.node, self.events_of(element), (element, False))

@@ -1,7 +1,7 @@
-"""A text that several people write at once: each letter hangs on the one that it was typed beside, as in a tree.
+"""A text that several people edit at once. Letters form a tree: each is a child of the one it was typed beside.
 
-So what one of them types in a row stays together, however much others type at the same place. A removed letter keeps
-its place, for others may be typing beside it.
+So a run of letters from one writer stays together, whatever others type at the same place. A removed letter keeps its
+place, because others may be typing beside it.
 
 Source: Weidner, Kleppmann, "The art of the Fugue: minimizing interleaving in collaborative text editing", 2023.
 """
@@ -14,7 +14,7 @@ from splitbrain.actors.message import Message, Value
 from splitbrain.actors.versions.vector import Dot
 
 BEGIN: Dot = (-1, 0)
-"""What the first letter is typed beside."""
+"""The root: the parent of the first letter."""
 
 
 class Letter(Message, frozen=True):
@@ -22,12 +22,12 @@ class Letter(Message, frozen=True):
 
     dot: Dot
     beside: Dot
-    right: bool  # on that side of it
+    right: bool  # whether it is on the right of `beside`
     text: str | None  # None: it was removed
 
 
 class Text(Message, frozen=True):
-    """All letters that ever were, sorted by their dots."""
+    """All letters ever typed, removed ones included, sorted by their dots."""
 
     operations: ClassVar = ("insert", "remove")
 
@@ -35,16 +35,16 @@ class Text(Message, frozen=True):
 
     @property
     def value(self) -> str:
-        """The letters that are there, in order."""
+        """The letters that are not removed, in order."""
         return "".join(letter.text for letter in self.in_order() if letter.text is not None)
 
     @property
     def entries(self) -> int:
-        """How many letters there ever were."""
+        """How many letters were ever typed."""
         return len(self.letters)
 
     def join(self, other: "Text") -> "Text":
-        """All letters of both; who has removed one is right."""
+        """All letters of both; a letter that either has removed is removed."""
         letters = {letter.dot: letter for letter in self.letters}
         for letter in other.letters:
             if letter.dot not in letters or letter.text is None:
@@ -52,7 +52,7 @@ class Text(Message, frozen=True):
         return Text(tuple(letters[dot] for dot in sorted(letters)))
 
     def in_order(self) -> list[Letter]:
-        """All letters as they are read: those on its left before each one, and those on its right behind it."""
+        """All letters in reading order: a letter's left children, the letter, then its right children."""
         beside: dict[tuple[Dot, bool], list[Letter]] = defaultdict(list)
         for letter in self.letters:
             beside[letter.beside, letter.right].append(letter)
@@ -71,7 +71,7 @@ class Text(Message, frozen=True):
     def insert(self, at: Stamp, given: Value) -> "Text":
         """Type a text: (place, text), where place 0 is the beginning; beyond the end is the end. Raises ValueError."""
         if not isinstance(given, tuple) or len(given) != 2:
-            raise ValueError(f"who types says (place, text), and not {given!r}")
+            raise ValueError(f"an insert takes (place, text), and not {given!r}")
         place, text = given
         if type(place) is not int or place < 0 or not isinstance(text, str):
             raise ValueError(f"{text!r} can't be typed at {place!r}")

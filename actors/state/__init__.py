@@ -1,1 +1,4 @@
-"""What protocols are built of, without a node: logs, quorums, configurations, rings, trees, detectors."""
+"""Data structures for protocols, which need no node: logs, quorums, configurations, rings, trees, detectors.
+
+Each file stands alone. For Raft, read `log.py` and `machine.py` first; for the Dynamo-style store, `ring.py`.
+"""

@@ -70,9 +70,10 @@ def overlap(one: Configuration, other: Configuration) -> bool:
 
 
 def majorities_overlap(one: tuple[NodeId, ...], other: tuple[NodeId, ...]) -> bool:
-    """Whether each majority of one set shares a node with each of the other: both together need more than they share.
+    """Whether each majority of one set shares a node with each majority of the other.
 
-    A majority needs common nodes only as far as its own other nodes are too few.
+    They do if the two majorities together need more common nodes than there are. A majority needs common nodes only as
+    far as its set's other nodes are too few.
     """
     common = len(set(one) & set(other))
     needed = (majority(len(half)) - (len(half) - common) for half in (one, other))

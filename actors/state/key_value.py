@@ -15,7 +15,7 @@ from splitbrain.actors.state.machine import StateMachine
 from splitbrain.actors.state.snapshot import Item, KeptExpired, KeptSession, KeptValue
 
 NO_PAYLOAD = "none"
-"""The function of a command of which a server knows the name alone, as Raft's witnesses do."""
+"""The function of a command of which a server knows only the identity, as Raft's witnesses do."""
 
 Session: TypeAlias = tuple[int, Answer, int]
 """A client process's last serial, its answer, and the last entry of the log that used the session."""

@@ -114,7 +114,7 @@ class Log:
     def start_of_term(self, index: int) -> int:
         """The index of the first entry here with the same term as the one at `index`."""
         term, place, entries = self.term_at(index), index - self.start - 1, self.entries
-        while place > 0 and entries[place - 1].term == term:  # of a long log it passes tens of thousands
+        while place > 0 and entries[place - 1].term == term:  # in a long log this passes tens of thousands
             place -= 1
         return self.start + 1 + place
 

@@ -1,7 +1,7 @@
-"""What a replicated log works on: a deterministic state machine.
+"""The deterministic state machine to which a replicated log's commands are applied.
 
-Raft hands it the commands that are committed, in their order, on every replica. `Raft(node, settings, machine)` takes
-any; `key_value.py` has the one that it takes by itself.
+Raft passes it the committed commands, in order, on every replica. `Raft(node, settings, machine)` accepts any such
+machine; the default is in `key_value.py`.
 """
 
 from collections.abc import Iterable
@@ -18,10 +18,10 @@ Answer: TypeAlias = tuple[str | None, Value]
 
 
 class StateMachine(msgspec.Struct):
-    """It looks at nothing but its state and the command: no clock, no random number, no order that hashes have."""
+    """A state machine uses only its state and the command: no clock, no random numbers, no order of hashes."""
 
     def apply(self, command: Command, at: int = 0) -> Answer:
-        """Carry out a command, and say what it came to. A command may stand in the log twice.
+        """Carry out a command, and return its answer. The same command may be in the log twice.
 
         Args:
             at: the index of its entry.
@@ -33,7 +33,7 @@ class StateMachine(msgspec.Struct):
         raise NotImplementedError
 
     def load(self, items: Iterable[Item]) -> None:
-        """Set the state to a result of `items`; without any, to what it was at first."""
+        """Set the state to a result of `items`; without items, to the initial state."""
         raise NotImplementedError
 
     def peek(self, key: str) -> Value:

@@ -126,7 +126,7 @@ class Ring:
                 yield member
 
     def _choose(self, partition: Partition) -> list[Member]:
-        """The first N nodes on the ring that the spread over racks or regions allows; N counts more than that."""
+        """The first N nodes on the ring that the spread over racks or regions allows, or else that it skipped."""
         replicas, spread = self.layout.replicas, self.layout.spread
         most = -(-replicas // len(self._regions)) if spread == "regions" else replicas
         chosen: list[Member] = []

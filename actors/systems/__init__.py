@@ -1,7 +1,7 @@
 """The systems that a file can name under `system:`. To add one: its file, and its line in SYSTEMS.
 
-Its class says the rest: see `Actor` for its settings, its events, its clients and what it calls its leader. The
-docstring of its file is what `splitbrain explain` says of it.
+The class declares the rest: see `Actor` for its settings, events, clients and names for its leader. `splitbrain
+explain` prints the docstring of its file.
 """
 
 from splitbrain.actors.lazy_table import LazyTable

@@ -1,8 +1,10 @@
-"""Mechanisms that find the superseded writes of a key, by name. Pure data: a clock holds the siblings of one key.
+"""Version clocks: the mechanisms that find the superseded writes of a key. Read `vector.py` first.
 
-The replica that coordinates a write calls `update`; `sync` merges the clocks of two replicas. All of them keep these
-laws: sync is commutative, associative and idempotent. The experiment `conflict-detection` measures their differences:
-lost writes, writes kept in vain, and size.
+They are pure data: a clock holds the siblings of one key. `MECHANISMS` lists them by name.
+
+The replica that coordinates a write calls `update`; `sync` merges the clocks of two replicas. In all of them `sync` is
+commutative, associative and idempotent. The experiment `conflict-detection` measures their differences: lost writes,
+writes kept needlessly, and size.
 """
 
 from collections.abc import Callable

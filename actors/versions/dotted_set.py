@@ -1,13 +1,13 @@
 """The dotted version vector set: one vector for all siblings of a key.
 
-An entry (actor, n, live) says that the actor's events 1..n are known, and that of the last of them, as many as `live`
-is long, those with a content are siblings; all others are superseded. So a sibling costs no vector of its own.
+An entry (actor, n, live) means that the actor's events 1..n are known. `live` covers the last `len(live)` of them:
+those with a content are siblings. All other events are superseded. So a sibling needs no vector of its own.
 
-The paper's set keeps an actor's siblings without a gap, which suits clients that read before each write: their
-contexts are vectors. A client that goes on from its own write knows a dot beyond what it has seen, and may take its
-place while an older sibling stays. Then the entry keeps a hole in that dot's place; and where this replica has not
-heard of the actor's events up to the dot, the dot stands `ahead` until it has. Both go away by themselves. So the
-set has exactly the same information as dotted version vectors.
+The paper's set keeps an actor's siblings without a gap, which suits clients that read before each write: their contexts
+are vectors. A client that continues from its own write knows a dot beyond what it has seen, and may supersede that dot
+while an older sibling stays. The entry then has a hole at that dot. If this replica lacks the actor's events up to the
+dot, the dot is kept in `ahead` until they arrive. Holes and dots ahead disappear with later changes. So the set has
+exactly the same information as dotted version vectors.
 
 Source: Almeida, Baquero, Gonçalves, Preguiça, Fonte, "Scalable and accurate causality tracking for eventually
 consistent stores", 2014, §6 (compact sets); holes and dots ahead as in its §5 (causal contexts with gaps).
@@ -21,7 +21,7 @@ from splitbrain.actors.versions.vector import ActorId, Context, Dot, counter
 
 
 class DottedEntry(Message, frozen=True):
-    """All events of an actor up to n; the newest ones stand in `live`, newest first, None for a superseded one."""
+    """All events of an actor up to n. `live` has the newest ones, newest first, with None for a superseded one."""
 
     actor: ActorId
     n: int
@@ -55,7 +55,7 @@ class DottedSet(Message, frozen=True):
             yield from entry.siblings()
 
     def join(self) -> Context:
-        """See `splitbrain.actors.versions.Clock.join`."""
+        """See `splitbrain.actors.versions.Siblings.join`."""
         return Context(tuple((entry.actor, entry.n) for entry in self.actors), self.ahead)
 
     def known(self, actor: ActorId) -> int:

@@ -26,7 +26,7 @@ class LastWrite(Message, frozen=True):
         return 1 if self.content is not None else 0
 
     def join(self) -> Context:
-        """See `splitbrain.actors.versions.Clock.join`; here the stamp, which later writes ignore."""
+        """See `splitbrain.actors.versions.Siblings.join`; here the stamp, which later writes ignore."""
         return Context(((CLOCK, self.stamp_ns),) if self.stamp_ns else ())
 
     def known(self, _: int) -> int:

@@ -19,7 +19,7 @@ Dot: TypeAlias = tuple[ActorId, int]
 """(actor, counter from 1)"""
 
 Vector: TypeAlias = tuple[Dot, ...]
-"""Sorted by actor, each at most once: all dots of an actor up to its counter. A plain tuple, for it travels a lot."""
+"""Sorted by actor, each at most once: all dots of an actor up to its counter. A plain tuple, since it is often sent."""
 
 EMPTY: Vector = ()
 
@@ -72,7 +72,7 @@ class Context(Message, frozen=True):
         return covers(self.vector, dot) or dot in self.dots
 
     def among(self, events: Iterable[Dot]) -> set[Dot]:
-        """Those of some events that it covers."""
+        """The given events that this context covers."""
         counters, dots = dict(self.vector), self.dots
         return {dot for dot in events if counters.get(dot[0], 0) >= dot[1] or dot in dots}
 
@@ -114,7 +114,7 @@ _decode = msgspec.msgpack.Decoder(Context).decode
 
 
 def token(context: Context) -> bytes:
-    """The context as clients carry it: bytes that mean nothing to them."""
+    """The context as clients carry it: opaque bytes."""
     return _encode(context)
 
 
