@@ -5,9 +5,9 @@ place of its assumption that a silent node is a dead one. Under a partition that
 elects a leader of its own: the split brain that a quorum prevents. The leader serves a key-value store and copies
 writes to the others without waiting, so both sides accept writes.
 
-Whoever knows the last round begins the next one, so that two sides of a partition lead in the same. A server that was
-down does not know the last one, for a leader may have announced itself meanwhile. It begins a series of rounds that no
-other server begins, nor itself in an earlier incarnation.
+A server that knows the last round begins the next one, so two sides of a partition lead in the same round. A server
+that was down does not know the last round, because a leader may have announced itself meanwhile. It begins a new series
+of rounds, which neither another server nor an earlier incarnation of its own begins.
 """
 
 from typing import ClassVar
@@ -21,7 +21,7 @@ from splitbrain.actors.settings import MS, DurationNs, MutantName, Settings
 from splitbrain.actors.state.key_value import KeyValue
 
 SERIES = 1_000_000
-"""Rounds of a series; a decimal number, so that people see it in a round's."""
+"""The rounds in a series; a power of ten, so that the series can be read off a round's number."""
 
 
 class Alive(Message, frozen=True):
@@ -91,9 +91,9 @@ class Bully(Actor):
 
     @classmethod
     def bounds(cls, settings: BullySettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`: its paper's network loses nothing and is never late; a heartbeat or two may be.
+        """See `Actor.bounds`. The paper's network is never lossy or late; here a heartbeat or two may be.
 
-        A question and its answer share the time-out, and the network's own trips and a second such fault need a part.
+        A request and its answer share the time-out, with the network's normal delays and a second such fault.
         """
         slack_ns, why = (settings.timeout_ns - settings.heartbeat_ns) / 4, "a silent node counts as a dead one"
         return tuple(Bound(fault, "time_ns", slack_ns, why) for fault in ("delay", "jitter", "reorder", "slow_fsync"))
@@ -109,7 +109,7 @@ class Bully(Actor):
         self.group: tuple[NodeId, ...] | None = None  # the reachable nodes at the end of the last election
         self.machine = KeyValue()
         self.started_ns = 0
-        self.knows_last = node.incarnation == 0  # whether it was there when the last round was won
+        self.knows_last = node.incarnation == 0  # whether it was up when the last round was won
 
     def start(self) -> None:
         """Wait one time-out for heartbeats, then start an election, in a later round than all known ones."""
@@ -134,7 +134,7 @@ class Bully(Actor):
             self.become_candidate(self.next_round())
 
     def is_listening(self) -> bool:
-        """Whether it started so lately that what was said before may still arrive."""
+        """Whether it started so recently that messages sent before its start may still arrive."""
         return self.node.monotonic_ns() - self.started_ns < self.settings.timeout_ns
 
     def may_have_missed(self) -> bool:
@@ -151,7 +151,7 @@ class Bully(Actor):
         return self.round + 1 if self.knows_last else self.new_series(self.round)
 
     def new_series(self, known: int) -> int:
-        """The first round of a series that this server alone begins, and only once: it saves what it begins."""
+        """The first round of a series that only this server begins, and only once, since it saves its round."""
         servers = len(self.others) + 1
         place = sum(peer < self.node.id for peer in self.others)
         return ((known // SERIES // servers + 1) * servers + place) * SERIES

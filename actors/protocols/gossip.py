@@ -64,7 +64,7 @@ class Gossip(Actor):
         self.draws = node.random("rounds")
         self.version = NOTHING
         self.value: Value = None
-        self.begun = 0  # the count of the last rumour that it started, in all its lives
+        self.begun = 0  # the count of the last rumour that it started, in any incarnation
 
     def start(self) -> None:
         """Begin rounds at a random moment, so that nodes take turns."""

@@ -1,11 +1,11 @@
-"""A Dynamo-style store, a file for each mechanism; `dynamo.py` puts them together to one server.
+"""A Dynamo-style store, with one file for each mechanism. Read `dynamo.py` first, which combines them into a server.
 
 write, read   a coordinator asks the owners of a key, and answers after w or r of them
 hints         writes for an owner that is down
-anti_entropy  replicas compare what they hold
+anti_entropy  replicas compare their data
 tombstones    when a deleted key may be forgotten
 ring_changes  servers join, leave and take over
-swim          who is alive, told by `membership_gossip`; `phi_detector` is the other way to find out
-replica       what one server holds
-client        clients that carry the contexts of what they read
+swim          failure detection, spread by `membership_gossip`; `phi_detector` is the alternative
+replica       the data of one server
+client        clients that carry the causal contexts of their reads
 """

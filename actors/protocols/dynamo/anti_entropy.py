@@ -61,8 +61,8 @@ class AntiEntropy(HintedHandoff):
     def say(self, peer: NodeId, message: Message, keys: int = 0) -> None:
         """Send a message, and count its bytes.
 
-        Not by an old ring: after a pause a node finds questions in its mail from before it was removed. Others have
-        forgotten deletes since, and would take its copies for new.
+        Sends nothing by an outdated ring. After a pause, a node may find requests from before it was removed. The
+        others have collected tombstones since, and would take its copies for new writes.
         """
         if self.knows_ring():
             self.node.send(peer, message)

@@ -59,7 +59,7 @@ class ContextClient(SettlingClient):
         self.planned: dict[int, Call] = {}  # process -> the put that it reads a key for
 
     def next_call(self, slot: Slot) -> Call:
-        """See `Client.next_call`; at the end all is read."""
+        """See `Client.next_call`; with `once`, each put is by a new process, which reads the key first."""
         workload = self.settings.workload
         if not isinstance(workload, ContextWorkload) or not workload.once or self.settles(workload):
             return super().next_call(slot)
@@ -74,7 +74,7 @@ class ContextClient(SettlingClient):
         return Call("get", call.key, None)
 
     def settled_number(self) -> int:
-        """See `SettlingClient.settled_number`; here each pool reads all keys, for its region may see something else."""
+        """See `SettlingClient.settled_number`; here each pool reads all keys, since regions may see different data."""
         return self.settled + self.settings.pool
 
     def value_for(self, slot: Slot, call: Call, key: str) -> Value:
@@ -87,7 +87,7 @@ class ContextClient(SettlingClient):
         return self.sessions.get(process, {}).get(key, UNSEEN)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
-        """See `Caller.request_for`; the context of its process goes along."""
+        """See `Caller.request_for`; the request carries its process's context."""
         assert slot.open is not None
         return self.message_for(slot.open)
 

@@ -99,9 +99,9 @@ class HintedHandoff(Reads):
         self.node.emit(Hinted(owner, 1))
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
-        """See `Replica.on_write_replica`; a server that stood still takes no hint from before.
+        """See `Replica.on_write_replica`; a server that was paused or down takes no hint until it knows the ring.
 
-        Nobody knows how long that has waited in its mail: the value may have been deleted, and that forgotten.
+        The hint may have waited in its inbox for any time: the value may be deleted, and its tombstone collected.
         """
         if write.stands_for is None or self.knows_ring():
             super().on_write_replica(coordinator, write)
@@ -124,7 +124,7 @@ class HintedHandoff(Reads):
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
         """See `RingView.owners_changed`; hints for an owner that loses a partition go to its new owners.
 
-        It would forget what comes late, and with a sloppy quorum hints may be all that has a write.
+        The old owner would drop a hint that comes late, and with a sloppy quorum hints may be a write's only copies.
         """
         super().owners_changed(before)
         self.expire_hints()
@@ -150,9 +150,9 @@ class HintedHandoff(Reads):
         return merged
 
     def readable(self, key: str) -> Clock | None:
-        """See `Reads.readable`: a stand-in answers with what it keeps for others, too.
+        """See `Reads.readable`: a stand-in also answers with its hints.
 
-        What it still has from a time as an owner may have been deleted since, and that forgotten.
+        Data left from its time as an owner is ignored: it may have been deleted since, and the tombstone collected.
         """
         own, hinted = self.clock_of(key) if self.keeps(self.partition(key)) else None, self.hinted(key)
         if own is None or hinted is None:
@@ -160,7 +160,7 @@ class HintedHandoff(Reads):
         return own.sync(hinted)  # type: ignore[arg-type]
 
     def base_of(self, key: str) -> Record:
-        """See `Writes.base_of`: a stand-in goes on from the hints, under an epoch for as long as it has all of them."""
+        """See `Writes.base_of`: a stand-in builds on its hints, and keeps one epoch as long as it has all of them."""
         known = self.readable(key) or self.mechanism.empty
         if self.keeps(self.partition(key)):
             own = self.store.get(key)

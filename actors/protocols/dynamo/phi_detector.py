@@ -55,7 +55,7 @@ class PhiDetector(Swim):
             self.begin_periods("heartbeat")
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
-        """See `Gossip.hear`; with phi-accrual nobody takes another's word for a death: its link alone may be cut."""
+        """See `Gossip.hear`; with phi-accrual, rumours of health are ignored: only the sender's link may be cut."""
         if cast(_Choice, self.settings).detector == "phi":
             rumours = tuple(self.as_seen_here(rumour) for rumour in rumours)
         super().hear(rumours)

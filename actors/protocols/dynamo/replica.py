@@ -72,7 +72,7 @@ class Replica(RingView):
                 self.tell_held(key, self.index(key, record), record.clock)
 
     def restore(self, state: object) -> None:
-        """See `Actor.restore`; what follows from the store is made anew."""
+        """See `Actor.restore`; fingerprints, trees and rings are rebuilt."""
         super().restore(state)  # type: ignore[arg-type]
         held, self.store, self.fingerprints, self.trees = self.store, {}, {}, {}
         for key, record in held.items():
@@ -144,9 +144,9 @@ class Replica(RingView):
         self.node.emit(Held(key, 0, 0, 0, 0))
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
-        """See `RingView.owners_changed`. What is held of a partition that comes to this node is left from earlier.
+        """See `RingView.owners_changed`. Drops leftover data of a partition that this node gains.
 
-        It has missed what became of it, deletes and their collection among that: it is fetched anew from its owners.
+        That data has missed later writes, deletes and collected tombstones, so it is fetched anew from the owners.
         """
         super().owners_changed(before)
         me = self.node.id

@@ -136,7 +136,7 @@ class RingView(PhiDetector):
         return late_ns
 
     def knows_ring(self) -> bool:
-        """Whether this node knows the present ring. If no peer is up to ask, its own has to do."""
+        """Whether this node knows the present ring. If no peer is up to ask, it uses its own."""
         if self.due_ns and self.node.monotonic_ns() - self.due_ns > self.settings.ring_delay_ns:
             return False  # it was paused until now, and asks when its next period begins
         return not self.away or not any(map(self.is_up, self.others))

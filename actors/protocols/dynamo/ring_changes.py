@@ -194,7 +194,7 @@ class RingChanges(Tombstones):
     def sources(self, partition: int) -> list[NodeId]:
         """The owner that loses a partition to this node; if it is down, the others, if they can answer a read.
 
-        Only so no write of a quorum is missed. If too few of them are up, it is again the owner that loses.
+        Only then is no write of a quorum missed. If too few of them are up, the source is still the losing owner.
         """
         before, after = self.ring.owners(partition), self.next_ring.owners(partition)
         losers = [node for node in before if node not in after]

@@ -76,7 +76,7 @@ class DynamoSettings(SwimSettings, frozen=True):
                 found.append((field, f"from 1 to n, which is {self.n}; or a level such as quorum"))
         for field in ("timeout_ns", "handoff_every_ns", "anti_entropy_every_ns", "ring_delay_ns", "hint_lifetime_ns"):
             if getattr(self, field) <= 0:
-                found.append((field, "a time above 0"))
+                found.append((field, "it must be above 0"))
         if self.partitioner == "range" and self.partitions > 26:
             found.append(("partitions", "by first letter there are at most 26"))
         if self.r == "any":
@@ -84,7 +84,7 @@ class DynamoSettings(SwimSettings, frozen=True):
         if self.transfer_bytes_s < 0:
             found.append(("transfer_bytes_s", "bytes a second, or 0 for no limit"))
         if self.spares < 0 or self.leavers < 0:
-            found.append(("spares" if self.spares < 0 else "leavers", "a number of servers from 0 on"))
+            found.append(("spares" if self.spares < 0 else "leavers", "it can't be below 0"))
         return found
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:

@@ -58,9 +58,9 @@ class SwimSettings(Settings, frozen=True):
         if not 0 < self.probe_timeout_ns < self.probe_every_ns:
             found.append(("probe_timeout_ns", "it must be above 0 and shorter than probe_every"))
         if self.indirect < 0:
-            found.append(("indirect", "a number of nodes from 0 on"))
+            found.append(("indirect", "it can't be below 0"))
         if self.suspicion_periods < 1:
-            found.append(("suspicion_periods", "at least 1, or nobody could deny"))
+            found.append(("suspicion_periods", "it must be at least 1, or no suspect could deny"))
         return found
 
 
@@ -167,7 +167,7 @@ class Swim(Gossip):
         if not self.periods % PROBE_DEAD_EVERY:
             dead = sorted(node for node, record in self.records.items() if record.health == DEAD)
             if dead:
-                self.ping(self.choices.choice(dead), 0)  # its answer counts by what it says of itself
+                self.ping(self.choices.choice(dead), 0)  # only the rumours in its answer count
         for _ in range(2):
             while self.order:
                 node = self.order.pop()

@@ -43,7 +43,7 @@ class Tombstones(AntiEntropy):
         self.look_later()
 
     def restore(self, state: Any) -> None:
-        """See `Actor.restore`; a key is deleted since it was, not since now."""
+        """See `Actor.restore`; keys keep their times of deletion."""
         super().restore(state)
         self.deleted_ns = msgspec.convert(state["deleted_ns"], dict[str, int])
 
@@ -61,7 +61,7 @@ class Tombstones(AntiEntropy):
         return super().index(key, record)
 
     def keep(self, key: str, record: Record) -> None:
-        """See `Replica.keep`; the first deleted key is one to look at."""
+        """See `Replica.keep`; the first deleted key starts the collection timer."""
         were_none = not self.deleted_ns
         super().keep(key, record)
         if were_none:

@@ -1,8 +1,8 @@
-"""Many Raft groups over the same servers, each with a range of the keys; `multi_raft.py` is one server.
+"""Many Raft groups over the same servers, each with a range of the keys. Read `multi_raft.py` first: one server.
 
 replica  a server's part of one group: Raft, with a node of its own
-router   which group has a key, and who leads it
-splits   a range that has grown becomes two
-moves    replicas go where there is room
-sleep    groups without work need no heartbeats
+router   finds the group of a key, and its leader
+splits   splits large or busy ranges, and merges small ones
+moves    moves replicas to less loaded servers
+sleep    stops the heartbeats of idle groups
 """

@@ -18,14 +18,14 @@ class Alarms:
     def __init__(self, node: Node) -> None:
         self.node = node
         self.due_ns: dict[Timer, int] = {}
-        self.queue: list[tuple[int, Timer]] = []  # a heap of when to look at which of them
-        self.looks: dict[Timer, int] = {}  # the one entry of the heap that counts
+        self.queue: list[tuple[int, Timer]] = []  # a heap of the times at which to check each timer
+        self.looks: dict[Timer, int] = {}  # the time of each timer's valid heap entry
         self.next_ns: int | None = None  # when the server's timer fires
 
     def set(self, timer: Timer, after_ns: int) -> None:
         """See `Node.set_timer`."""
         due_ns = self.due_ns[timer] = self.node.monotonic_ns() + after_ns
-        if self.looks.get(timer, due_ns + 1) > due_ns:  # else it is looked at in time, and then put off
+        if self.looks.get(timer, due_ns + 1) > due_ns:  # else an earlier check comes, and requeues it
             self._look_at(due_ns, timer)
             if self.next_ns is None or due_ns < self.next_ns:
                 self.next_ns = due_ns
@@ -43,7 +43,7 @@ class Alarms:
             over.append(heappop(self.queue))
         for look_ns, timer in over:
             if self.looks.get(timer) != look_ns:
-                continue  # an earlier look has replaced this one
+                continue  # an earlier entry has replaced this one
             del self.looks[timer]
             due_ns = self.due_ns.get(timer)
             if due_ns is not None and due_ns > now_ns:

@@ -1,4 +1,4 @@
-"""What a group's log is carried out on: a key-value store that holds a range of the keys, and may pass on a part of it.
+"""A group's state machine: a key-value store that holds a range of the keys, and may pass on a part of it.
 
 A range is changed by entries of the log alone, so that all replicas agree on what came before and after:
 
@@ -7,7 +7,7 @@ A range is changed by entries of the log alone, so that all replicas agree on wh
 - *absorb*: that neighbour's log gets the closed range with its values. A copy of this entry changes nothing.
 - *end*: it is taken over, and this group holds nothing any more.
 
-What each client process was told last goes along: a copy of a command may come to the new group.
+Each client process's last answer moves with the range, because a copy of its command may reach the new group.
 """
 
 from collections.abc import Iterable
@@ -32,7 +32,7 @@ HELD = "\0held"
 
 
 class Part(msgspec.Struct, frozen=True):
-    """A range with all that a group has for it."""
+    """A range with all of a group's data for it."""
 
     range: Range
     items: tuple[Item, ...]
@@ -50,7 +50,7 @@ class Held(msgspec.Struct, frozen=True):
 
 
 class RangeMachine(KeyValue):
-    """See above."""
+    """The key-value store of one range. The module's docstring lists the commands that change the range."""
 
     group: int = 0
     first: int = 0
@@ -58,7 +58,7 @@ class RangeMachine(KeyValue):
     version: int = 0
     is_closed: bool = False
     absorbed: tuple[int, ...] = ()  # groups that it has taken over, or inherited from one that had
-    born: list[tuple[int, Part]] = []  # new groups that the replica has yet to begin, each with the index of its split
+    born: list[tuple[int, Part]] = []  # groups that the replica has yet to begin, each with the index of its split
 
     def holds(self, key: str) -> bool:
         """Whether this group answers for a key."""
@@ -66,7 +66,7 @@ class RangeMachine(KeyValue):
 
     @property
     def is_on_offer(self) -> bool:
-        """Whether this group has closed, and does not know yet that another one has all that it holds."""
+        """Whether this group has closed, and does not know yet that another one has taken over its data."""
         return self.is_closed and self.first < self.end
 
     def apply(self, command: Command, at: int = 0) -> Answer:
@@ -112,8 +112,8 @@ class RangeMachine(KeyValue):
 
     def sessions_from_now(self) -> tuple[Item, ...]:
         """The answers to clients, as if the first entry of a log had given them."""
-        told = (item for item in super().items() if not isinstance(item, KeptValue))
-        return tuple(msgspec.structs.replace(item, used=1) if isinstance(item, KeptSession) else item for item in told)
+        kept = (item for item in super().items() if not isinstance(item, KeptValue))
+        return tuple(msgspec.structs.replace(item, used=1) if isinstance(item, KeptSession) else item for item in kept)
 
     def close(self) -> None:
         """Take no further commands."""
@@ -122,7 +122,7 @@ class RangeMachine(KeyValue):
             self.version += 1
 
     def whole(self, members: tuple[NodeId, ...]) -> Part:
-        """All that a closed group has."""
+        """The range and all data of a closed group."""
         return Part(Range(self.group, self.first, self.end, members, self.version), self.part_from(0), self.absorbed)
 
     def absorb(self, text: str, at: int) -> None:
@@ -142,11 +142,11 @@ class RangeMachine(KeyValue):
                         self.sessions[item.process] = item.serial, (item.error, item.value), at
                 case KeptExpired():
                     self.expired.update(dict.fromkeys(range(item.process, max(item.process, item.last) + 1)))
-        for process in self.expired:  # of two groups one may have forgotten what the other had not been asked
+        for process in self.expired:  # one group may have expired a session that the other still had
             self.sessions.pop(process, None)
 
     def finish(self) -> None:
-        """Somebody else has all of it."""
+        """Drop the range and its data: another group has taken them over."""
         self.end = self.first
         self.version += 1
         self.values, self.sessions, self.expired = {}, {}, {}

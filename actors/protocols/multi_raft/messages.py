@@ -26,14 +26,14 @@ from splitbrain.actors.state.log import LogId
 
 
 class Rest(Message, frozen=True):
-    """In place of a heartbeat: a leader asks a follower to do without, if its log ends here and is all committed."""
+    """In place of a heartbeat: a leader asks a follower to sleep, if its log ends here and is all committed."""
 
     term: int
     index: int
 
 
 class Resting(Message, frozen=True):
-    """The follower does so; or it can't, and needs a heartbeat."""
+    """The answer to Rest: the follower sleeps, or it can't and needs a heartbeat."""
 
     term: int
     index: int
@@ -41,7 +41,7 @@ class Resting(Message, frozen=True):
 
 
 class Room(Message, frozen=True):
-    """The leader of a small range asks that of the range before it whether both may become one."""
+    """The leader of a small range asks the leader of the range before it whether they may merge."""
 
     group: int
     asker: NodeId
@@ -50,11 +50,11 @@ class Room(Message, frozen=True):
 
 
 class HasRoom(Message, frozen=True):
-    """They may."""
+    """The answer to Room: the ranges may merge."""
 
 
 class Absorb(Message, frozen=True):
-    """The leader of a closed group offers all that it holds: a `Part` as JSON."""
+    """The leader of a closed group offers its data: a `Part` as JSON."""
 
     asker: NodeId
     first: int  # of its places
@@ -62,13 +62,13 @@ class Absorb(Message, frozen=True):
 
 
 class Absorbed(Message, frozen=True):
-    """It is taken over, by the group that has this range now."""
+    """The answer to Absorb: the data is taken over, by the group that has this range now."""
 
     range: Range
 
 
 class Removed(Message, frozen=True):
-    """The sender's committed log ends here and has the receiver as a member no more: it was not there to hear it."""
+    """The receiver missed its removal: it is no member by the sender's committed log, which ends at `last`."""
 
     last: LogId
 
@@ -105,13 +105,13 @@ BetweenReplicas: TypeAlias = (
     | Removed
     | Move
 )
-"""What replicas send one another, most of it Raft's."""
+"""The messages between replicas; most are Raft's."""
 
 
 class ToGroups(Message, frozen=True):
-    """All that one server has for another at a time, by group. Empty, it is a life sign."""
+    """All of one server's messages to another at a time, by group. An empty one is a life sign."""
 
-    incarnation: int  # of the sender: what it led before a crash it leads no more
+    incarnation: int  # the sender's; after a crash it leads none of its former groups
     load: Load
     messages: tuple[tuple[int, BetweenReplicas], ...] = ()
-    news: tuple[Range, ...] = ()  # what the receiver had wrong
+    news: tuple[Range, ...] = ()  # corrections for the receiver's directory

@@ -1,7 +1,8 @@
 """Replicas move: away from a server that is gone, and from the one that holds most to the one that holds fewest.
 
-Each leader looks after its own group, by what all servers say of themselves in their life signs. So nobody has to be
-asked, and two may choose the same server at once; whoever has most then gives some away again, one at a time.
+Each leader decides for its own group, by the loads that all servers report in their life signs. There is no
+coordination, so two may choose the same server at once; the server with most replicas then gives some away again, one
+at a time.
 """
 
 from collections.abc import Collection, Mapping
@@ -14,10 +15,10 @@ from splitbrain.actors.protocols.raft.messages import PreVote, Reconfigure, Requ
 
 
 class Moves(ReplicaBase):
-    """What a leader does about the places of its replicas, and how one learns that it is none any more."""
+    """How a leader moves its group's replicas, and how a replica learns that it was removed."""
 
     def on_election(self) -> None:
-        """See `Elections.on_election`: a learner that no leader calls was given up, and nobody may ever tell it."""
+        """See `Elections.on_election`: a learner that hears no leader was dropped, and may never be notified."""
         super().on_election()
         if not self.is_needed():
             self.leave()
@@ -33,21 +34,21 @@ class Moves(ReplicaBase):
         self.dismiss(candidate)
 
     def dismiss(self, candidate: NodeId) -> None:
-        """Tell a server that was removed while it was away: else it would ask for votes for ever."""
+        """Notify a server that was removed while it was away; else it would ask for votes for ever."""
         if candidate not in self.configuration_at(self.commit).members:
             self.node.send(candidate, Removed(self.log.id_at(self.commit)))
 
     def on_removed(self, _: NodeId, told: Removed) -> None:
-        """This replica counts no more, until a leader sends it entries again.
+        """Leave the group, until a leader sends entries again.
 
-        Unless it was told before it came back: then its own log has it as a member behind the place of which that is
-        said. So it matters neither who says it, nor when.
+        A notice from before this replica rejoined is ignored: its own log then has a configuration later than `last`.
+        So the notice is safe from any sender at any time.
         """
         if told.last >= self.log.id_at(self.configurations[-1][0]) and self.role != "leader":
             self.leave()
 
     def leave(self) -> None:
-        """Wait no more for a leader, and let others answer the reads that wait here for its word, or for entries."""
+        """Stop waiting for a leader, and reroute the reads that wait here for its answer or for entries."""
         self.is_removed = True
         self.node.cancel_timer("election")
         reads, self.asked, self.later_reads = [*self.asked.values(), *self.later_reads], {}, []
@@ -78,7 +79,7 @@ class Moves(ReplicaBase):
         gone = [one for one in now.members if neighbours.missed_for_ns(one) > self.settings.replace_after_ns]
         if self.goal is not None and not set(gone) & set(now.learners):
             return
-        if now.learners:  # an earlier leader did not bring it to its end, or the new one is gone too
+        if now.learners:  # an earlier leader did not finish a move, or the new server is gone too
             self.aim_at(Reconfigure(now.voters))
             return
         coming = least_loaded(neighbours.steady(), now.members)
@@ -94,13 +95,13 @@ class Moves(ReplicaBase):
 
 
 def least_loaded(loads: Mapping[NodeId, Load], but: Collection[NodeId] = ()) -> NodeId | None:
-    """The server that votes in fewest groups, without some."""
+    """The server that votes in fewest groups, except those in `but`."""
     others = [server for server in loads if server not in but]
     return min(others, key=lambda server: (loads[server].votes, server), default=None)
 
 
 def next_leader(own: Load, loads: Mapping[NodeId, Load], members: Collection[NodeId]) -> NodeId | None:
-    """Who should lead one of this server's groups in its place; None unless this one leads most, and two more."""
+    """The server to take over one of this one's leaderships; None unless this one leads most, and two more than it."""
     if any(load.leads > own.leads for load in loads.values()):
         return None
     fewest = min(
@@ -110,7 +111,7 @@ def next_leader(own: Load, loads: Mapping[NodeId, Load], members: Collection[Nod
 
 
 def next_holder(own: Load, loads: Mapping[NodeId, Load]) -> NodeId | None:
-    """Who should hold one of this server's replicas in its place; None unless this one holds most, and two more."""
+    """The server to take over one of this one's replicas; None unless this one holds most, and two more than it."""
     if any(load.votes > own.votes for load in loads.values()):
         return None
     fewest = least_loaded(loads)

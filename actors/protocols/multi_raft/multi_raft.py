@@ -1,9 +1,9 @@
 """Many Raft groups over the same servers: each holds a range of the keys, with a leader, a term and a log of its own.
 
-One group commits no faster than its leader's machine; the leaders of many are spread over all machines. What they need
-of each server they share: its disk, whose syncs serve all groups, and a single message for all that one server has for
-another at a time, such as the heartbeats of all groups that it leads. Ranges are split and merged, and replicas move,
-as the settings say.
+One group commits no faster than its leader's machine; the leaders of many groups are spread over all machines. The
+groups on a server share its disk, whose syncs serve them all, and its messages: all that one server has for another at
+a time, such as the heartbeats of all groups that it leads, goes into a single message. Ranges are split and merged, and
+replicas move, as the settings say.
 
 Clients ask any server. It passes a command on to the leader of the key's group, which answers the client itself.
 
@@ -48,10 +48,10 @@ from splitbrain.actors.state.log import Entry
 from splitbrain.actors.state.snapshot import Snapshot
 
 TO_MEMBERS = (RequestVote, PreVote, AppendEntries, InstallSnapshot)
-"""Only a member of a group is sent these. Who gets one for a group that it does not hold begins an empty replica."""
+"""Messages that only members of a group get. A server that gets one for a group it lacks begins an empty replica."""
 
 TO_SLEEPERS = (Rest, Resting, Appended)
-"""Messages that wake nobody."""
+"""Messages that wake no sleeping replica."""
 
 
 class Snapshots(msgspec.Struct, frozen=True):
@@ -87,7 +87,7 @@ class MultiRaft(Router):
         self.own_load, self.load_changed = Load(), True  # as of the last heartbeat; whether it has changed since
         self.touched: set[int] = set()  # groups whose replicas may have changed since the last check
         self.made = 0  # groups that this server has named since its start
-        self.tended_ns = 0  # when it last looked after its groups
+        self.tended_ns = 0  # when `tend` last ran
 
     def start(self) -> None:
         """See `Actor.start`."""
@@ -123,10 +123,10 @@ class MultiRaft(Router):
         return replica
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        """See `Server.begin_group`: its log begins with what it has, and its members.
+        """See `Server.begin_group`: its log begins with its data, and its members.
 
         If others were faster, this server may have voted already, or even have entries of the new group. After a
-        restart the old group's log tells of the split again: then the new one is there, though its log may have rotten.
+        restart the old group's log replays the split; the new group then exists, though bit rot may have cut its log.
         """
         group, known = part.range.group, self.replicas.get(part.range.group)
         self.learn(msgspec.structs.replace(part.range, members=configuration.voters, serial=configuration.serial))
@@ -134,7 +134,7 @@ class MultiRaft(Router):
         if is_begun or self.node.id not in configuration.members:
             return
         text = msgspec.json.encode(part)
-        number = fingerprint_of(text)  # each replica makes this entry: so observers see whether all begin alike
+        number = fingerprint_of(text)  # each replica makes this entry; the hash shows observers whether all begin alike
         entries = [Entry(1, Command(OWN, number, "begin", "", text.decode())), Entry(1, configuration)]
         facts = {"term": 1, "voted_for": None}
         if known is not None and known.term > 1:
@@ -146,12 +146,12 @@ class MultiRaft(Router):
             replica.become_candidate()
 
     def new_group(self) -> int:
-        """See `Server.new_group`: each server counts in steps of its own, and in each of its lives along a diagonal.
+        """See `Server.new_group`: the number is made from this server's rank, its incarnation and a counter.
 
-        It can't go on with a count on its disk: with `parallel_write` others may know a group before that is saved.
+        A counter on disk would not do: with `parallel_write` others may know a group before it is saved.
         """
         place, step = self.node.peers.index(self.node.id), self.node.incarnation + self.made
-        count = step * (step + 1) // 2 + self.made  # Cantor's: no other two numbers give the same
+        count = step * (step + 1) // 2 + self.made  # Cantor's pairing: unique for each pair
         self.made += 1
         return self.settings.groups + count * len(self.node.peers) + place + 1
 
@@ -162,7 +162,7 @@ class MultiRaft(Router):
         self.letters[to, unsaved].append((group, message))
 
     def deliver(self) -> None:
-        """Send what has gathered, one message for each server. Called at the end of each handler."""
+        """Send the collected messages, as one for each server. Called at the end of each handler."""
         for server in self.news:
             self.letters.setdefault((server, False), [])
         for (to, unsaved), messages in self.letters.items():
@@ -171,7 +171,7 @@ class MultiRaft(Router):
         self.letters.clear()
 
     def load(self) -> Load:
-        """What this server has to do."""
+        """This server's load."""
         held = [one for one in self.replicas.values() if one.machine.first < one.machine.end]
         return Load(sum(one.is_member for one in held), sum(one.role == "leader" for one in held))
 
@@ -205,13 +205,13 @@ class MultiRaft(Router):
     # what all groups have in common
 
     def wake_followers_of(self, server: NodeId) -> None:
-        """The replicas that rest until this server calls them wait for its heartbeats now."""
+        """Wake the sleeping followers of this server: they wait for its heartbeats again."""
         for replica in self.replicas.values():
             if replica.asleep and replica.leader == server:
                 replica.wake(is_led=False)
 
     def on_beat(self) -> None:
-        """Send the heartbeats of all groups that this server leads, and a life sign to those who get none."""
+        """Send the heartbeats of all groups that this server leads, and a life sign to servers that get none."""
         self.node.set_timer("beat", self.settings.heartbeat_every_ns)
         for server in self.neighbours.fallen_silent():
             self.wake_followers_of(server)
@@ -244,7 +244,7 @@ class MultiRaft(Router):
                     return
 
     def tend(self) -> None:
-        """Look after the ranges and the places of the groups that this server leads, and give away what is too much."""
+        """Split, merge and repair the groups that this server leads, and give away a replica if it has too many."""
         for replica in list(self.replicas.values()):
             if replica.role == "leader":
                 replica.tend_range()
@@ -265,7 +265,7 @@ class MultiRaft(Router):
         self.deliver()
 
     def fire(self, timer: Timer) -> None:
-        """Run one of them."""
+        """Run one replica's timer."""
         group, name = timer
         replica = self.replicas[group]
         self.touched.add(group)
@@ -276,7 +276,7 @@ class MultiRaft(Router):
         self.snapshots[group] = state
         self.node.snapshot(Snapshots(tuple(sorted(self.snapshots.items()))), log=log, drop=drop)
 
-    # for whoever looks into it
+    # for checks and inspection
 
     def check(self) -> None:
         """See `Actor.check`."""

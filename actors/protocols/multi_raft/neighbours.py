@@ -1,4 +1,4 @@
-"""What a server knows of the others that hold groups: who is alive, for how long, and how much each has to do."""
+"""A server's view of the other servers: which are alive, for how long, and their loads."""
 
 import msgspec
 
@@ -7,11 +7,11 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 
 STEADY = 5
-"""Election time-outs for which a server must have been alive before it is given anything to do."""
+"""Election time-outs for which a server must have been alive before it is given replicas or leaderships."""
 
 
 class Load(Message, frozen=True):
-    """What a server has to do."""
+    """A server's load."""
 
     votes: int = 0  # groups in which it votes
     leads: int = 0  # groups that it leads
@@ -21,13 +21,13 @@ class Heard(msgspec.Struct):
     """A server that is alive. Times are by this server's monotonic clock."""
 
     incarnation: int
-    since_ns: int  # it was never silent for long
+    since_ns: int  # since when it has had no long silence
     last_ns: int
     load: Load
 
 
 class Neighbours:
-    """The other servers. A silent one is missing from `heard`, and stands in `missing`."""
+    """The other servers. A live one is in `heard`, a silent one in `missing`."""
 
     def __init__(self, node: Node, settings: MultiRaftSettings) -> None:
         self.node = node
@@ -38,8 +38,8 @@ class Neighbours:
         self.missing = {server: now_ns for server in node.peers if server != node.id}  # since when
 
     def hear(self, server: NodeId, incarnation: int, load: Load) -> bool:
-        """Another server is alive. Returns whether it has started anew: then it leads nothing that it led before."""
-        if server == self.node.id:  # it would miss itself once it has nothing more to tell itself
+        """Note a life sign. Returns whether that server has restarted: then it leads none of its former groups."""
+        if server == self.node.id:  # else it would count itself as silent once it sends itself nothing
             return False
         before, now_ns = self.heard.get(server), self.node.monotonic_ns()
         self.missing.pop(server, None)
@@ -50,7 +50,7 @@ class Neighbours:
         return before is not None
 
     def fallen_silent(self) -> list[NodeId]:
-        """Those that were alive the last time, and are no more."""
+        """The servers that have fallen silent since the last call."""
         now_ns = self.node.monotonic_ns()
         silent = [server for server, heard in self.heard.items() if now_ns - heard.last_ns >= self.notice_ns]
         for server in silent:
@@ -64,7 +64,7 @@ class Neighbours:
         return heard is not None and self.node.monotonic_ns() - heard.last_ns < self.notice_ns
 
     def steady(self) -> dict[NodeId, Load]:
-        """The servers that have been alive for long enough to be given something to do."""
+        """The servers that have been alive for long enough to be given work, with their loads."""
         return {
             server: heard.load
             for server, heard in self.heard.items()

@@ -15,7 +15,7 @@ from splitbrain.actors.state.ring import hash_of
 PLACES = 1 << 32
 
 UNKNOWN = 0
-"""In place of a group, where a server does not know who holds a place."""
+"""In place of a group, where a server does not know which group holds a place."""
 
 
 class Range(Message, frozen=True):
@@ -65,7 +65,7 @@ def by_turns(servers: Sequence[NodeId], regions: Sequence[str]) -> list[NodeId]:
 
 
 class Directory:
-    """Who holds which places, as far as one server knows. Every place has somebody, perhaps no longer the right one."""
+    """The group of each place, as far as one server knows. Every place has an entry, perhaps an outdated one."""
 
     def __init__(self, ranges: Iterable[Range]) -> None:
         self.ranges = sorted(ranges, key=lambda one: one.first)
@@ -77,9 +77,9 @@ class Directory:
         return self.ranges[bisect_right(self.firsts, place) - 1]
 
     def learn(self, news: Range) -> None:
-        """Take in what a group holds, but for places that a later version claims.
+        """Record a group's range, except for places that a later version claims.
 
-        Old news may come last. They tell only that others must hold by now what the group has passed on since.
+        Old news may arrive last. It only shows that other groups must hold the places that the group has passed on.
         """
         if news.version < self.latest.get(news.group, 0):
             news = _passed_on(news)
@@ -87,7 +87,7 @@ class Directory:
             self.latest[news.group] = news.version
         known = self.find(news.first)
         if (known.group, known.first, known.end, known.version) == (news.group, news.first, news.end, news.version):
-            if news.serial > known.serial:  # only its members are others
+            if news.serial > known.serial:  # only its members differ
                 self.ranges[bisect_right(self.firsts, news.first) - 1] = news
             return
         kept = [part for one in self.ranges for part in _left_of(one, news)]
@@ -113,7 +113,7 @@ def _left_of(one: Range, news: Range) -> Iterator[Range]:
 
 
 def _passed_on(one: Range) -> Range:
-    """Places that their group does not hold any more: whoever has them now has this version or a later one."""
+    """Places that their group no longer holds: their present group has this version or a later one."""
     return msgspec.structs.replace(one, group=UNKNOWN, version=one.version + 1)
 
 

@@ -20,7 +20,7 @@ from splitbrain.actors.state.log import Entry
 
 
 class Server(Protocol):
-    """What a replica needs of its server."""
+    """The interface of the server that a replica uses."""
 
     neighbours: Neighbours
     machine_type: ClassVar[type[RangeMachine]]
@@ -48,7 +48,7 @@ class Server(Protocol):
 
 
 class ReplicaBase(Raft):
-    """State, and what is different from a Raft server that holds all keys."""
+    """A replica's state, and its differences from a Raft server that holds all keys."""
 
     settings: MultiRaftSettings
     machine: RangeMachine
@@ -56,7 +56,7 @@ class ReplicaBase(Raft):
 
     def __init__(self, node: ReplicaNode, settings: MultiRaftSettings, server: Server, first: Range | None) -> None:
         """Args:
-        first: the range of a group of the first hour; None: what it holds comes with its log.
+        first: the range of an initial group; None: its range comes with its log.
         """
         places = (0, 0) if first is None else (first.first, first.end)
         machine = server.machine_type(group=node.group, first=places[0], end=places[1])
@@ -66,14 +66,14 @@ class ReplicaBase(Raft):
         self.home = members[0] if members else None  # the server that should win the first election
         self.configuration = Configuration(tuple(sorted(members)))
         self.configurations = [(0, self.configuration)]
-        self.is_removed = False  # this server is no member any more, by what others say or do not say
-        self.told = self.range  # what the server knows of this group
+        self.is_removed = False  # this server is no member any more, by a notice or by the leader's silence
+        self.told = self.range  # the range last reported to the server
 
     def start(self) -> None:
-        """See `RaftBase.start`: who has seen no leader has promised none to vote for nobody else.
+        """See `RaftBase.start`: a replica that has never seen a leader may vote at once, despite stickiness.
 
-        The first leader of a new group needs the votes of servers that hear of the group only now. It has term 2, for
-        what the group begins with has term 1.
+        The first leader of a new group needs the votes of servers that hear of the group only now. It has term 2,
+        because the group's initial entries have term 1.
         """
         super().start()
         if self.term == 0 or (self.term == 1 and self.home is None):
@@ -81,7 +81,7 @@ class ReplicaBase(Raft):
 
     @property
     def range(self) -> Range:
-        """What this group holds."""
+        """This group's range."""
         machine, now = self.machine, self.configuration
         return Range(self.node.group, machine.first, machine.end, now.voters, machine.version, now.serial)
 
@@ -96,7 +96,7 @@ class ReplicaBase(Raft):
         self.add(Entry(self.term, Command(OWN, self.log.last_index + 1, function, "", value)))
 
     def passes_on(self, message: BetweenReplicas) -> bool:
-        """Whether this replica does not lead: then its leader gets a message that is for a leader."""
+        """Forward a leader's message to the leader, if known, unless this replica leads. True if it does not lead."""
         if self.role != "leader" and self.leader is not None:
             self.node.send(self.leader, message)
         return self.role != "leader"
@@ -120,7 +120,7 @@ class ReplicaBase(Raft):
         self.server.pass_on(self.node.group, client, command, leader)
 
     def apply(self, command: Command, at: int) -> None:
-        """See `Replication.apply`: a command whose key has left the group goes where that is now."""
+        """See `Replication.apply`: a command whose key has left the group is routed to its new group."""
         error, value = self.machine.apply(command, at)
         waiting = self.waiting.pop(at, None)
         if waiting is None:
@@ -163,7 +163,7 @@ class ReplicaBase(Raft):
         self.tell_range()
 
     def tell_range(self) -> None:
-        """Let the server know what this group holds now, and begin the groups that splits have made."""
+        """Report this group's range to the server, and begin the groups that splits have made."""
         machine = self.machine
         born, machine.born = machine.born, []
         for at, part in born:

@@ -1,7 +1,8 @@
-"""The way of a command to the leader of its key's group, from whatever server a client has asked.
+"""Routes a command to the leader of its key's group, from whichever server the client asked.
 
-A server asks by what it knows, which may be out of date. Who is asked in error tells it what is right, and passes the
-command on. A command that comes twice is carried out once: see `splitbrain.actors.state.key_value`.
+A server routes by its own directory, which may be out of date. A server that wrongly gets a command sends back the
+right range, and the command is routed on. A command that arrives twice is carried out once: see
+`splitbrain.actors.state.key_value`.
 """
 
 from collections import defaultdict
@@ -25,7 +26,7 @@ PATIENCE = 2
 
 
 class Passed(NamedTuple):
-    """A command that another server was handed, and when."""
+    """A command that was forwarded to another server, and when."""
 
     to: NodeId
     at_ns: int
@@ -46,11 +47,11 @@ class Router(Actor):
         self.replicas: dict[int, Replica] = {}
         self.directory = Directory(ranges)
         self.leaders: dict[int, NodeId] = {}  # of groups without a replica here, as this server last heard
-        self.passed: dict[int, Passed] = {}  # the last command of each process that another server was handed
+        self.passed: dict[int, Passed] = {}  # the last forwarded command of each process
         # By process and serial, so that copies of a command, each of which may be doubled on its way, stay few:
-        self.lost: dict[tuple[int, int], tuple[NodeId, Command]] = {}  # those that nobody can take now, with clients
+        self.lost: dict[tuple[int, int], tuple[NodeId, Command]] = {}  # commands that no server can take now
         self.lost_ns: dict[tuple[int, int], int] = {}  # since when
-        self.news: dict[NodeId, list[Range]] = defaultdict(list)  # what other servers had wrong
+        self.news: dict[NodeId, list[Range]] = defaultdict(list)  # corrections to send to other servers
         self.choices = node.random("routes")
 
     def post(self, group: int, to: NodeId, message: BetweenReplicas, *, unsaved: bool = False) -> None:
@@ -58,7 +59,7 @@ class Router(Actor):
         raise NotImplementedError
 
     def deliver(self) -> None:
-        """Send what has gathered."""
+        """Send the collected messages."""
         raise NotImplementedError
 
     def learn(self, news: Range) -> None:
@@ -66,7 +67,7 @@ class Router(Actor):
         self.directory.learn(news)
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """A client asks."""
+        """Route a client's command."""
         self.lost_ns.pop((request.command.process, request.command.serial), None)
         self.route(client, request.command)
         self.deliver()
@@ -85,9 +86,9 @@ class Router(Actor):
             replica.on_request(client, Request(command))
 
     def leader_of(self, one: Range) -> NodeId | None:
-        """Whom to ask for a range that this server does not hold: its leader, as far as known, if that is alive.
+        """The server to ask for a range that this one does not hold: its leader, if known and alive.
 
-        If nobody knows who holds it, any server may: another one each time.
+        Else a random live member; if the range's group is unknown, any live server.
         """
         known = self.leaders.get(one.group)
         if one.group != UNKNOWN and known is not None and self.neighbours.hears(known):
@@ -105,7 +106,7 @@ class Router(Actor):
             self.post(group, leader, Forwarded(client, command))
 
     def forwarded(self, group: int, server: NodeId, asked: Forwarded) -> None:
-        """Another server hands this one a command; it may be wrong about the group."""
+        """Take a command that another server forwarded, perhaps to the wrong group."""
         replica = self.replicas.get(self.set_right(server, group, place_of(asked.command.key)).group)
         if replica is None:
             self.post(group, server, NotTaken(asked.client, asked.command, None))
@@ -115,7 +116,7 @@ class Router(Actor):
             self.post(group, server, NotTaken(asked.client, asked.command, replica.leader))
 
     def set_right(self, asker: NodeId, group: int, place: int) -> Range:
-        """The range that holds a place, as far as known here. A server that asked this one for it in error is told."""
+        """The range that holds a place, as far as known here. An asker that had it wrong is sent a correction."""
         one, replica = self.directory.find(place), self.replicas.get(group)
         if one.group != group or replica is None or not replica.is_member:
             self.news[asker].append(one)
@@ -143,7 +144,7 @@ class Router(Actor):
             self.node.send(client, Redirect(*name, None))
 
     def route_again(self) -> None:
-        """Look again for the leaders of commands that nobody could take."""
+        """Look again for the leaders of commands that no server could take."""
         lost, self.lost = self.lost, {}
         for client, command in lost.values():
             self.route(client, command)
@@ -151,7 +152,7 @@ class Router(Actor):
             self.lost_ns.clear()
 
     def tell_at(self, place: int, message: BetweenReplicas) -> None:
-        """See `Server.tell_at`. Who is told in error says what is right, for the next time."""
+        """See `Server.tell_at`. If the wrong server gets it, that server sends back the right range."""
         one = self.directory.find(place)
         replica = self.replicas.get(one.group)
         leader = replica.leader if replica is not None and replica.leader is not None else self.leader_of(one)
@@ -161,7 +162,7 @@ class Router(Actor):
     # commands at a server that has died
 
     def note_passed(self, passed: Passed) -> None:
-        """Keep in mind what another server was handed, until it would be missed if it had died before."""
+        """Remember a forwarded command for as long as it takes to notice that its receiver has died."""
         self.passed.pop(passed.command.process, None)
         self.passed[passed.command.process] = passed
         oldest = next(iter(self.passed.values()))
@@ -170,6 +171,6 @@ class Router(Actor):
             oldest = next(iter(self.passed.values()))
 
     def ask_others_than(self, server: NodeId) -> None:
-        """A server has fallen silent: what it was handed lately goes to whoever may lead the group now."""
+        """A server has fallen silent: route the commands again that were recently forwarded to it."""
         for passed in [passed for passed in self.passed.values() if passed.to == server]:
             self.route(passed.client, passed.command)

@@ -9,7 +9,7 @@ ALIKE = ("voters", "learners", "witnesses", "preferred", "upgrade")
 class MultiRaftSettings(RaftSettings, frozen=True):
     """Raft's settings hold for each group. `replicas` servers vote in each."""
 
-    groups: int = 8  # that share the keys, each with a log of its own
+    groups: int = 8  # the number of groups that share the keys, each with a log of its own
     replicas: int = 3  # servers that hold each group
     sleep: bool = True  # a group in which nothing happens sends no heartbeats of its own
     split_keys: int | None = None  # a group with more keys than this is split; None: never for its size

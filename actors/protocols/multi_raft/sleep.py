@@ -1,8 +1,8 @@
 """Groups without heartbeats: a leader whose followers hold and have committed all of its log asks them to rest.
 
-Once all have said so it sends nothing more. Its server tells all others that it is alive, once for all groups, and if
-it falls silent or starts anew, the followers wake up. So do all who are sent anything. Whether a group is awake
-decides when elections begin, never who wins them.
+Once all have agreed, the leader sends nothing more. Its server sends life signs to all others, one for all groups, and
+if it falls silent or restarts, the followers wake up. So does any replica that gets a message. Sleep affects when
+elections begin, never which server wins them.
 """
 
 from typing import Any
@@ -13,7 +13,7 @@ from splitbrain.actors.protocols.multi_raft.replica_base import ReplicaBase
 
 
 class Sleep(ReplicaBase):
-    """When a replica does without heartbeats."""
+    """Stops and resumes a replica's heartbeats."""
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
@@ -21,25 +21,25 @@ class Sleep(ReplicaBase):
         self.resting: set[NodeId] = set()  # followers that rest, as far as this leader knows
 
     def wake(self, *, is_led: bool = True) -> None:
-        """See `ReplicaBase.wake`: something happens."""
+        """See `ReplicaBase.wake`."""
         self.resting.clear()
         if not self.asleep:
             return
         self.asleep = False
         if self.role != "leader":
             if is_led:
-                self.heard_ns = self.node.monotonic_ns()  # else it would vote against a leader that had nothing to say
+                self.heard_ns = self.node.monotonic_ns()  # else it would vote against a leader that was only idle
             self.reset_election_timer()
             return
         if self.settings.check_quorum:
             for follower in self.progress.values():
-                follower.active = True  # nobody was asked
+                follower.active = True  # no follower was asked during the sleep
             self.node.set_timer("quorum", self.settings.election_timeout_ns[1])
         self.node.set_timer("heartbeat", 0)
         self.send_heartbeats()
 
     def on_quorum(self) -> None:
-        """See `Elections.on_quorum`: for followers that rest their servers answer."""
+        """See `Elections.on_quorum`: a sleeping follower counts as active if its server sends life signs."""
         for peer, follower in self.progress.items():
             if peer in self.resting and self.server.neighbours.hears(peer):
                 follower.active = True
@@ -60,7 +60,7 @@ class Sleep(ReplicaBase):
             self.node.cancel_timer("quorum")
 
     def is_idle(self) -> bool:
-        """See `ReplicaBase.is_idle`: all replicas hold all of its log, and nobody waits for anything."""
+        """See `ReplicaBase.is_idle`: all replicas hold all of its log, and no request is waiting."""
         last = self.log.last_index
         waits = self.waiting or self.early_reads or self.unconfirmed or self.goal or self.transferee is not None
         return not waits and self.commit == last and all(one.match == last for one in self.progress.values())
@@ -75,7 +75,7 @@ class Sleep(ReplicaBase):
         self.node.send(leader, Resting(self.term, rest.index, rests))
 
     def on_resting(self, peer: NodeId, answer: Resting) -> None:
-        """Count a follower that rests, if nothing has happened since; send one that can't what it lacks."""
+        """Count a follower that rests, if nothing has happened since; send entries to one that can't."""
         follower = self.heard_from(peer, answer.term, 0)
         if follower is None:
             return

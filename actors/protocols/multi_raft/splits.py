@@ -1,9 +1,8 @@
 """Ranges that grow too large or are asked too often are split; small neighbours become one again.
 
-A range is split where half of its keys, or half of what was asked of it lately, lies on each side. A hot key alone
-can't be split. To merge, the right one of two neighbours asks the left one for room, closes, and offers all that it
-has until the left one has taken it: whoever leads either of them goes on with that, for its log says how far it has
-come.
+A range is split at the median of its keys, or of its recent requests. A single hot key can't be split. To merge, the
+right one of two neighbours asks the left one for room, closes, and offers its data until the left one has taken it. A
+new leader of either group continues the merger, because the log records its progress.
 """
 
 from collections import deque
@@ -20,11 +19,11 @@ from splitbrain.actors.protocols.multi_raft.ranges import Range, place_of
 from splitbrain.actors.protocols.multi_raft.replica_base import ReplicaBase
 
 SAMPLED = 256
-"""Commands whose places a leader remembers, to know where half of them lies."""
+"""The number of recent commands whose places a leader remembers, to find their median."""
 
 
 class Splits(ReplicaBase):
-    """What a leader does about the size of its range. Called once a second."""
+    """How a leader splits and merges its range. `tend_range` is called once a second."""
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
@@ -63,7 +62,7 @@ class Splits(ReplicaBase):
                 self.server.tell_at(machine.first - 1, room)
 
     def on_heartbeat(self) -> None:
-        """See `Elections.on_heartbeat`: a closed group offers what it has until somebody has taken it."""
+        """See `Elections.on_heartbeat`: a closed group offers its data until another group has taken it."""
         super().on_heartbeat()
         machine = self.machine
         if machine.is_on_offer and self.commit == self.log.last_index:
@@ -71,7 +70,7 @@ class Splits(ReplicaBase):
             self.server.tell_at(machine.first - 1, Absorb(self.node.id, machine.first, part))
 
     def is_idle(self) -> bool:
-        """See `ReplicaBase.is_idle`: whoever may take over a closed group may have no leader now."""
+        """See `ReplicaBase.is_idle`: a closed group stays awake, since its neighbour may have no leader now."""
         return not self.machine.is_on_offer and super().is_idle()
 
     def split_at(self, place: int) -> None:
@@ -82,7 +81,7 @@ class Splits(ReplicaBase):
             self.asked_places.clear()
 
     def is_small(self, keys: int, asked: int = 0) -> bool:
-        """Whether so many keys are too few for a group of their own, and nobody asks much."""
+        """Whether so many keys and requests are too few for a group of their own."""
         most, rate = self.settings.merge_keys, self.settings.split_rate
         return most is not None and keys <= most and (rate is None or 2 * asked < rate)
 
@@ -101,7 +100,7 @@ class Splits(ReplicaBase):
             self.append_own("close")
 
     def on_absorb(self, _: NodeId, offer: Absorb) -> None:
-        """Take over a closed neighbour; if that is done, say so."""
+        """Take over a closed neighbour; if that is done, acknowledge it."""
         if self.passes_on(offer):
             return
         machine, part = self.machine, msgspec.json.decode(offer.part, type=Part)
@@ -119,5 +118,5 @@ class Splits(ReplicaBase):
 
 
 def middle(places: Sequence[int]) -> int:
-    """The place before which half of these lie; 0 if there are none."""
+    """The median of these places; 0 if there are none."""
     return sorted(places)[len(places) // 2] if places else 0

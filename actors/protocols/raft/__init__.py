@@ -1,12 +1,12 @@
-"""Raft, a file for each part of the papers; `raft.py` puts them together to one server.
+"""Raft, with one file for each part of the papers. Read `raft.py` first, which combines them into one server.
 
 elections    one leader a term (§5.2, §5.4.1)
-replication  the log, and what of it is committed (§5.3, §5.4.2)
-membership   who belongs to the cluster (§6)
-snapshots    logs that are cut short (§7)
+replication  the log and its commit index (§5.3, §5.4.2)
+membership   changes of the cluster's members (§6)
+snapshots    log compaction (§7)
 clients      commands and their answers (§8)
 reads        answers without an entry in the log (thesis, §6.4)
-transfer     a leader hands over (thesis, §3.10)
-commands     what operators ask for
+transfer     leadership transfer (thesis, §3.10)
+commands     operators' commands
 base         the state that all these parts share
 """

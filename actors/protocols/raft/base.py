@@ -98,10 +98,10 @@ class RaftBase(Actor):
 
     @classmethod
     def bounds(cls, settings: RaftSettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`: nothing of Raft but lease reads looks at a clock (thesis §6.4.1)."""
+        """See `Actor.bounds`. Only lease reads depend on clocks (thesis §6.4.1)."""
         if settings.reads != "lease":
             return ()
-        return (Bound("clock_drift", "ppm", settings.clock_drift * 1e6, "lease reads stand on clock_drift"),)
+        return (Bound("clock_drift", "ppm", settings.clock_drift * 1e6, "lease reads depend on clock_drift"),)
 
     @classmethod
     def deciders(cls, settings: RaftSettings, servers: int) -> tuple[NodeId, ...]:
@@ -110,7 +110,7 @@ class RaftBase(Actor):
 
     def __init__(self, node: Node, settings: RaftSettings, machine: StateMachine | None = None) -> None:
         """Args:
-        machine: what committed commands are carried out on; None: a key-value store.
+        machine: the state machine that applies committed commands; None: a key-value store.
         """
         super().__init__(node, settings)
         self.settings = settings
@@ -200,10 +200,10 @@ class RaftBase(Actor):
         self.reset_election_timer()
 
     def regret(self, had: int) -> None:
-        """Bit rot took entries up to `had`, perhaps acknowledged ones: no vote until a leader brings them back."""
+        """Record that bit rot took entries up to `had`, perhaps acknowledged ones: no vote until they are back."""
         before = self.rotten[1] if self.rotten else 0
         self.rotten = (self.term, max(had, before))
-        self.node.save(rotten=self.rotten)  # a restart changes nothing about it
+        self.node.save(rotten=self.rotten)  # so that it survives a restart
         self.node.emit(LogRotten(self.log.last_index, had))
 
     def regain(self) -> None:
@@ -241,7 +241,7 @@ class RaftBase(Actor):
     def adopt_logged_configurations(self) -> None:
         """The latest configuration in the log counts, whether committed or not (§6).
 
-        Emits it again: before a crash the entry may have reached the disk, and its event no observer.
+        Emits it again, because a crash may have come after the entry reached the disk but before its event left.
         """
         for index in range(self.configurations[0][0] + 1, self.log.last_index + 1):
             command = self.log[index].command

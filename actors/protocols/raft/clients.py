@@ -1,6 +1,6 @@
-"""Raft and its clients (§8): the way of commands to the leader, and the answers to clients.
+"""Raft and its clients (§8): how commands reach the leader, and how clients get answers.
 
-The state machine makes sure of exactly once (`splitbrain.actors.state.key_value`): a command that comes twice is
+The state machine ensures exactly-once execution (`splitbrain.actors.state.key_value`): a command that arrives twice is
 applied once.
 """
 
@@ -62,8 +62,8 @@ class Clients(RaftBase):
     def redirect(self, client: NodeId, command: Command, leader: NodeId | None) -> None:
         """Name the leader to a client, if it is known.
 
-        Removed servers hear of no leader any more. Where one voter is left it must be that one: without its name a
-        client that it did not answer once would go to the others for a whole time-out.
+        Removed servers no longer hear from a leader. If only one voter is left, they name it: otherwise a client whose
+        request to it timed out once would ask only the others for a whole time-out.
         """
         if leader is None and len(self.configuration.voters) == 1 and self.node.id not in self.configuration.voters:
             (leader,) = self.configuration.voters

@@ -34,13 +34,13 @@ class Invariants(Elections, Reads, Membership):
         assert not self.waiting, "only a leader has clients that wait"
         assert not self.progress, "only a leader has followers"
         if self.role == "candidate":
-            assert self.voted_for == self.node.id, "who runs has voted for itself"
-            assert self.is_needed(), "only who votes runs, or did until a change that may not be committed"
+            assert self.voted_for == self.node.id, "a candidate has voted for itself"
+            assert self.is_needed(), "a candidate is a voter, or was one until a change that may not be committed"
 
     def check_leader(self) -> None:
         """The invariants of a leader and of its record of followers."""
         assert self.leader == self.node.id, "a leader knows that it leads"
-        assert self.voted_for == self.node.id, "who runs has voted for itself"
+        assert self.voted_for == self.node.id, "a leader has voted for itself"
         now = self.configuration
         others = {*now.voters, *now.outgoing, *now.learners} - {self.node.id}
         assert self.progress.keys() == others, "a leader follows the progress of all other members"
@@ -50,7 +50,7 @@ class Invariants(Elections, Reads, Membership):
             assert follower.match <= last, "a follower holds no more than its leader"
 
     def check_with_peers(self, peers: Mapping[NodeId, "Invariants"]) -> None:
-        """See `Actor.check_with_peers`: what a leader takes for granted about the others."""
+        """See `Actor.check_with_peers`: what a leader assumes about the others."""
         if self.role != "leader":
             return
         for node, peer in peers.items():

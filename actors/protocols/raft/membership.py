@@ -201,8 +201,8 @@ class Membership(Commands):
     def next_era(self, command: int = -1) -> int:
         """A term in which no lost server can have led, so that no two leaders share a term.
 
-        Not even by a quorum that was forced before: this server may not have heard of it. An operator's commands are
-        numbered, so each begins a span of terms of its own.
+        That includes leaders of an earlier forced quorum, which this server may not know of. An operator's commands are
+        numbered, so each begins its own range of terms.
         """
         return max(self.term // FORCED_TERMS + 1, command + 1) * FORCED_TERMS
 

@@ -1,4 +1,4 @@
-"""Raft: servers elect one of them, which puts all commands into a log that a majority keeps; a key-value store on it.
+"""Raft: servers elect a leader, which puts all commands into a log that a majority keeps; a key-value store on top.
 
 Source: Ongaro and Ousterhout, "In search of an understandable consensus algorithm" (extended version), 2014, whose
 section numbers the parts cite; "thesis" is Ongaro, "Consensus: bridging theory and practice", 2014. With its default

@@ -139,9 +139,9 @@ class Reads(RaftBase):
                 self.read(reading.asker, reading.command)
 
     def give_up_reads(self) -> None:
-        """Send the clients elsewhere whose reads have waited for a leader's word, or for entries, for a whole time-out.
+        """Redirect the clients whose reads have waited a whole time-out for the leader's answer or for entries.
 
-        None may ever come: whoever was removed hears of no further leader, and gets no further entry.
+        These may never come: a removed server hears from no further leader, and gets no further entries.
         """
         since_ns = self.node.monotonic_ns() - self.settings.election_timeout_ns[1]
         waiting = [*self.asked.values(), *self.later_reads]
@@ -179,7 +179,7 @@ class Reads(RaftBase):
         return self.is_restored() and (bound_ns is None or self.is_fresh(bound_ns))
 
     def is_restored(self) -> bool:
-        """Whether the state of before the restart is back: all of that log, for the commit index is not on disk."""
+        """Whether all of the log from before the restart is committed again; the commit index is not on disk."""
         return self.commit >= self.had
 
     def is_fresh(self, bound_ns: int) -> bool:

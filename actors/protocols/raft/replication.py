@@ -1,8 +1,8 @@
 """Raft's log replication and its commit rule (§5.3, §5.4.2).
 
-A leader pipelines: it sends on without waiting for the last answer, up to a window, and probes one message at a time
-once a follower said no. With `parallel_write` it sends entries while its own disk still writes them (Ongaro's thesis,
-2014, §10.2.1); its own copy then counts only once its disk has confirmed it.
+A leader pipelines: it keeps sending without waiting for the last answer, up to a window, and probes one message at a
+time after a follower has rejected one. With `parallel_write` it sends entries while its own disk still writes them
+(Ongaro's thesis, 2014, §10.2.1); its own copy then counts only once its disk has confirmed it.
 """
 
 from collections.abc import Callable, Iterable
@@ -154,11 +154,11 @@ class Replication(RaftBase):
         self.acknowledge(leader, Appended(self.term, match, answered))
 
     def is_denied(self, previous: LogId, entries: tuple[Entry, ...] = ()) -> bool:
-        """Whether the leader has another entry in place of a committed one: that takes a forced quorum."""
+        """Whether the leader has another entry in place of a committed one; only a forced quorum can cause that."""
         log = self.log
         if previous.index + len(entries) < log.start:
-            # Its log may end before this one begins, if a quorum was forced since. But once this log ends with an entry
-            # of the leader's own term, the two are one, and the message is late.
+            # The leader's log may end before this one begins, if a quorum was forced since. But once this log ends with
+            # an entry of the leader's own term, the two logs agree, and the message is only late.
             is_older = log.start_term // FORCED_TERMS < self.term // FORCED_TERMS
             return is_older and log.last_id.term < self.term
         if log.start <= previous.index and log.term_at(previous.index) != previous.term:

@@ -64,7 +64,7 @@ class RaftSettings(Settings, frozen=True):
         if not 0 <= self.clock_drift < 0.5:
             found.append(("clock_drift", "a bound on drift lies between 0% and 50%"))
         if self.voters is not None and self.witnesses >= self.voters:
-            found.append(("witnesses", "a witness stores nothing; at least one voter must be none"))
+            found.append(("witnesses", "a witness stores nothing; at least one voter must not be a witness"))
         return found
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
