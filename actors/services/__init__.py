@@ -1,9 +1,9 @@
-"""Services that experiments put together: caches, databases, web servers, queues, rate limits.
+"""Services that experiments combine: caches, databases, web servers, queues, rate limits.
 
-A new one begins with `actors/service.py`. Some of these files are made to be built upon:
+Read `actors/service.py` first, their base class; `database.py` is a short example. Some files are building blocks:
 
 replicated      runs a service on several servers, by Raft
-rows            keeps rows on the disk and does each request once, on one server or on several
-overload/       cures of overload, which a file turns on
-until_answered  asks another service again and again
+rows            keeps rows on disk and carries out each request once, on one server or on several
+overload/       protections against overload, which a file turns on
+until_answered  repeats a call until it is answered
 """

@@ -1,4 +1,4 @@
-"""API servers that limit what each customer may ask: each server by itself, by a central limiter, or by both."""
+"""API servers that limit each customer's requests: on each server by itself, by a central limiter, or by both."""
 
 from typing import Literal
 
@@ -11,10 +11,10 @@ from splitbrain.actors.settings import MS, DurationNs
 
 
 class ApiSettings(LimitSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of API servers."""
 
-    limit: Literal["none", "local", "shares", "central", "both"] = "none"  # who counts requests
-    without_limiter: Literal["open", "closed", "shares"] = "open"  # whom to let through when the central one is silent
+    limit: Literal["none", "local", "shares", "central", "both"] = "none"  # where requests are counted
+    without_limiter: Literal["open", "closed", "shares"] = "open"  # the policy when the central limiter is silent
     limiter_timeout_ns: DurationNs = 50 * MS  # how long to wait for the central limiter
     request_ns: DurationNs = 10 * MS  # CPU time of a request that is let through
     cores: int = 2  # requests that each server works on at once
@@ -25,7 +25,7 @@ class ApiSettings(LimitSettings, frozen=True):
 
 
 class Api(ProtectedService):
-    """A customer is what stands before the slash in a key, as each of several workloads has it."""
+    """One API server. The customer is the part of a key before the slash: the prefix of one of several workloads."""
 
     settings_type = ApiSettings
     settings: ApiSettings
@@ -49,18 +49,18 @@ class Api(ProtectedService):
         return None
 
     async def allows(self, customer: str) -> bool:
-        """Whether a customer may have one more request, as the setting `limit` has it."""
+        """Whether a customer may make one more request, by the setting `limit`."""
         limit, now_ns = self.settings.limit, self.node.monotonic_ns()
         if limit == "local":
             return self.whole.allow(customer, now_ns)
         if limit == "shares":
             return self.shares.allow(customer, now_ns)
         if limit == "both" and not self.whole.allow(customer, now_ns):
-            return False  # too many for this server alone: that takes no call
+            return False  # over the limit on this server alone, so no call is needed
         return limit == "none" or await self.limiter_allows(customer)
 
     async def limiter_allows(self, customer: str) -> bool:
-        """What the central limiter says, or what holds without it."""
+        """The central limiter's answer, or if the call fails that of `without_limiter`."""
         try:
             allowed = await self.call("limiter", "allow", customer, timeout_ns=self.settings.limiter_timeout_ns)
             return bool(allowed)

@@ -5,13 +5,13 @@ from splitbrain.actors.services.overload.service import ProtectedService, Protec
 
 
 class PassingSettings(ProtectedSettings, frozen=True):
-    """What a file may say of servers that pass requests on."""
+    """The settings of servers that pass requests on."""
 
     to: str = "site"  # the service that they pass them on to
 
 
 class Balancer(ProtectedService):
-    """Passes each request on to one of a service's servers, and the answer back: through its own network card."""
+    """Passes each request on to one of a service's servers, and the answer back, through its own network card."""
 
     settings_type = PassingSettings
     settings: PassingSettings
@@ -22,7 +22,7 @@ class Balancer(ProtectedService):
         return (settings.to,)
 
     async def on_page(self, key: str, value: Value = None) -> Value:
-        """Any request."""
+        """Pass any request on."""
         command = self.request.command
         answer: Value = await self.call(self.settings.to, command.function, command.key, command.value)
         return answer

@@ -1,8 +1,8 @@
-"""A cache: values in memory, each for a while. Its readers fill it, and may agree by locks or leases who does.
+"""A cache: values in memory, each with a lifetime. Its readers fill it, and may take turns by locks or leases.
 
-A lease is what Facebook's memcached hands out with a miss: the right to write the value, for one reader at a time until
-the value is dropped. So of two that refill a key the one that read an old row can't have the last word.
-Source: Nishtala et al., "Scaling Memcache at Facebook", 2013, §3.2.1.
+Facebook's memcached hands out a lease with a miss: the right to write the value, for one reader at a time, until the
+value is dropped. So if two readers refill a key, the one that read an old row can't overwrite the newer value. Source:
+Nishtala et al., "Scaling Memcache at Facebook", 2013, §3.2.1.
 """
 
 from typing import NamedTuple
@@ -13,11 +13,11 @@ from splitbrain.actors.settings import SECOND, DurationNs, Share
 
 
 class CacheSettings(ProtectedSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a cache."""
 
     lifetime_ns: DurationNs = 5 * SECOND  # how long a value is kept
     jitter: Share = 0.0  # each lifetime is shorter by up to this share of itself, drawn anew
-    lease_ns: DurationNs = 10 * SECOND  # a lock or lease that nobody gave back; the paper's figure
+    lease_ns: DurationNs = 10 * SECOND  # a lock or lease expires after this time; the paper's figure
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -26,11 +26,11 @@ class CacheSettings(ProtectedSettings, frozen=True):
 
 
 class Found(NamedTuple):
-    """What a look into the cache shows: also of a value whose lifetime is over, for those who would rather not wait."""
+    """The result of a look-up. It includes an expired value, for readers that would rather not wait."""
 
     value: Value = None
     left_ns: int = 0  # of its lifetime; 0: over, or there never was a value
-    version: int = 0  # a number that no other value of the key had; 0 or below: there is none, since that restart
+    version: int = 0  # unique among the key's values; 0 or below: there is no value since this restart
 
     @property
     def fresh(self) -> bool:
@@ -47,7 +47,7 @@ class Entry(NamedTuple):
 
 
 class Cache(ProtectedService):
-    """Values, and who may refill them. A crash empties it."""
+    """Values, and the tokens to refill them. A crash empties it."""
 
     settings_type = CacheSettings
     settings: CacheSettings
@@ -55,7 +55,7 @@ class Cache(ProtectedService):
     def start(self) -> None:
         """See `Actor.start`."""
         self.entries: dict[str, Entry] = {}
-        self.tokens: dict[str, tuple[int, int]] = {}  # of the reader who may refill a key, and until when
+        self.tokens: dict[str, tuple[int, int]] = {}  # the token of the key's refiller, and its expiry
         self.numbers = self.node.incarnation << 40  # given to values and tokens so far
         self.lifetimes = self.node.random("lifetimes")
 
@@ -65,7 +65,7 @@ class Cache(ProtectedService):
         return found.value if found.fresh else None
 
     def on_look(self, key: str) -> Found:
-        """All that is known of a key's value."""
+        """A key's value, remaining lifetime and version."""
         entry = self.entries.get(key)
         if entry is None:
             return Found(version=-self.node.incarnation)
@@ -79,14 +79,14 @@ class Cache(ProtectedService):
         self.entries[key] = Entry(value, self.node.monotonic_ns() + lifetime_ns, self.new_number())
 
     def on_drop(self, key: str) -> None:
-        """Forget a value, for the database has a newer one. Whoever refills it now may have read the old one."""
+        """Drop a value, since the database has a newer one, and its token, whose holder may have read the old one."""
         self.entries.pop(key, None)
         self.tokens.pop(key, None)
 
-    # who refills
+    # locks and leases for refilling
 
     def on_lock(self, key: str) -> int:
-        """A token for the one who may refill a key; 0 while another has it."""
+        """A token for refilling a key; 0 while another reader holds one."""
         _, until_ns = self.tokens.get(key, (0, 0))
         if self.node.monotonic_ns() < until_ns:
             return 0
@@ -95,12 +95,12 @@ class Cache(ProtectedService):
         return token
 
     def on_unlock(self, key: str, token: int) -> None:
-        """Give a token back; one that ran out may be another's by now, and is not taken from him."""
+        """Give a token back. If it has expired and another reader holds the lock, that reader keeps it."""
         if self.tokens.get(key, (0, 0))[0] == token:
             del self.tokens[key]
 
     def on_lease(self, key: str) -> tuple[Found, int]:
-        """What is known of a key's value, and if it is not fresh a token for the one who may refill it."""
+        """Look a key up, and if its value is not fresh also ask for a token to refill it."""
         found = self.on_look(key)
         return found, 0 if found.fresh else self.on_lock(key)
 
@@ -114,6 +114,6 @@ class Cache(ProtectedService):
         return True
 
     def new_number(self) -> int:
-        """A number that was never given before, by no incarnation."""
+        """A number that no incarnation has given before."""
         self.numbers += 1
         return self.numbers

@@ -9,8 +9,8 @@ from splitbrain.actors.service import Service
 class Cores:
     """A machine's cores, shared by time slices (in queueing theory: processor sharing).
 
-    Tasks wait for nobody, but the more there are the slower each one gets. `given_ns` is the CPU time that a task
-    would have got by now that has run all along; a task is done when that has grown by what it needs.
+    Tasks never queue, but each gets slower the more there are. `given_ns` is the CPU time that a task would have got if
+    it had run from the start; a task is done when that has grown by the time that it needs.
     """
 
     def __init__(self, service: Service, cores: int) -> None:
@@ -19,7 +19,7 @@ class Cores:
         self.running: list[tuple[float, int, Promise]] = []  # a heap, by the `given_ns` at which each is done
         self.begun = 0
         self.given_ns = 0.0
-        self.since_ns = service.node.monotonic_ns()  # when that was so
+        self.since_ns = service.node.monotonic_ns()  # when `given_ns` was last updated
         self.next_look_ns = 0
 
     async def work(self, cpu_ns: int) -> None:
@@ -37,13 +37,13 @@ class Cores:
         return min(1.0, self.cores / len(self.running)) if self.running else 0.0
 
     def catch_up(self) -> None:
-        """Give out the CPU time since the last look."""
+        """Add the CPU time since the last update to `given_ns`."""
         now_ns = self.service.node.monotonic_ns()
         self.given_ns += (now_ns - self.since_ns) * self.speed
         self.since_ns = now_ns
 
     def plan(self) -> None:
-        """Look again when the next task is done, if no more begin until then."""
+        """Schedule a check for when the next task is done, assuming that no more begin until then."""
         if not self.running:
             return
         left_ns = max(0.0, self.running[0][0] - self.given_ns)
@@ -62,5 +62,5 @@ class Cores:
 
 
 def problems_of(cores: int) -> list[tuple[str, str]]:
-    """What `Settings.problems` says of a setting `cores`."""
+    """The errors of a setting `cores`, for `Settings.problems`."""
     return [] if cores >= 1 else [("cores", "it needs one core at least")]

@@ -9,7 +9,7 @@ from splitbrain.actors.settings import MS, DurationNs
 
 
 class DatabaseSettings(ProtectedSettings, frozen=True):
-    """What a file may say of it. `workers` are its connections: without a number, any number of queries run at once."""
+    """The settings of a database. `workers` are its connections; without it, any number of queries run at once."""
 
     query_ns: DurationNs = 100 * MS  # CPU time of a read: a page's joins and sums, not the look-up of one row
     write_ns: DurationNs = 1 * MS  # CPU time of a write: one row
@@ -21,7 +21,7 @@ class DatabaseSettings(ProtectedSettings, frozen=True):
 
 
 class Database(ProtectedService):
-    """Answers every query that it is asked, also when nobody waits for the answer any more."""
+    """Carries out every query, even if its caller no longer waits for the answer."""
 
     settings_type = DatabaseSettings
     settings: DatabaseSettings

@@ -5,7 +5,7 @@ from splitbrain.actors.services.balancer import Balancer
 
 
 class Edge(Balancer):
-    """Asks for each file once."""
+    """One edge server. It fetches each file once, and then serves it from memory."""
 
     def start(self) -> None:
         """See `Actor.start`."""

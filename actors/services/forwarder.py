@@ -1,4 +1,4 @@
-"""Servers that put what clients send into a queue, and ask again until they hear that it is there."""
+"""Servers that put clients' messages into a queue, and retry until the queue acknowledges them."""
 
 from splitbrain.actors.flow import Failed
 from splitbrain.actors.message import Value
@@ -7,13 +7,13 @@ from splitbrain.actors.settling import SettlingClient
 
 
 class ForwarderSettings(ServiceSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of forwarders."""
 
     queue_name: str = "queue"  # the service that they put messages into
 
 
 class Forwarder(Service):
-    """One of them. Each message has an id, so that the queue knows it when it comes again."""
+    """One forwarder. Each message has an id, so that the queue recognises a copy."""
 
     settings_type = ForwarderSettings
     settings: ForwarderSettings
@@ -36,6 +36,6 @@ class Forwarder(Service):
                     raise
 
     async def on_read(self, _: str) -> Value:
-        """What the messages came to."""
+        """The effects of the messages, as the queue reads them."""
         effects: Value = await self.call(self.settings.queue_name, "read")
         return effects

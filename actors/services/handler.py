@@ -1,4 +1,4 @@
-"""Servers that take messages from a queue, and have another service do what each asks for."""
+"""Servers that take messages from a queue, and have another service carry out each one."""
 
 from contextlib import suppress
 
@@ -12,21 +12,21 @@ WAIT_NS = 2 * SECOND  # for an answer; the queue holds it back while it is empty
 
 
 class HandlerSettings(ServiceSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of handlers."""
 
     queue_name: str = "queue"  # the service that they take messages from
-    to: str = "inbox"  # the service that does what a message asks for, and knows it by its number
+    to: str = "inbox"  # the service that carries out a message, and recognises a copy by its number
     at_once: int = 10  # messages that each takes at a time
-    work_ns: DurationNs = 0  # that each message takes
+    work_ns: DurationNs = 0  # the time that each message takes
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
         found = [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
-        return super().problems() + found + ([("work_ns", "a time from 0 on")] if self.work_ns < 0 else [])
+        return super().problems() + found + ([("work_ns", "it can't be below 0")] if self.work_ns < 0 else [])
 
 
 class Handler(Service):
-    """One of them."""
+    """One handler."""
 
     settings_type = HandlerSettings
     settings: HandlerSettings
@@ -41,7 +41,7 @@ class Handler(Service):
         self.spawn(self.handle())
 
     async def handle(self) -> None:
-        """Take messages, again and again. One that fails is left to whoever receives it next."""
+        """Take messages in a loop. One that fails stays in the queue for its next receiver."""
         settings = self.settings
         while True:
             try:
@@ -55,7 +55,7 @@ class Handler(Service):
                 await self.finish(number, receipt, value)
 
     async def finish(self, number: int, receipt: str, value: Value) -> None:
-        """Have a message done, then delete it."""
+        """Have a message carried out, then delete it."""
         with suppress(Failed):  # then it is not deleted, and comes again
             await self.call(self.settings.to, "take", str(number), value)
             await self.call(self.settings.queue_name, "delete", receipt)

@@ -6,9 +6,9 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs
 
 
 class HeartbeatSettings(RowsSettings, frozen=True):
-    """What a file may say of any of them."""
+    """The settings of services that get heartbeats."""
 
-    session_ns: DurationNs = 1 * SECOND  # a server that is silent for so long leads no more
+    session_ns: DurationNs = 1 * SECOND  # a server that is silent for so long stops being the leader
     beat_every_ns: DurationNs = 100 * MS  # a server without news is answered after so long
 
     def problems(self) -> list[tuple[str, str]]:
@@ -22,7 +22,7 @@ class HeartbeatSettings(RowsSettings, frozen=True):
 
 
 class Heartbeats(RowsService):
-    """Knows who was heard lately."""
+    """Tracks which servers sent a heartbeat recently."""
 
     settings: HeartbeatSettings
 
@@ -33,5 +33,5 @@ class Heartbeats(RowsService):
         self.began_ns = self.node.monotonic_ns()
 
     def was_heard(self, server: NodeId) -> bool:
-        """Whether a server was heard lately; who has just begun believes it of all."""
+        """Whether a server sent a heartbeat within `session`. This service's start counts as one from every server."""
         return self.node.monotonic_ns() - self.heard_ns.get(server, self.began_ns) < self.settings.session_ns

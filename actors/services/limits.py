@@ -1,8 +1,8 @@
-"""Rate limits: which requests of a customer are let through. Each algorithm is a class that is asked with the time.
+"""Rate limits: which requests of a customer are let through. Each algorithm is a class that is given the time.
 
-A token bucket and GCRA say the same of every request; they differ in what they keep. A sliding window allows no second,
-wherever it begins, more than the limit. A fixed window is the old mistake: two windows meet, and twice the limit comes
-through within a moment.
+A token bucket and GCRA decide every request alike; they differ in their state. A sliding window keeps the limit in
+every second, wherever it begins. A fixed window is the classic mistake: where two windows meet, twice the limit passes
+within a moment.
 """
 
 from collections import deque
@@ -14,7 +14,7 @@ from splitbrain.actors.settings import SECOND, Rate
 
 
 class Limit(Protocol):
-    """What is known of one customer."""
+    """The rate limit of one customer."""
 
     def allows(self, now_ns: int) -> bool:
         """Whether a request may pass now; if so it counts."""
@@ -23,7 +23,7 @@ class Limit(Protocol):
 class TokenBucket:
     """Tokens drop into a bucket at the rate, up to a burst of them; a request takes one.
 
-    They are kept as the time in which they drop, so that sums are exact.
+    Tokens are stored as the time that they take to accumulate, so that sums are exact.
     """
 
     def __init__(self, rate: float, burst: int) -> None:
@@ -61,7 +61,7 @@ class Gcra:
 
 
 class SlidingWindow:
-    """The times of the requests let through in the last second: no more than the rate says. Has no burst."""
+    """The times of the requests let through in the last second: at most `rate` of them. Ignores `burst`."""
 
     def __init__(self, rate: float, burst: int) -> None:
         self.most = max(1, int(rate))
@@ -78,7 +78,7 @@ class SlidingWindow:
 
 
 class FixedWindow:
-    """A count that begins anew with each second of the clock. Has no burst, and yet allows two."""
+    """A count that restarts with each second of the clock. Ignores `burst`; twice the limit may pass at once."""
 
     def __init__(self, rate: float, burst: int) -> None:
         self.most = max(1, int(rate))
@@ -102,11 +102,11 @@ ALGORITHMS: dict[str, Callable[[float, int], Limit]] = {
 
 
 class LimitSettings(ProtectedSettings, frozen=True):
-    """What a file may say of a service that limits its customers."""
+    """The settings of a service that limits its customers."""
 
     algorithm: Literal["token-bucket", "gcra", "sliding-window", "fixed-window"] = "token-bucket"
     rate: Rate = 100.0  # requests of one customer
-    burst: int = 10  # of them at once, for a bucket and GCRA
+    burst: int = 10  # requests at once, for a token bucket and GCRA
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -123,7 +123,7 @@ class Limits:
 
     def __init__(self, settings: LimitSettings, share: float = 1.0) -> None:
         """Args:
-        share: of the rate and the burst that is allowed here, where several servers divide them.
+        share: the part of the rate and the burst that is allowed here, if several servers divide them.
         """
         self.algorithm = ALGORITHMS[settings.algorithm]
         self.rate = settings.rate * share

@@ -1,8 +1,8 @@
 """A queue in the manner of SQS: a message that was received is hidden for a while, and gone once it is deleted.
 
-Who receives a message gets a receipt for it. If it is not deleted within `visibility`, the next one gets it, with
-another receipt, and the first one can't delete it any more. After `most_receives` it is a dead letter: something is
-wrong with it.
+The receiver of a message gets a receipt for it. If the message is not deleted within `visibility`, the next receiver
+gets it, with another receipt, and the first one can no longer delete it. After `most_receives` receives it is a dead
+letter, and is set aside.
 
 With `ordered` the messages of a key come one after another, in their order; those of other keys do not wait for them.
 
@@ -22,20 +22,20 @@ from splitbrain.actors.settings import SECOND, DurationNs
 from splitbrain.actors.settling import SettlingClient
 
 MESSAGE = "message/"  # number -> `Message`
-DEAD = "dead/"  # number -> the same, of those that nobody could do
+DEAD = "dead/"  # number -> `Message`, of dead letters
 KNOWN = "known/"  # id -> (number of the message, when it came by the queue's clock)
 LAST = "last"  # the largest number that was given
 
 
 class QueueSettings(RowsSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a queue."""
 
     visibility_ns: DurationNs = 30 * SECOND  # how long a message that was received is hidden from others
-    most_receives: int = 10  # after which it is a dead letter
-    wait_ns: DurationNs = 1 * SECOND  # for a message, before an empty answer
+    most_receives: int = 10  # receives after which a message is a dead letter
+    wait_ns: DurationNs = 1 * SECOND  # how long a receive waits for a message before an empty answer
     ordered: bool = False  # whether messages with the same key come in order, one at a time
     same_for_ns: DurationNs = 300 * SECOND  # how long the id of a message is known
-    by_wall_clock: Literal["none", "leases", "ids"] = "none"  # what a wall clock ends that may be set meanwhile
+    by_wall_clock: Literal["none", "leases", "ids"] = "none"  # which of these expire by the wall clock, which may jump
     effects: str = "inbox"  # the service that `read` asks
 
     def problems(self) -> list[tuple[str, str]]:
@@ -48,7 +48,7 @@ class QueueSettings(RowsSettings, frozen=True):
 
 
 class Message(NamedTuple):
-    """One that is yet to be done."""
+    """A message that is not deleted yet."""
 
     key: str
     value: Value
@@ -68,7 +68,7 @@ class Queue(RowsService):
         return () if settings.effects == "inbox" else (settings.effects,)  # the usual one only where clients read
 
     def start(self) -> None:
-        """See `Actor.start`: what was received before is hidden as long as if that had been now."""
+        """See `Actor.start`: messages received before the restart are hidden as if they were received now."""
         super().start()
         found = sorted((int(number), Message(*message)) for number, message in self.under(MESSAGE))
         self.messages = dict(found)
@@ -79,7 +79,7 @@ class Queue(RowsService):
         self.expire_ns = 0  # when to look for ids that need not be known any more
 
     def time_ns(self, what: str) -> int:
-        """The time since 1970 by which leases or ids end: that of the start, and how long it is ago."""
+        """The time since 1970 for leases or ids: the start's plus the monotonic time since, or the wall clock."""
         if self.settings.by_wall_clock == what:
             return self.node.now_ns()
         return self.started_ns + self.node.monotonic_ns()
@@ -108,7 +108,7 @@ class Queue(RowsService):
         return number
 
     def expired(self, now_ns: int) -> dict[str, Value]:
-        """The rows of ids that need not be known any more, as they are deleted; it looks for them now and then."""
+        """The deletions of the rows of expired ids. It searches at most once every `same_for`."""
         monotonic_ns, same_for_ns = self.node.monotonic_ns(), self.settings.same_for_ns
         if monotonic_ns < self.expire_ns:
             return {}
@@ -147,7 +147,7 @@ class Queue(RowsService):
 
     def visible(self) -> Iterator[int]:
         """The messages that may be received now, in their order."""
-        now_ns, waiting = self.time_ns("leases"), set[str]()  # keys of which one is yet to be done
+        now_ns, waiting = self.time_ns("leases"), set[str]()  # keys with an earlier open message
         for number, message in self.messages.items():
             if self.settings.ordered and message.key in waiting:
                 continue
@@ -158,7 +158,7 @@ class Queue(RowsService):
                 yield number
 
     def on_delete(self, receipt: str) -> None:
-        """A message is done. Raises Refused if somebody else has received it since."""
+        """Delete a message that is done. Raises Refused if it has been received again since."""
         number, _, receives = receipt.partition(".")
         message = self.messages.get(int(number))
         if message is None:
@@ -168,10 +168,10 @@ class Queue(RowsService):
         else:
             self.write({f"{MESSAGE}{number}": None})
             self.forget(int(number))
-            self.news.end()  # of its key the next one may come
+            self.news.end()  # the next message of its key may be received
 
     def forget(self, number: int) -> None:
-        """A message is no more in the queue."""
+        """Remove a message from memory."""
         del self.messages[number]
         self.hidden_ns.pop(number, None)
 
@@ -181,6 +181,6 @@ class Queue(RowsService):
         return tuple((key, value) for _, (key, value, _) in self.under(DEAD))
 
     async def on_read(self, _: str) -> Value:
-        """What the messages came to."""
+        """The effects of the messages, read from the service `effects`."""
         effects: Value = await self.call(self.settings.effects, "read")
         return effects

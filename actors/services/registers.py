@@ -1,8 +1,8 @@
 """A store on several servers in which the write with the latest stamp wins: it is as good as its clocks.
 
-Any server takes requests. It stamps a write and tells all servers, of which each keeps the latest write of a key. For a
-read it asks all, takes the latest write that a majority shows, and sees to it that a majority has it before it answers.
-So no read goes back behind another one, and only the stamps are left to go wrong.
+Any server takes requests. It stamps a write and sends it to all servers, each of which keeps the latest write of a key.
+For a read it asks all, takes the latest write among a majority's answers, and makes sure that a majority has it before
+it answers. So no read returns an older write than an earlier read did, and only the stamps can be wrong.
 
 Source: Attiya, Bar-Noy, Dolev, "Sharing memory robustly in message-passing systems", 1995, for reads that write. With
 several writers, a write there asks a majority for the latest stamp first (Lynch and Shvartsman, 1997). Here it asks a
@@ -34,18 +34,18 @@ _encode = msgspec.msgpack.Encoder().encode
 
 
 class RegistersSettings(ServiceSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of the registers."""
 
-    stamps: Literal["wall", "hybrid", "interval"] = "hybrid"  # the clock that they come from; interval: and commit wait
+    stamps: Literal["wall", "hybrid", "interval"] = "hybrid"  # the clock for stamps; interval includes commit wait
     follow: str | None = None  # a service of time servers that set the clocks; without it they are the nodes' own
     drift_ppm: int = 200  # with follow: how much too fast or slow a clock may run
     most_off_ns: DurationNs = 10 * MS  # with interval, but without follow: how wrong a clock may be
-    most_ahead_ns: DurationNs = 500 * MS  # with hybrid: a stamp that is further ahead is not believed
+    most_ahead_ns: DurationNs = 500 * MS  # with hybrid: a stamp that is further ahead is rejected
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
-        found = [(name, "a time from 0 on") for name in ("most_off_ns", "most_ahead_ns") if getattr(self, name) < 0]
+        found = [(name, "it can't be below 0") for name in ("most_off_ns", "most_ahead_ns") if getattr(self, name) < 0]
         if not 0 <= self.drift_ppm < 1_000_000:
             found.append(("drift_ppm", "millionths, from 0 to 999999"))
         return super().problems() + found
@@ -58,12 +58,12 @@ class Row(NamedTuple):
     value: Value = None
 
     def order(self) -> tuple[Stamp, bytes]:
-        """Which of two rows wins. Bad clocks may give two writes one stamp: then it is the same one everywhere."""
+        """The sort key of rows. Bad clocks may give two writes one stamp; then the same one wins everywhere."""
         return self.stamp, _encode(self.value)
 
 
 class Offer(Message, frozen=True):
-    """A server asks another one for its row of a key, which may take this one in its place."""
+    """Offers a server a row, which it keeps if it is later than its own, and asks for its row of the key."""
 
     number: int  # of the offer, among those of its server
     key: str
@@ -71,7 +71,7 @@ class Offer(Message, frozen=True):
 
 
 class Answer(Message, frozen=True):
-    """What the other server has then."""
+    """The answer to Offer: the server's row afterwards."""
 
     number: int
     row: Row
@@ -85,7 +85,7 @@ class Round(msgspec.Struct):
 
 
 class Registers(Service):
-    """One server. A write that comes twice is two writes, of which the second may take the place of newer ones."""
+    """One server. A write that arrives twice counts as two, and the second may overwrite newer writes."""
 
     settings_type = RegistersSettings
     settings: RegistersSettings
@@ -107,7 +107,7 @@ class Registers(Service):
         self.rows: dict[str, Row] = dict(self.node.load().logs.get("rows", []))
         self.clock = self.make_clock()
         self.rounds: dict[int, Round] = {}
-        self.offers = first_number(self.node)  # a late answer must not pass for one to a new offer
+        self.offers = first_number(self.node)  # a late answer must not match a new offer
 
     def make_clock(self) -> Clock:
         """The clock that the settings name."""
@@ -131,7 +131,7 @@ class Registers(Service):
         return (await self.on_get(key)).value
 
     async def on_write(self, key: str, value: Value) -> None:
-        """Write a value, for callers who carry no stamps."""
+        """Write a value, for callers that carry no stamps."""
         await self.on_put(key, (Stamp(0), value))
 
     async def on_get(self, key: str) -> Row:
@@ -152,12 +152,12 @@ class Registers(Service):
         return await self.shown(row)
 
     async def shown(self, row: Row) -> Row:
-        """A row, once it may be shown: commit wait, without which a later write could have an earlier stamp."""
+        """Return a row after commit wait, without which a later write could have an earlier stamp."""
         if isinstance(self.clock, IntervalClock):
             await self.clock.pass_by(row.stamp, self.sleep)
         return row
 
-    # what servers tell one another
+    # messages between servers
 
     async def offer(self, key: str, row: Row) -> list[Row]:
         """Have all servers keep a row, unless theirs is later.
@@ -176,7 +176,7 @@ class Registers(Service):
         return list(this.rows.values())
 
     def take_offer(self, server: NodeId, offer: Offer) -> None:
-        """Keep a row that is later than the own one. Who can't believe its stamp does not answer."""
+        """Keep a row that is later than this server's, and answer; unless its stamp is too far ahead."""
         with suppress(FarAhead):
             self.hear(offer.row.stamp)
             if offer.row.order() > self.rows.get(offer.key, Row()).order():
@@ -195,7 +195,7 @@ class Registers(Service):
             this.ended.end()
 
     def hear(self, stamp: tuple[int, int, NodeId]) -> None:
-        """Take note of a stamp: what happens here from now on comes later. Raises FarAhead if it can't be true."""
+        """Advance a hybrid clock past a stamp. Raises FarAhead if the stamp is too far ahead."""
         if isinstance(self.clock, HybridClock):
             self.clock.receive(stamp)
 

@@ -1,7 +1,7 @@
 """A database on one machine: an index, locks on rows, rows in memory or on the disk, and a log of slow queries.
 
-A query finds its row by the index, else it looks at all rows. What is not in memory is read from the disk, one read at
-a time. A write locks its row until it has done its work. Queries share the cores.
+A query finds its row by the index; without one it scans all rows. Rows that are not in memory are read from the disk,
+one at a time. A write locks its row until it has done its work. Queries share the cores.
 """
 
 from collections import deque
@@ -15,19 +15,19 @@ from splitbrain.actors.services.cores import Cores, problems_of
 from splitbrain.actors.settings import MS, DurationNs
 
 NO_INDEX = "no-index"
-"""The point of the code where the planner chooses: if it fails, it has no statistics, and looks at all rows."""
+"""The failure point in the planner: if it fails, the planner has no statistics, and scans all rows."""
 LEFT_OPEN = "left-open"
-"""The point where a transaction is to commit: if it fails, its client has gone for something else first."""
+"""The failure point before a commit: if it fails, the client leaves the transaction open for a while."""
 
 
 class RelationalSettings(ServiceSettings, frozen=True):
-    """What a file may say of it. `workers` are its connections: without a number, any number of queries run at once."""
+    """The settings of the database. `workers` are its connections; without it, any number of queries run at once."""
 
     cores: int = 4  # queries that it works on at once
     query_ns: DurationNs = 1 * MS  # CPU time of a query with an index: to parse it, plan it and join a few rows
-    rows: int = 100_000  # in the table, all of which a query without an index looks at
+    rows: int = 100_000  # in the table; a query without an index scans them all
     row_ns: DurationNs = 200  # CPU time to look at a row without an index: five million rows a second and core
-    rows_in_memory: int = 10_000  # of those that are asked for; what others take of the memory is missing here
+    rows_in_memory: int = 10_000  # rows that fit in memory; fewer if a fault takes memory away
     read_ns: DurationNs = 12 * MS  # to read a row from the disk: a seek, and half a turn of a hard disk
     left_open_ns: DurationNs = 500 * MS  # how long a forgotten transaction keeps its lock
     slow_query_ns: DurationNs = 50 * MS  # queries that take longer are logged
@@ -39,7 +39,7 @@ class RelationalSettings(ServiceSettings, frozen=True):
 
 
 class Query:
-    """What is known of a query in work."""
+    """The measurements of a running query."""
 
     def __init__(self, function: str, key: str, now_ns: int) -> None:
         self.function = function
@@ -49,7 +49,7 @@ class Query:
 
 
 class Relational(Service):
-    """Answers every query that it is asked, also when nobody waits for the answer any more."""
+    """Carries out every query, even if its caller no longer waits for the answer."""
 
     settings_type = RelationalSettings
     settings: RelationalSettings
@@ -61,8 +61,8 @@ class Relational(Service):
         self.values: dict[str, Value] = dict(self.node.load().logs.get("rows", []))
         self.in_memory: dict[str, None] = {}  # keys of rows, the one used last at the end
         self.cores = Cores(self, self.settings.cores)
-        self.row_locks: dict[str, deque[Promise]] = {}  # of rows that are locked: those who wait
-        self.disk: deque[Promise] | None = None  # reads that wait; None: it has nothing to read
+        self.row_locks: dict[str, deque[Promise]] = {}  # the waiters for each locked row
+        self.disk: deque[Promise] | None = None  # reads that wait; None: the disk is idle
 
     async def on_read(self, key: str) -> Value:
         """The value of a key, None if it was never written."""
@@ -95,7 +95,7 @@ class Relational(Service):
         await self.cores.work(self.settings.query_ns + (query.rows - 1) * self.settings.row_ns)
 
     def remember(self, key: str) -> None:
-        """Keep a row in memory, in place of those that were not used for the longest time."""
+        """Keep a row in memory, evicting the least recently used ones."""
         self.in_memory.pop(key, None)
         self.in_memory[key] = None
         room = max(1, int(self.settings.rows_in_memory * self.node.memory_left))
@@ -103,7 +103,7 @@ class Relational(Service):
             del self.in_memory[next(iter(self.in_memory))]
 
     async def read_disk(self) -> None:
-        """Read a row from the disk, behind those who came before."""
+        """Read a row from the disk, in order of arrival."""
         if self.disk is None:
             self.disk = deque()
         else:
@@ -117,7 +117,7 @@ class Relational(Service):
             self.disk = None
 
     async def lock(self, key: str) -> None:
-        """Lock a row, behind those who came before."""
+        """Lock a row, in order of arrival."""
         if key in self.row_locks:
             turn = self.promise("lock")
             self.row_locks[key].append(turn)

@@ -1,12 +1,12 @@
 """A service on several servers: they form a Raft group, and its leader runs the service, written as for one server.
 
-The group's log takes the place of the disk: what the service appends to a log of its own becomes an entry of the
-group's. Nothing that it says leaves before all that it had appended by then is committed. So a server that leads no
-more, and does not know it yet, can tell nobody of what will be lost. Once it hears of it, the service ends there with
-all that it had in memory, and whoever waits for an answer is told that the outcome is unknown.
+The group's log takes the place of the disk: a record that the service appends to one of its logs becomes a Raft entry.
+A message of the service leaves only when all records appended before it are committed. So a deposed leader that does
+not know it yet can't acknowledge anything that will be lost. When it steps down, the service on it ends and loses its
+memory, and waiting callers get an indefinite error.
 
-The next leader begins the service anew with what the log has come to, as soon as an entry of its own term is committed:
-by then the fate of all earlier entries is known. Each life of the service is a term of the group.
+The next leader restarts the service from the committed records, as soon as an entry of its own term is committed: by
+then it is known which earlier entries are. Each incarnation of the service is a term of the group.
 """
 
 from collections import deque
@@ -35,7 +35,7 @@ LOST = "leadership-lost"
 
 
 class GroupSettings(RaftSettings, frozen=True):
-    """Raft's settings, with other defaults: a leader that is cut off steps down, so that its clients hear of it."""
+    """Raft's settings, with other defaults: a leader that is cut off steps down, so that its clients find out."""
 
     pre_vote: bool = True
     check_quorum: bool = True
@@ -43,7 +43,7 @@ class GroupSettings(RaftSettings, frozen=True):
 
 
 class Records(StateMachine):
-    """What the records come to that a service appends to its logs. An entry is one record, as JSON."""
+    """The state built from the records that a service appends to its logs. An entry is one record, as JSON."""
 
     kinds: ClassVar[Mapping[str, Any]] = {}  # the type of the records of each log
 
@@ -53,22 +53,22 @@ class Records(StateMachine):
         return None, None
 
     def add(self, record: Any) -> None:
-        """One more record is committed."""
+        """Apply one committed record."""
         raise NotImplementedError
 
     def stored(self) -> Stored:
-        """What the service finds on its disk when it begins."""
+        """The disk's content for the service when it starts."""
         raise NotImplementedError
 
     def read(self, command: Command) -> Answer | None:
-        """What any server answers with `reads: stale`, by what it knows to be committed; None: only the leader can."""
+        """Any server's answer with `reads: stale`, from its committed state; None: only the leader can answer."""
         return None
 
 
 class ReplicatedSettings(ServiceSettings, frozen=True):
-    """What a file may say of any such service."""
+    """The settings of every replicated service."""
 
-    raft: GroupSettings = GroupSettings()  # of several servers
+    raft: GroupSettings = GroupSettings()  # Raft's settings, used with several servers
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -81,7 +81,7 @@ class ReplicatedSettings(ServiceSettings, frozen=True):
 
 
 class ReplicatedService(Service):
-    """A service that may have several servers. Each is a `Replica`; one alone is the service itself."""
+    """A service that may have several servers. Then each is a `Replica`; a single server runs the service directly."""
 
     settings_type = ReplicatedSettings
     records_type: ClassVar[type[Records]]
@@ -104,12 +104,12 @@ class ReplicatedService(Service):
         return Raft.bounds(settings.raft)
 
     def unanswered(self) -> list[Asked]:
-        """The requests in work."""
+        """The requests that are running or queued."""
         engine = self._engine
         return [*(flow.request for flow in engine.flows.alive if flow.answers), *engine.queued]
 
     def refuse(self, _: NodeId, command: OperatorsCommand) -> None:
-        """A server alone has no members to change, and nobody to hand over to."""
+        """Refuse an operator's command: a single server has no members to change, and no successor."""
         self.node.emit(CommandRefused(command.command, "there is one server"))
 
     handlers: ClassVar = dict.fromkeys(Raft.handlers, refuse)
@@ -118,7 +118,7 @@ class ReplicatedService(Service):
 
 
 class LeadersNode(InnerNode):
-    """The node of a service that a group's leader runs: see `Node`, and above what is different."""
+    """The node of a service that a group's leader runs. See `Node`, and the module's docstring for the differences."""
 
     def __init__(self, node: Node, raft: Raft, records: Records) -> None:
         super().__init__(node)
@@ -127,7 +127,7 @@ class LeadersNode(InnerNode):
         self.peers = (node.id,)
         self.incarnation = raft.term
         self.held: deque[tuple[int, NodeId, Message]] = deque()  # (index that must be committed, receiver, message)
-        self.over = False  # the leader is none any more, and all calls have no effect
+        self.over = False  # the leader has stepped down, and calls have no effect
 
     def random(self, name: str) -> Random:
         return self.node.random(name)
@@ -147,7 +147,7 @@ class LeadersNode(InnerNode):
         return self.records.stored()
 
     def append(self, log: str, items: Sequence[Any]) -> None:
-        """Each item is an entry. Its name is its leader and its index, so that no two entries have the same one."""
+        """Append each item as an entry, named by this leader and its index, so that names are unique."""
         for item in () if self.over else items:
             record = msgspec.json.encode(item).decode()
             command = Command(self.id, self.raft.log.last_index + 1, log, "", record)
@@ -173,7 +173,7 @@ class LeadersNode(InnerNode):
         self.node.send_unsaved(to, message)
 
     def release(self) -> None:
-        """Send what has waited long enough. Only for a leader: in its term its log is never cut."""
+        """Send the held messages whose entries are committed. Only for a leader: in its term its log is never cut."""
         while self.held and self.held[0][0] <= self.raft.commit:
             _, to, message = self.held.popleft()
             self.raft.post(to, message)
@@ -186,7 +186,7 @@ def _raft_timer(name: str, replica: "Replica") -> None:
 
 
 def _service_timer(name: str, replica: "Replica") -> None:
-    """A timer of the service, if that is still there."""
+    """A timer of the service, if it still runs here."""
     if replica.service is not None:
         replica.service.timers[name](replica.service)
 
@@ -222,7 +222,7 @@ class Replica(Actor):
         self.look()
 
     def look(self) -> None:
-        """Raft has done something: see whether the service is to begin or to end, and what it may say now."""
+        """After a Raft handler: start or end the service if the role has changed, and release held messages."""
         raft, leads = self.raft, self.leads
         if leads is not None and (raft.role != "leader" or raft.term != leads.incarnation):
             self.end()
@@ -244,7 +244,7 @@ class Replica(Actor):
         self.service.start()
 
     def end(self) -> None:
-        """Another server may lead: what this one had in memory is gone, and what it had appended may be."""
+        """End the service: its memory is lost, and its uncommitted records may be. Callers get `leadership-lost`."""
         service, leads = self.service, self.leads
         assert service is not None
         assert leads is not None
@@ -276,11 +276,11 @@ class Replica(Actor):
         self.node.send(client, Redirect(command.process, command.serial, leader))
 
     def on_answer(self, server: NodeId, answer: Reply | Redirect) -> None:
-        """Another service answers a call of this one, if that is still there."""
+        """Pass the answer to a call on to the service, if it still runs here."""
         if self.service is not None:
             self.service.handlers[type(answer)](self.service, server, answer)
 
-    # for whoever looks into it
+    # for checks and inspection
 
     def check(self) -> None:
         """See `Actor.check`."""

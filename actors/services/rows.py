@@ -1,7 +1,7 @@
 """The base of services that keep rows on the disk and carry out each request once.
 
-A record changes any rows at once: a promise, an effect with its key, or an order with its event are there whole or not
-at all. On several servers a record is an entry of their Raft group.
+A record changes any number of rows atomically, such as a promise, an effect with its key, or an order with its event.
+On several servers a record is an entry of their Raft group.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -23,7 +23,7 @@ from splitbrain.actors.state.snapshot import Item, KeptValue, Snapshot
 Record: TypeAlias = tuple[tuple[str, Value], ...]
 """The new values of some rows; None deletes one."""
 
-ANSWER = "answer/"  # process -> (serial, why nothing was done, value): what its last request came to
+ANSWER = "answer/"  # process -> (serial, reason if refused, value): the result of its last request
 CHECKPOINT_EVERY = 10_000  # records, after which the log begins anew
 LONGEST_PAUSE_NS = 1_000 * MS
 
@@ -72,7 +72,7 @@ class Rows(Records):
 
 
 class RowsSettings(ReplicatedSettings, frozen=True):
-    """What a file may say of any of them."""
+    """The settings of every service that keeps rows."""
 
     client_expiry_ns: DurationNs = 600 * SECOND  # a client process that asks nothing for so long is forgotten
     mutant: MutantName | None = None
@@ -88,7 +88,7 @@ class RowsSettings(ReplicatedSettings, frozen=True):
 
 
 class Name(NamedTuple):
-    """The name of a request. A process asks for one thing after another, so its later requests have larger serials."""
+    """The name of a request. A process sends one request at a time, so its later requests have larger serials."""
 
     process: int
     serial: int
@@ -114,17 +114,17 @@ class RowsService(ReplicatedService):
         self.logged = len(log)
         self.asked: dict[int, tuple[int, Promise]] = {}  # process -> its last request, and what `carry_out` returns
         self.idle = Idle[int, tuple[int, Promise]](self.settings.client_expiry_ns)
-        for process, (serial, *told) in self.under(ANSWER):
+        for process, (serial, *result) in self.under(ANSWER):
             answer = self.promise()
-            answer.end(told)
+            answer.end(result)
             self.asked[int(process)] = serial, answer
 
     def under(self, kind: str) -> list[tuple[str, Any]]:
-        """The rows whose keys begin so, without that beginning."""
+        """The rows whose keys have this prefix, with the prefix removed."""
         return [(key.removeprefix(kind), value) for key, value in self.rows.items() if key.startswith(kind)]
 
     def write(self, rows: Mapping[str, Value]) -> None:
-        """Change some rows, all or none of them. Nobody hears of anything that is said later before that is on disk."""
+        """Change some rows atomically. Later messages leave only once the change is on disk."""
         record = tuple(rows.items())
         change(self.rows, record)
         if self.logged >= CHECKPOINT_EVERY:
@@ -134,22 +134,22 @@ class RowsService(ReplicatedService):
         self.logged += 1
 
     def confirm(self) -> None:
-        """Say nothing more before it is sure that this server still leads: call it where an answer writes nothing."""
+        """Hold later messages until it is certain that this server still leads. For answers that write nothing."""
         if self.is_shared:
             self.write({})
 
     # requests
 
     async def once(self, work: Callable[[Name], Steps]) -> Value:
-        """Carry out what a request asks for, once for all copies of it. A refusal holds for all of them, too.
+        """Carry out a request once for all its copies. A refusal holds for all of them, too.
 
         Args:
-            work: writes the row `answer_row` along with what it does.
+            work: must write the row `answer_row` in the same record as its changes.
         """
         name = Name(self.request.command.process, self.request.command.serial)
         last, answer = self.asked.get(name.process, (0, None))
         if name.serial < last:
-            raise Failed("forgotten")  # nobody waits for the answer: its caller has asked for something else since
+            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
         if answer is None or name.serial > last:
             answer = self.spawn(self.carry_out(name, work(name)))
             self.asked[name.process] = name.serial, answer
@@ -162,7 +162,7 @@ class RowsService(ReplicatedService):
         return value  # type: ignore[no-any-return]
 
     def forget_idle(self) -> None:
-        """Forget processes that have asked nothing for long: later copies of their last requests are new ones."""
+        """Forget processes that have been idle for long; later copies of their last requests count as new."""
         idle = [one for one in self.idle.found(self.asked, self.node.monotonic_ns()) if self.asked[one][1].done]
         for process in idle:
             del self.asked[process]
@@ -170,9 +170,9 @@ class RowsService(ReplicatedService):
             self.write(dict.fromkeys(f"{ANSWER}{process}" for process in idle))
 
     async def carry_out(self, name: Name, work: Steps) -> tuple[str, Value]:
-        """Do it, and note if it is refused: else a late copy might be carried out.
+        """Run the work, and record a refusal: else a late copy might be carried out.
 
-        Returns: (why nothing was done, or "", the answer).
+        Returns: (the reason if refused, else "", the answer).
         """
         try:
             return "", await work
@@ -181,7 +181,7 @@ class RowsService(ReplicatedService):
             return why.error, None
 
     async def insist(self, service: str, function: str, key: str, value: Value = None) -> Value:
-        """Ask another service until it answers. Raises Refused if that is no."""
+        """Call another service until it answers. Raises Refused if it refuses."""
         answer: Value = await until_answered(
             self,
             lambda: self.call(service, function, key, value),

@@ -7,12 +7,12 @@ from splitbrain.actors.services.web import Web, WebSettings
 from splitbrain.actors.settings import SECOND, DurationNs
 
 MAIL_HANGS = "mail-hangs"
-"""The point where a mail is handed to its server: if it fails, that server does not answer."""
-OFFERS = 5  # of the day, on each page since version 2
+"""The failure point where a mail is handed to its server: if it fails, that server does not answer."""
+OFFERS = 5  # offers on each page, since version 2
 
 
 class ShopFrontSettings(WebSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of a shop's web servers."""
 
     mail_timeout_ns: DurationNs = 2 * SECOND  # how long to wait for a mail server that does not answer
 

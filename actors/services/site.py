@@ -1,4 +1,4 @@
-"""Servers that make the pages of a site. They have no state of their own, so there can be as many as are needed."""
+"""Servers that make the pages of a site. They are stateless, so any number of them can run."""
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.web import Web, WebSettings
@@ -6,7 +6,7 @@ from splitbrain.actors.settings import Size
 
 
 class SiteSettings(WebSettings, frozen=True):
-    """What a file may say of the servers that make pages."""
+    """The settings of the servers that make pages."""
 
     page_bytes: Size = 10_000  # of each page, and of each file
 
@@ -16,7 +16,7 @@ class SiteSettings(WebSettings, frozen=True):
 
 
 class Site(Web):
-    """Makes pages of what the service `cache` has, or else `db`. Views are counted by whoever has time."""
+    """Makes pages from the service `cache`, or else `db`. Views go into a queue, to be counted later."""
 
     settings_type = SiteSettings
     settings: SiteSettings
@@ -35,5 +35,5 @@ class Site(Web):
         return key.ljust(self.settings.page_bytes)
 
     async def on_view(self, key: str, number: int) -> None:
-        """Somebody has looked at something. It is enough that the queue knows of it."""
+        """Record a view: put it into the queue, without waiting for it to be counted."""
         await self.call("queue", "send", key, number)

@@ -1,4 +1,4 @@
-"""Clients that carry stamps: what a process has seen or written is in the past of what it writes next."""
+"""Clients that carry stamps, so that a process's next write is ordered after all that it has read or written."""
 
 from typing import Any, ClassVar
 
@@ -11,7 +11,7 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.request import Reply, Request
 
 FUNCTIONS = {"read": "get", "write": "put"}
-"""What a store with stamps calls them."""
+"""The names of these functions in a store with stamps."""
 
 
 class StampedClient(Client):
@@ -22,7 +22,7 @@ class StampedClient(Client):
 
     def __init__(self, node: Node, settings: Any) -> None:
         super().__init__(node, settings)
-        self.stamps: dict[int, Stamp] = {}  # process -> the latest that it was told of
+        self.stamps: dict[int, Stamp] = {}  # process -> the latest stamp that it has received
 
     def request_for(self, slot: Any, now_ns: int) -> Message:
         """See `Caller.request_for`; a value goes with the stamp of its process."""

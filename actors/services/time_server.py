@@ -1,12 +1,12 @@
-"""Servers that tell the time, for clocks that follow them: see `actors/clocks/synced.py`."""
+"""Time servers, for the clocks that follow them: see `actors/clocks/synced.py`."""
 
 from splitbrain.actors.service import Service
 
 
 class TimeServer(Service):
-    """Tells what its wall clock shows: whoever follows a wrong one is wrong, too."""
+    """Answers with its wall clock. If that is wrong, so are the clocks that follow it."""
 
     def on_time(self, _: str) -> tuple[int, int]:
-        """Returns: (when the question came, when the answer leaves), in ns since 1970."""
+        """Returns: (when the request arrived, when the answer leaves), in ns since 1970."""
         waited_ns = self.node.monotonic_ns() - self.request.came_ns
         return self.node.now_ns() - waited_ns, self.node.now_ns()

@@ -1,4 +1,4 @@
-"""Asking another service again and again until it answers."""
+"""Repeats a call to another service until it is answered."""
 
 from collections.abc import Callable, Collection
 from typing import Any
@@ -15,12 +15,12 @@ async def until_answered(
     longest_pause_ns: int = 0,
     again: Collection[str] = (),
 ) -> Any:
-    """Ask until there is an answer, and return it. Raises Refused if that is no.
+    """Call until there is an answer, and return it. Raises Refused if the service refuses.
 
     Args:
-        ask: asks once.
-        pause_ns: before it is asked a second time. Each pause is twice the one before, up to `longest_pause_ns`.
-        again: refusals that are no answer, such as that of a server which leads no more.
+        ask: makes the call once.
+        pause_ns: before the second call. Each pause is twice the one before, up to `longest_pause_ns`.
+        again: refusals after which to call again, such as that of a server that no longer leads.
     """
     longest_pause_ns = max(pause_ns, longest_pause_ns)
     while True:

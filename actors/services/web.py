@@ -1,6 +1,6 @@
-"""Web servers that answer from a cache, and what each does when a value's lifetime is over: the cures of a stampede.
+"""Web servers that answer from a cache, with a choice of cures for the stampede when a value expires.
 
-Without a cure all who miss a value ask the database for it at once. The cures stand below, one function each.
+Without a cure, all readers that miss a value ask the database at once. Each cure is one function of this module.
 """
 
 from collections.abc import Callable, Coroutine
@@ -15,10 +15,10 @@ from splitbrain.actors.settings import MS, DurationNs, MutantName
 
 
 class Page(NamedTuple):
-    """A value as web servers keep it in the cache, and what the cache knows of it."""
+    """A value as web servers keep it in the cache, with its remaining lifetime and version."""
 
     value: Value
-    took_ns: int  # to make it
+    took_ns: int  # the time that it took to make
     left_ns: int  # of its lifetime; 0: over, or there is none
     version: int  # 0 or below: there is none
 
@@ -29,13 +29,13 @@ class Page(NamedTuple):
 
 
 class WebSettings(ProtectedSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of web servers."""
 
     cure: Literal["none", "local-lock", "shared-lock", "lease", "early", "stale"] = (
-        "none"  # what keeps the servers from asking the database all at once
+        "none"  # how the servers avoid asking the database all at once
     )
     beta: float = 1.0  # of `early`: with more, values are refilled earlier
-    look_again_ns: DurationNs = 20 * MS  # for a value that another server refills
+    look_again_ns: DurationNs = 20 * MS  # how often to poll for a value that another server refills
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
@@ -70,16 +70,16 @@ class Web(ProtectedService):
         return await CURES[self.settings.cure](self, key)
 
     async def on_write(self, key: str, value: Value) -> None:
-        """Change a value. Dropped it is, not written, for two writers could reach the cache in the other order."""
+        """Change a value. The cached one is dropped, not replaced: two writers could reach the cache out of order."""
         await self.call("db", "write", key, value)
         await self.call("cache", "drop", key)
 
     async def look(self, key: str) -> Page:
-        """What the cache has."""
+        """Look a key up in the cache."""
         return page_of(await self.call("cache", "look", key))
 
     async def lease(self, key: str) -> tuple[Page, int]:
-        """What the cache has, and a token if this reader is to refill it."""
+        """Look a key up in the cache; also returns a token if this reader is to refill it."""
         found, token = await self.call("cache", "lease", key)
         return page_of(found), token
 
@@ -102,20 +102,20 @@ class Web(ProtectedService):
 
 
 def page_of(found: Any) -> Page:
-    """What the cache answered."""
+    """The `Page` for the cache's answer."""
     kept, left_ns, version = found
     value, took_ns = kept or (None, 0)
     return Page(value, took_ns, left_ns, version)
 
 
 async def no_cure(web: Web, key: str) -> Value:
-    """Whoever finds nothing fresh asks the database."""
+    """Every reader that finds no fresh value asks the database."""
     page = await web.look(key)
     return page.value if page.fresh else await web.refill(key, page)
 
 
 async def local_lock(web: Web, key: str) -> Value:
-    """One reader of each server asks the database; the others on this server wait for what it gets (single flight)."""
+    """One reader on each server asks the database; the others there wait for its result (single flight)."""
     page = await web.look(key)
     if page.fresh:
         return page.value
@@ -137,14 +137,14 @@ async def shared_lock(web: Web, key: str) -> Value:
             break
         await web.sleep(web.settings.look_again_ns)
     try:
-        page = await web.look(key)  # again, for the last one who had the lock may just have filled it
+        page = await web.look(key)  # again, since the last holder may just have filled it
         return page.value if page.fresh else await web.refill(key, page)
     finally:
         web.call("cache", "unlock", key, token)
 
 
 async def lease(web: Web, key: str) -> Value:
-    """As a shared lock, but the cache hands it out with the miss, and takes the value by it: two trips less."""
+    """Like a shared lock, but the lock comes with the miss and is returned with the value: two trips fewer."""
     while True:
         page, token = await web.lease(key)
         if page.fresh:
@@ -165,7 +165,7 @@ async def early(web: Web, key: str) -> Value:
 
 
 async def stale(web: Web, key: str) -> Value:
-    """The old value is good enough while one reader, who has the lease, refills it beside (stale-while-revalidate)."""
+    """Serve the old value while the reader with the lease refills it in the background (stale-while-revalidate)."""
     page, token = await web.lease(key)
     if page.fresh:
         return page.value

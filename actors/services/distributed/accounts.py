@@ -1,11 +1,11 @@
 """Accounts at one place. They take part in transfers by two-phase commit and by sagas, and transfer among themselves.
 
 **Two-phase commit.** `prepare` locks the accounts of a transaction and promises to carry it out; the promise is on disk
-before the answer leaves. From then on only the coordinator can end it, by `commit` or `abort`: who hears nothing asks.
-Nobody waits for a lock: who meets one is refused, so that there are no deadlocks.
+before the answer leaves. From then on only the coordinator can end it, by `commit` or `abort`; a participant that gets
+neither asks for the outcome. A request that meets a lock is refused instead of waiting, so there are no deadlocks.
 
-**Saga.** `do` carries out a step at once, for all to see; `undo` takes it back. Each has a key, and happens once. What
-was undone before it was done, or was refused, can't be done any more: a late copy finds it so.
+**Saga.** `do` carries out a step at once, visibly to all; `undo` takes it back. Each has a key, and happens once. A
+step that was undone before it was done, or was refused, is recorded as undone, so a late copy of it is refused.
 """
 
 from typing import Any, ClassVar
@@ -19,16 +19,16 @@ from splitbrain.actors.settings import MS, DurationNs
 
 BALANCE = "balance/"  # account -> money
 PROMISE = "promise/"  # transaction -> (coordinator, changes), until its end is known
-ENDED = "ended/"  # process -> the last of its transactions that has ended here, as (serial, life)
-STEPS = "steps/"  # process -> (serial, ((step, what became of it), ...)) of its last saga
+ENDED = "ended/"  # process -> the last of its transactions that has ended here, as (serial, incarnation)
+STEPS = "steps/"  # process -> (serial, ((step, its state), ...)) of its last saga
 
 DONE, UNDONE = "done", "undone"
 
 
 class AccountsSettings(RowsSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of accounts."""
 
-    ask_after_ns: DurationNs = 500 * MS  # who has promised and hears nothing for so long asks the coordinator again
+    ask_after_ns: DurationNs = 500 * MS  # a prepared participant without a decision asks after this time
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -46,7 +46,7 @@ class Accounts(RowsService):
     events: ClassVar[tuple[type[Event], ...]] = (*RowsService.events, Promised, Decided, TakenBack)
 
     def start(self) -> None:
-        """See `Actor.start`: what was promised is locked again."""
+        """See `Actor.start`: the accounts of promised transactions are locked again."""
         super().start()
         self.locks: dict[str, str] = {}  # account -> the transaction that holds it
         for name, (coordinator, changes) in self.under(PROMISE):
@@ -56,7 +56,7 @@ class Accounts(RowsService):
     # alone
 
     async def on_transfer(self, _: str, value: Any) -> Value:
-        """Carry out a transfer between accounts that all lie here. Returns: their new balances."""
+        """Carry out a transfer between accounts that are all here. Returns: their new balances."""
         changes = changes_in(value)
 
         async def transfer(name: Name) -> Value:
@@ -69,13 +69,13 @@ class Accounts(RowsService):
         return await self.once(transfer)
 
     def on_read(self, _: str, value: Any) -> Value:
-        """Read accounts that lie here: `value` has their names. Returns: (account, balance) of each."""
+        """Read accounts that are here: `value` has their names. Returns: (account, balance) of each."""
         self.refuse_locked(reads_in(value))
         self.confirm()
         return self.seen(reads_in(value))
 
     def on_look(self, _: str, value: Any) -> Value:
-        """The same, whoever has locked them: what a transaction leaves here may be a part of it."""
+        """Read accounts regardless of locks, so the result may show only a part of a transaction."""
         self.confirm()
         return self.seen(reads_in(value))
 
@@ -128,11 +128,11 @@ class Accounts(RowsService):
         self.write({PROMISE + name: promise})
 
     def lock(self, name: str, changes: Changes) -> None:
-        """Keep others from the accounts of a transaction until it ends."""
+        """Lock the accounts of a transaction until it ends."""
         self.locks |= dict.fromkeys((account for account, _ in changes), name)
 
     def on_commit(self, key: str) -> None:
-        """Carry out what was promised. If nothing is, that has happened: it was promised once, or nobody would ask."""
+        """Carry out a promise. If there is none, it is done already: only promised transactions are committed."""
         self.decide(key, committed=True)
 
     def on_abort(self, key: str) -> None:
@@ -140,7 +140,7 @@ class Accounts(RowsService):
         self.decide(key, committed=False)
 
     def decide(self, name: str, *, committed: bool) -> None:
-        """The end of a transaction is known."""
+        """Apply the coordinator's decision, and release the locks."""
         promise: Any = self.rows.get(PROMISE + name)
         if promise is None:
             self.confirm()
@@ -153,13 +153,13 @@ class Accounts(RowsService):
         self.node.emit(Decided(name, committed))
 
     def last_ended(self, process: int) -> tuple[int, ...]:
-        """The last transaction of a process that has ended here, as (serial, life)."""
+        """The last transaction of a process that has ended here, as (serial, incarnation)."""
         last: Any = self.rows.get(f"{ENDED}{process}", ())
         return last  # type: ignore[no-any-return]
 
     async def find_out(self, name: str, coordinator: str) -> None:
-        """Ask the coordinator what became of a transaction, for as long as nobody says it."""
-        wait_ns = self.settings.ask_after_ns  # for the answer: longer each time, for the way may be long
+        """Ask the coordinator for the outcome of a transaction, until it is known."""
+        wait_ns = self.settings.ask_after_ns  # for the answer; it grows, since the trip may be long
         while True:
             await self.sleep(self.settings.ask_after_ns)
             if PROMISE + name not in self.rows:
@@ -191,7 +191,7 @@ class Accounts(RowsService):
         self.write(rows | self.step_row(key, DONE))
 
     def on_undo(self, key: str, value: Change) -> None:
-        """Take the step `key` of a saga back, if it was done, and see to it that it never will be."""
+        """Take the step `key` of a saga back if it was done, and make sure that it is never done later."""
         state = self.step(key)
         if state == UNDONE:
             self.confirm()
@@ -209,7 +209,7 @@ class Accounts(RowsService):
             raise Busy("locked")
 
     def step(self, key: str) -> str | None:
-        """What became of a step of a saga; None: it is new."""
+        """The state of a step of a saga; None: it is new."""
         process, serial, number = parts_of(key)
         last, steps = self.steps_of(process)
         if serial < last:
@@ -217,19 +217,19 @@ class Accounts(RowsService):
         return steps.get(number) if serial == last else None
 
     def step_row(self, key: str, state: str) -> dict[str, Value]:
-        """The row by which copies of a step are known."""
+        """The row that records a step's state, to recognise copies."""
         process, serial, number = parts_of(key)
         last, steps = self.steps_of(process)
         steps = (steps if serial == last else {}) | {number: state}
         return {f"{STEPS}{process}": (serial, tuple(steps.items()))}
 
     def steps_of(self, process: int) -> tuple[int, dict[int, str]]:
-        """The last saga of a process here, and what became of its steps."""
+        """The last saga of a process here, and the states of its steps."""
         last: Any = self.rows.get(f"{STEPS}{process}", (0, ()))
         return last[0], dict(last[1])
 
 
 def parts_of(key: str) -> tuple[int, int, int]:
-    """The numbers in the name of a transaction or a step: its process, its serial, and the life or the step."""
+    """The numbers in the name of a transaction or a step: process, serial, and the incarnation or the step."""
     process, serial, last = key.split(".")
     return int(process), int(serial), int(last)

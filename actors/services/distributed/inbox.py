@@ -10,9 +10,9 @@ TAKEN = "taken/"  # the event's key -> its effect
 
 
 class InboxSettings(RowsSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of an inbox."""
 
-    knows_copies: bool = True  # whether it looks for the key of an event before it does anything
+    knows_copies: bool = True  # whether it checks an event's key, and ignores copies
 
 
 class Inbox(RowsService):
@@ -28,7 +28,7 @@ class Inbox(RowsService):
         self.done = {key.partition("/")[0] for key, _ in self.under(TAKEN)}  # keys of events that had their effect
 
     def on_take(self, key: str, value: Value) -> None:
-        """Do what an event asks for: here it is to remember the order."""
+        """Apply an event. Its effect here is that the order is stored."""
         if self.settings.knows_copies and key in self.done:
             self.confirm()
             return
@@ -42,6 +42,6 @@ class Inbox(RowsService):
         return key in self.done
 
     def on_read(self, _: str) -> Value:
-        """What was ordered by the events that it has taken."""
+        """The orders of the events that it has taken."""
         self.confirm()
         return tuple(order for _, order in self.under(TAKEN))

@@ -1,4 +1,4 @@
-"""An outbox: an order and the event that tells of it are one record, and a relay publishes the event later.
+"""An outbox: an order and its event are written as one record, and a relay publishes the event later.
 
 | `publish` | |
 |---|---|
@@ -7,8 +7,8 @@
 | `after` | no outbox: the order is written, then its event is published. A crash between them loses the event |
 | `before` | no outbox: the event is published, then the order is written. A crash between leaves it without an order |
 
-Both relays publish first, then mark what they have published. A crash between publishes it again: so each event has a
-key, by which the `inbox` that gets it knows it.
+Both relays publish first, then mark the events as published. After a crash in between, an event is published again; so
+each has a key, by which the receiving `inbox` recognises a copy.
 """
 
 from collections.abc import Mapping, Sequence
@@ -24,11 +24,11 @@ News: TypeAlias = tuple[str, Value]
 
 ORDER = "order/"  # number -> event
 UNPUBLISHED = "event/"  # number -> event, until the polling relay has published it
-PUBLISHED = "published"  # the number up to which the relay of the log has
+PUBLISHED = "published"  # the number up to which the log relay has published
 
 
 class OutboxSettings(RowsSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of an outbox."""
 
     to: str = "inbox"  # the service that gets the events
     publish: Literal["polling", "log", "after", "before"] = "polling"  # how they get there
@@ -40,7 +40,7 @@ class OutboxSettings(RowsSettings, frozen=True):
 
 
 class Outbox(RowsService):
-    """Takes orders, and tells another service of each."""
+    """Takes orders, and publishes an event for each to another service."""
 
     settings_type = OutboxSettings
     settings: OutboxSettings
@@ -115,6 +115,6 @@ class Outbox(RowsService):
 
     async def publish(self, events: Sequence[News], marks: Mapping[str, Value]) -> None:
         """Publish events, all at once, then mark them."""
-        for told in [self.spawn(self.insist(self.settings.to, "take", *event)) for event in events]:
-            await told
+        for delivery in [self.spawn(self.insist(self.settings.to, "take", *event)) for event in events]:
+            await delivery
         self.write(marks)

@@ -1,11 +1,11 @@
-"""A saga: the steps of a transfer are carried out one after another, each at once and for all to see.
+"""A saga: the steps of a transfer are carried out one after another, each at once and visibly to all.
 
 First the accounts that give money, then those that get some. If a step is refused, or not answered after `tries`, those
 before it are taken back, the last one first, and with them the one that may have been carried out. After the last step
 that can be refused there is no way back: the **pivot**. From then on each step is asked for until it is done.
 
-On the disk is the saga's direction: whoever goes on after a crash tries again what was neither passed nor given up, and
-never turns back from either. Each step has a key, the saga and its number, so that it happens once.
+The saga's direction is on disk. After a crash, a saga without a direction yet tries its steps again; one that has
+turned forward or back keeps that direction. Each step has a key, the saga and its number, so that it happens once.
 
 Source: Garcia-Molina, Salem, "Sagas", 1987.
 """
@@ -23,7 +23,7 @@ OPEN, FORWARD, BACK = "open", "forward", "back"
 
 
 class SagaSettings(RowsSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a saga."""
 
     tries: int = 3  # how often a step is asked for before the saga turns back
 
@@ -33,7 +33,7 @@ class SagaSettings(RowsSettings, frozen=True):
 
 
 class Saga(RowsService):
-    """It asks services that have `do`, `undo` and `look`, such as `accounts`."""
+    """The saga's coordinator. It calls services that have `do`, `undo` and `look`, such as `accounts`."""
 
     settings_type = SagaSettings
     settings: SagaSettings
@@ -47,7 +47,7 @@ class Saga(RowsService):
 
     async def on_transfer(self, _: str, value: Any) -> Value:
         """Carry out a transfer."""
-        steps = tuple(sorted(changes_in(value), key=lambda change: change[1] >= 0))  # who gives comes first
+        steps = tuple(sorted(changes_in(value), key=lambda change: change[1] >= 0))  # debits come first
         if not by_place(steps).keys() <= self.node.services.keys():
             raise Refused("no such place")
         return await self.once(lambda name: self.begin(name, steps))
@@ -65,12 +65,12 @@ class Saga(RowsService):
         return tuple((account, balances[account]) for account, _ in accounts)
 
     async def begin(self, name: Name, steps: Changes) -> None:
-        """Begin a saga: nothing is asked of anybody before it is on the disk."""
+        """Begin a saga. No call leaves before it is on disk."""
         self.turn(name, OPEN, steps)
         await self.run(name, steps)
 
     def turn(self, name: Name, direction: str, steps: Changes) -> None:
-        """Keep the direction of a saga. What it asks for next leaves when that is on the disk."""
+        """Save the direction of a saga. Its next calls leave once that is on disk."""
         self.write(self.row(name, (direction, steps)))
 
     def row(self, name: Name, state: Value = None) -> dict[str, Value]:
@@ -78,7 +78,7 @@ class Saga(RowsService):
         return {f"{SAGA}{name.process}.{name.serial}": state}
 
     async def run(self, name: Name, steps: Changes, direction: str = OPEN) -> None:
-        """Go through the steps, forward or back, from wherever the saga stands."""
+        """Run the steps, forward or back, from the saga's present direction."""
         numbered = tuple(enumerate(steps))
         pivot = sum(change < 0 for _, change in steps)  # so many can be refused: those that take money
         if direction == OPEN:
@@ -101,7 +101,7 @@ class Saga(RowsService):
         return True
 
     async def take_back(self, name: Name, steps: Sequence[tuple[int, Change]]) -> None:
-        """Undo the steps up to the pivot: all of them, for any may have been asked for before a crash."""
+        """Undo all steps up to the pivot, since any of them may have been sent before a crash."""
         for number, step in reversed(steps):
             await self.insist(place_of(step), "undo", key_of(name, number), step)
 

@@ -1,6 +1,6 @@
-"""Transfers between accounts that lie at several places, as all these services are asked for them.
+"""The format of transfers between accounts at several services, as all services of this package take them.
 
-A transfer is `((account, change), ...)`. The account `east/k1` lies at the service `east`.
+A transfer is `((account, change), ...)`. The account `east/k1` is at the service `east`.
 """
 
 from typing import Any, TypeAlias
@@ -23,7 +23,7 @@ def changes_in(value: Any) -> Changes:
 
 
 def reads_in(value: Any) -> Changes:
-    """The accounts that a request names, as changes of nothing."""
+    """The accounts that a request names, as changes of 0."""
     if not isinstance(value, tuple):
         raise Refused("no accounts")
     return changes_in(tuple((account, 0) for account in value))

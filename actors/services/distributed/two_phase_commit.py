@@ -1,13 +1,14 @@
-"""The coordinator of two-phase commit: all accounts of a transfer change, at whatever services they lie, or none does.
+"""The coordinator of two-phase commit: all accounts of a transfer change, at whichever services, or none does.
 
-First it asks each participant for a promise. If all have given it, the decision to commit is written to the disk: from
-then on it holds. Then the participants are told, until each has answered. **Presumed abort**: only commits are written.
-What is not found there, and is not being decided, was aborted; so a coordinator that crashes has nothing to look up.
+First it asks each participant for a promise. If all have given it, the decision to commit is written to the disk, and
+is final. Then the commit is sent to the participants until each has acknowledged it. **Presumed abort**: only commits
+are written. A transaction that is neither on disk nor being decided was aborted, so a coordinator has nothing to look
+up after a crash.
 
 A participant that has promised is blocked until it knows the decision, and only the coordinator does. On one server a
 crash of the coordinator blocks it for as long as that lasts. On several, the next leader of their Raft group answers.
 
-Reads are transactions as well. When all participants have promised, nothing moves anywhere: so what they have read is
+Reads are transactions as well. When all participants have promised, all their accounts are locked, so the balances are
 of one moment. As there is nothing to carry out, a read is always aborted.
 
 Source: Mohan, Lindsay, Obermarck, "Transaction management in the R* distributed database management system", 1986.
@@ -20,14 +21,14 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.services.distributed.transfers import Changes, by_place, changes_in, reads_in
 from splitbrain.actors.services.rows import Name, RowsService, answer_row
 
-COMMIT = "commit/"  # transaction -> its participants, until all of them know
+COMMIT = "commit/"  # transaction -> its participants, until all have acknowledged
 
 
 class TwoPhaseCommit(RowsService):
-    """It asks services that have `prepare`, `commit` and `abort`, such as `accounts`."""
+    """The coordinator. It calls services that have `prepare`, `commit` and `abort`, such as `accounts`."""
 
     def start(self) -> None:
-        """See `Actor.start`: what was committed is told to those that may not know it."""
+        """See `Actor.start`: commits that not all participants have acknowledged are sent again."""
         super().start()
         self.me = next(name for name, servers in self.node.services.items() if self.node.id in servers)
         self.voting: set[str] = set()  # transactions that are yet to be decided
@@ -47,7 +48,7 @@ class TwoPhaseCommit(RowsService):
         return await self.once(lambda name: self.read(name, changes))
 
     def on_outcome(self, key: str) -> str:
-        """What became of a transaction, for a participant that has promised it."""
+        """The outcome of a transaction, for a participant that has promised it."""
         self.confirm()
         if key in self.voting:
             return "open"
@@ -73,15 +74,15 @@ class TwoPhaseCommit(RowsService):
         self.spawn(self.tell(transaction, tuple(places)))
 
     async def read(self, name: Name, changes: Changes) -> Value:
-        """Have promises, which say what there is, and let go."""
+        """Collect the promises, which return the balances, and then abort to release the locks."""
         transaction, places = self.begin(name), by_place(changes)
         balances = await self.promises(transaction, places)
-        self.confirm()  # another leader may have let go of the first before the last one promised
+        self.confirm()  # another leader may have aborted at the first participant before the last one promised
         self.abort(transaction, places)
         return tuple((account, balances[account]) for account, _ in changes)
 
     async def promises(self, transaction: str, places: dict[str, Changes]) -> dict[str, int]:
-        """Ask all participants at once. Returns: the balances. If one does not promise in time, it is over: Refused."""
+        """Ask all participants at once. Returns: the balances. Aborts and raises Refused unless all promise in time."""
         calls = [self.call(place, "prepare", transaction, (self.me, changes)) for place, changes in places.items()]
         balances: dict[str, int] = {}
         try:
@@ -97,13 +98,13 @@ class TwoPhaseCommit(RowsService):
         self.write({COMMIT + transaction: places} | answer_row(name))
 
     def abort(self, transaction: str, places: dict[str, Changes]) -> None:
-        """Let go of the participants. Who does not hear it will ask."""
+        """Send the participants an abort, once. One that misses it will ask for the outcome."""
         self.voting.discard(transaction)
         for place in places:
             self.call(place, "abort", transaction)
 
     async def tell(self, transaction: str, places: tuple[str, ...]) -> None:
-        """Tell all participants of a commit until each has answered, then forget it: nobody will ask any more."""
-        for told in [self.spawn(self.insist(place, "commit", transaction)) for place in places]:
-            await told
+        """Send all participants a commit until each has acknowledged it; then forget it, since none will ask."""
+        for delivery in [self.spawn(self.insist(place, "commit", transaction)) for place in places]:
+            await delivery
         self.write({COMMIT + transaction: None})

@@ -1,4 +1,4 @@
-"""What events of accounts mean, in three forms: an example that has changed twice since the first events."""
+"""The events of accounts, in three forms: an example of a schema that has changed twice."""
 
 from collections.abc import Mapping
 
@@ -40,7 +40,7 @@ def balances(row: Row, event: Event) -> Mapping[str, Value]:
 
 
 def turnovers(row: Row, event: Event) -> Mapping[str, Value]:
-    """The second one: what has gone in and out, too."""
+    """The second read model: also the turnover of each account."""
     _, cents, _, turnover = row(event.stream) or (0, 0, 0, 0)
     moved = abs(event.data) if event.kind == "moved" else 0
     return {event.stream: (event.version, balance(cents, event.kind, event.data), event.at_ns, turnover + moved)}

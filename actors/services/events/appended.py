@@ -1,4 +1,4 @@
-"""What an event store has on its disk, and how it finds it again: by stream and version, by position, and by time.
+"""An event store's records, and their indexes: by stream and version, by position, and by time.
 
 A stream's version is the number of its events; a position counts the events of all streams. So event 5 of a stream is
 the one that brought it to version 5.
@@ -15,7 +15,7 @@ from splitbrain.actors.message import Value
 
 
 class Appended(msgspec.Struct, frozen=True):
-    """One record: events that were appended together, or the note that a request came to none."""
+    """One record: events that were appended together, or the note that a request led to no events."""
 
     stream: str
     version: int  # of the stream before them
@@ -25,12 +25,12 @@ class Appended(msgspec.Struct, frozen=True):
     form: int  # of the events, see `upcasters.py`
     kinds: tuple[str, ...]
     data: tuple[Value, ...]  # one for each kind
-    snapshot: tuple[int, Value] | None = None  # what the stream has come to behind these events, as (its form, state)
-    refused: str = ""  # why the request came to nothing
+    snapshot: tuple[int, Value] | None = None  # the stream's state after these events, as (its form, state)
+    refused: str = ""  # why the request was refused
 
 
 class Append(NamedTuple):
-    """What a service asks of the store, beside the name of the stream."""
+    """A request to append, without the name of the stream."""
 
     expected: int | None  # the version that the stream must have; None: any
     name: str  # of the request that it serves, such as 7.12; "": of this one. One append is carried out for each name
@@ -44,18 +44,18 @@ class Append(NamedTuple):
 class Outcome(NamedTuple):
     """The result of a request to append; its copies get the same."""
 
-    version: int  # of the stream, behind the events
+    version: int  # of the stream, after the events
     at_ns: int  # of the stream's last event
     refused: str
-    again: bool = False  # whether this is what an earlier copy came to
+    again: bool = False  # whether this is the result of an earlier copy
 
 
 class Snapshot(NamedTuple):
-    """What the events of a stream have come to."""
+    """The state of a stream at a version."""
 
     version: int
     state: Value
-    at_ns: int  # of the last of them
+    at_ns: int  # of its last event
 
 
 class Page(NamedTuple):
@@ -70,7 +70,7 @@ class Page(NamedTuple):
 
 
 class Ordered:
-    """Records with events, found by how many events stand before them."""
+    """Records with events, indexed by the number of events before them."""
 
     def __init__(self) -> None:
         self.records: list[Appended] = []
@@ -99,7 +99,7 @@ class Ordered:
         return self.ends[place - 1] if place else 0
 
     def read(self, since: int, most: int, until_ns: int | None = None) -> Page:
-        """The events behind the first `since`, `most` of them at most and none later than `until_ns`."""
+        """At most `most` events after the first `since`, and none later than `until_ns`."""
         columns = [list[Any]() for _ in Page._fields]
         for place in range(bisect_right(self.ends, since), len(self.records)):
             record = self.records[place]
@@ -122,7 +122,7 @@ class Stream(Ordered):
     def __init__(self) -> None:
         super().__init__()
         self.snapshots: dict[int, list[Snapshot]] = defaultdict(list)  # by their form
-        self.outcomes: dict[str, tuple[int, Outcome]] = {}  # process -> the serial of its last request here, and more
+        self.outcomes: dict[str, tuple[int, Outcome]] = {}  # process -> the serial and outcome of its last request
 
     def add(self, record: Appended) -> None:
         """See `Ordered.add`."""
@@ -135,7 +135,7 @@ class Stream(Ordered):
             self.snapshots[form].append(self.snapshot_of(state))
 
     def snapshot_of(self, state: Value) -> Snapshot:
-        """The present state. It may have come without events, as a refusal does."""
+        """A snapshot at the present version. Its record may have no events, as that of a refusal."""
         return Snapshot(self.end, state, self.end_ns)
 
     def snapshot(self, form: int, until_ns: int | None) -> Snapshot | None:
@@ -156,7 +156,7 @@ class StoredStreams:
         self.last_ns = 0  # the time of the last record
 
     def stream(self, name: str) -> Stream:
-        """A stream; an empty one if nothing was appended to it. It is part of the store only once `add` has met it."""
+        """A stream; an empty one if nothing was appended to it. Only `add` makes it part of the store."""
         return self.by_name.get(name) or self.stream_type()
 
     def add(self, record: Appended) -> None:
@@ -170,7 +170,7 @@ class StoredStreams:
 
 
 def append_in(value: Any) -> Append | None:
-    """What a request asks for; None if it is nothing that can be appended."""
+    """The `Append` in a request's value; None if it is malformed."""
     if not isinstance(value, tuple) or len(value) != len(Append._fields):
         return None
     asked = Append(*value)

@@ -1,7 +1,7 @@
-"""A read model of a ledger's accounts: it answers at once, with what the events had come to a moment ago.
+"""A read model of a ledger's accounts: it answers at once, from rows that lag a little behind the events.
 
-From version 2 of its code on it also knows each account's turnover. It makes that from all old events, while it answers
-as before (fault `upgrade`).
+From version 2 of its code on it also has each account's turnover. It builds that from all old events, and meanwhile
+answers from the old model (fault `upgrade`).
 """
 
 from typing import Any, ClassVar
@@ -19,7 +19,7 @@ from splitbrain.actors.settings import DurationNs, MutantName
 
 
 class BalancesSettings(ServiceSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of the read model."""
 
     store: str = "events"  # the service whose events it shows
     row_ns: DurationNs = 0  # CPU time for each row that some events change
@@ -29,7 +29,7 @@ class BalancesSettings(ServiceSettings, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
-        found = [(name, "a time from 0 on") for name in ("row_ns", "look_ns") if getattr(self, name) < 0]
+        found = [(name, "it can't be below 0") for name in ("row_ns", "look_ns") if getattr(self, name) < 0]
         return super().problems() + found + problems_of(self.cores)
 
 
@@ -61,7 +61,7 @@ class Balances(Service):
         self.spawn(self.model.follow())
 
     async def change(self, rows: int) -> None:
-        """Take the time that it takes to change some rows."""
+        """Spend the CPU time for changing some rows."""
         if self.settings.row_ns:
             await self.cores.work(rows * self.settings.row_ns)
 

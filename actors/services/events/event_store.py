@@ -1,12 +1,12 @@
 """An event store: streams to which events are appended, and which nothing else changes.
 
-Who appends may say which version the stream must have. If somebody else has appended meanwhile, nothing is done: so
-what was decided on a state holds only as long as that is the last one (optimistic concurrency). A snapshot of what a
-stream has come to is part of the record whose events lead to it.
+An append may name the version that the stream must have. If another writer has appended meanwhile, nothing is done; so
+a decision takes effect only if the state that it was based on is still the latest (optimistic concurrency). A snapshot
+of a stream's state is part of the record whose events lead to it.
 
-On several servers a read may be answered by a leader that was replaced and does not know it yet. What it shows is old
-then, and never wrong: the version that it shows is refused. But what it says of the past, or refuses, would stay wrong:
-so these answers wait until it is sure that it leads.
+On several servers a read may be answered by a leader that was replaced and does not know it yet. Its answer is then
+stale but harmless, since an append that expects that version is refused. But its refusals, and its reads up to a past
+time, would stay wrong; so these answers wait until it has confirmed that it leads.
 """
 
 from collections.abc import Iterable
@@ -34,8 +34,8 @@ from splitbrain.actors.state.snapshot import Item, KeptValue
 from splitbrain.actors.state.snapshot import Snapshot as RaftSnapshot
 
 OTHER_VERSION = "other-version"
-NOTHING = Appended("", 0, 0, 0, "", 1, (), ())  # what a leader has its group take, to see whether it is one
-WAIT_NS = 100 * MS  # for new events, before who follows them is told that there are none
+NOTHING = Appended("", 0, 0, 0, "", 1, (), ())  # an empty record, committed to confirm that a server leads
+WAIT_NS = 100 * MS  # how long `follow` waits for new events before an empty answer
 
 
 class Log(Records):
@@ -69,7 +69,7 @@ class Log(Records):
 
 
 class EventStoreSettings(ReplicatedSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of an event store."""
 
     page: int = 1_000  # events in one answer, at most
     mutant: MutantName | None = None
@@ -103,7 +103,7 @@ class EventStore(ReplicatedService):
         self.news = self.promise()  # of the next events
 
     def on_append(self, stream: str, value: Any) -> Outcome:
-        """Append events, or note that a request came to none; `value` is an `Append`. Refused for another version."""
+        """Append events, or record a refusal; `value` is an `Append`. Raises Refused for another version."""
         asked = append_in(value)
         if asked is None:
             raise Refused("no append")
@@ -115,11 +115,11 @@ class EventStore(ReplicatedService):
         return self.append(stream, asked, name)
 
     def done(self, stream: str, name: str) -> Outcome | None:
-        """What a request has come to, if this is a copy of it."""
+        """The earlier outcome of a request, if this is a copy of it."""
         process, _, serial = name.partition(".")
         last, outcome = self.streams.stream(stream).outcomes.get(process, (0, None))
         if int(serial) < last:
-            raise Failed("forgotten")  # nobody waits for the answer: its caller has asked for something else since
+            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
         return outcome if int(serial) == last else None
 
     def refuse_other_version(self, stream: str, expected: int | None) -> None:
@@ -140,7 +140,7 @@ class EventStore(ReplicatedService):
         return Outcome(found.end, found.end_ns, refused)
 
     def keep(self, record: Appended) -> None:
-        """Write a record to the disk. Nobody hears of it before it is there."""
+        """Write a record to the disk. Later messages leave only once it is there."""
         self.streams.add(record)
         self.node.append("events", [record])
         self.node.emit(EventsKept(self.streams.all.end))
@@ -148,21 +148,21 @@ class EventStore(ReplicatedService):
         news.end()
 
     def confirm(self) -> None:
-        """Say nothing more before it is sure that this server still leads."""
+        """Hold later messages until it is certain that this server still leads."""
         if self.is_shared:
             self.node.append("events", [NOTHING])
 
     def on_read(self, stream: str, value: tuple[int, int | None]) -> Page:
-        """The next events of a stream. `value`: behind which version, and until when."""
+        """The next events of a stream. `value`: after which version, and until when."""
         since, until_ns = two_numbers(value)
         if until_ns is not None:
             self.confirm()
         return self.streams.stream(stream).read(since, self.settings.page, until_ns)
 
     def on_load(self, stream: str, value: tuple[int, int | None]) -> tuple[int, Snapshot | None, Page]:
-        """What the state of a stream is made from, now or at some time. `value`: the form of snapshots, and until when.
+        """The data to rebuild a stream's state, now or at some time. `value`: the form of snapshots, and until when.
 
-        Returns: the stream's version, the newest snapshot, and the next events behind that.
+        Returns: the stream's version, the newest snapshot, and the next events after it.
         """
         form, until_ns = two_numbers(value)
         found = self.streams.stream(stream)
@@ -170,7 +170,7 @@ class EventStore(ReplicatedService):
         return found.end_at(until_ns), snapshot, self.on_read(stream, (snapshot.version if snapshot else 0, until_ns))
 
     async def on_follow(self, _: str, since: int) -> Page:
-        """The next events of all streams, behind a position. If there are none yet it waits a while."""
+        """The next events of all streams, after a position. If there are none yet it waits a while."""
         if since >= self.streams.all.end:
             await self.first([self.news, self.sleep(WAIT_NS)])
         return self.streams.all.read(since, self.settings.page)
@@ -185,7 +185,7 @@ class EventStore(ReplicatedService):
 
 
 def two_numbers(value: Any) -> tuple[int, int | None]:
-    """What a read asks for. Raises Refused for anything else, as a workload `calls` sends it."""
+    """The two numbers in a read's value. Raises Refused for any other value, such as the workload `calls` sends."""
     if not isinstance(value, tuple) or list(map(type, value)) not in ([int, int], [int, type(None)]):
         raise Refused("no version and time")
     return value

@@ -1,7 +1,7 @@
-"""Accounts of which only the movements are kept, as events. What an account holds is what they come to.
+"""Accounts of which only the movements are kept, as events. A balance is computed from them.
 
-Any server takes any request: it reads the newest snapshot and the events behind it, decides, and appends its own event
-if nobody else was faster.
+Any server takes any request: it reads the newest snapshot and the events after it, decides, and appends its own event
+unless another writer was faster.
 """
 
 from typing import Any, ClassVar
@@ -16,11 +16,11 @@ from splitbrain.actors.services.events.streams import Streams
 
 
 class LedgerSettings(ServiceSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a ledger."""
 
     store: str = "events"  # the service that keeps its events
     snapshot_every: int | None = 100  # events; none: never
-    expects_version: bool = True  # whether it appends only behind the events that it has seen
+    expects_version: bool = True  # whether an append fails if the stream has changed since it was read
     form: int = FORMS.latest  # of the events that it writes, 1 to 3; it reads all
 
     def problems(self) -> list[tuple[str, str]]:
@@ -66,15 +66,15 @@ class Ledger(Service):
         return told(await self.accounts.load(account, outcome.at_ns))
 
     async def on_balance(self, account: str) -> Value:
-        """What an account holds."""
+        """The balance of an account."""
         return told(await self.accounts.load(account))
 
     async def on_past(self, account: str, ago_ns: int) -> Value:
-        """What it held some time ago, and when that was."""
+        """The balance some time ago, and that time."""
         until_ns = self.node.now_ns() - ago_ns
         return *told(await self.accounts.load(account, until_ns)), until_ns
 
 
 def told(state: State) -> tuple[Any, ...]:
-    """A state as it is answered."""
+    """A state in the form of an answer: (version, cents, time)."""
     return state.version, state.value, state.at_ns

@@ -13,9 +13,10 @@
     def count(row, event):
         return {event.stream: (row(event.stream) or 0) + event.data}
 
-The rows that a few events change and the position behind these are one record on the disk: so a crash neither skips an
-event nor repeats it. A new read model has a log of its own, `replaces` the old one, and reads all events from the first
-on. Until it is as far as the one that answers, that goes on; then it is dropped, with any that were never as far.
+The rows that a batch of events changes and the position after that batch are one record on the disk, so a crash neither
+skips an event nor repeats it. A new read model has a log of its own, `replaces` the old one, and reads all events from
+the first on. The old one answers until the new one has caught up with it; then it is dropped, along with any models in
+between that never caught up.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -35,7 +36,7 @@ Row: TypeAlias = Callable[[str], Any]
 """The present value of a row; None if there is none."""
 
 Show: TypeAlias = Callable[[Row, Event], Mapping[str, Value]]
-"""What an event makes of the rows: the new values of those that it changes; None deletes one."""
+"""The effect of an event on the rows: the new values of those that it changes; None deletes one."""
 
 
 class Rows(msgspec.Struct, frozen=True):
@@ -60,14 +61,14 @@ class Projection:
     ) -> None:
         """Args:
         stored: the disk of the service.
-        log: of its own; the service's `logs` says that it holds `Rows`.
-        work: awaited with a number of rows before they change: the time that this takes.
+        log: the name of its own log, which the service's `logs` must declare as `Rows`.
+        work: awaited with a number of rows before they change, to spend the time for that.
         """
         self.streams = streams
         self.node = streams.service.node
         self.log = log
         self.show = show
-        self.replaces = replaces  # until it is as far as the one that answers
+        self.replaces = replaces  # until this one has caught up with the one that answers
         self.work = work
         self.is_over = False
         self.position = 0
@@ -105,7 +106,7 @@ class Projection:
                 self.take_over()
 
     def changes(self, events: Iterable[Event]) -> dict[str, Value]:
-        """What some events make of the rows."""
+        """The rows that these events change, with their new values."""
         changed: dict[str, Value] = {}
 
         def row(key: str) -> Any:
@@ -133,20 +134,20 @@ class Projection:
         self.node.append(self.log, [record])
 
     def take_over(self) -> None:
-        """Answer from now on, if it is as far as the one that does."""
+        """Start answering, if this model has caught up with the one that answers."""
         old = self.answering
         if self.replaces is not None and self.is_ready(old):
             self.replaces.drop()
             self.replaces = None
-            if old.position:  # else there never was one, or it is gone since a start before this one
+            if old.position:  # else there never was one, or an earlier incarnation dropped it
                 self.node.emit(ModelReplaced(self.log, self.position, self.node.monotonic_ns() - self.began_ns))
 
     def is_ready(self, old: "Projection") -> bool:
-        """Whether nobody would see older rows than before."""
+        """Whether a switch would show no older rows than before."""
         return self.position >= old.position
 
     def drop(self) -> None:
-        """Follow no more, and forget all rows, as do those that it was to replace."""
+        """Stop following and delete the log; likewise for the models that this one was to replace."""
         self.is_over = True
         if self.position:
             self.node.cut(self.log, 0)

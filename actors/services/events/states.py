@@ -1,4 +1,4 @@
-"""What the events of a stream have come to, and changes that are decided on it.
+"""The state of a stream, rebuilt from its events, and changes that are decided on that state.
 
     def stock(items, kind, data):
         return items + data
@@ -7,8 +7,8 @@
     state = await self.stock.load("lamps")
     await self.stock.change("lamps", lambda items: [("moved", -1)])
 
-Every so many events the state is kept as a snapshot, in the same record as the event that makes it due. So fewer than
-that are read again behind the newest snapshot, however long the stream is and whatever crashes.
+Every `snapshot_every` events the state is kept as a snapshot, in the same record as the event that makes it due. So
+fewer events than that are replayed after the newest snapshot, however long the stream is and whatever crashes.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -20,19 +20,19 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.services.events.streams import OtherVersion, Streams
 
 Apply: TypeAlias = Callable[[Any, str, Any], Any]
-"""(state, kind, data) -> the state after an event in the latest form. It looks at nothing else."""
+"""(state, kind, data) -> the state after an event in the latest form. It must use nothing else."""
 
 Decide: TypeAlias = Callable[[Any], Sequence[tuple[str, Value]]]
-"""A state -> the events that a request asks for in it; raises Refused if it can't have them."""
+"""State -> the events that a request leads to in it; raises Refused if the state does not allow it."""
 
 
 class State(NamedTuple):
-    """What a stream had come to at some version."""
+    """The state of a stream at some version."""
 
     version: int
     value: Any
     at_ns: int  # the time of its last event; 0 without any
-    replayed: int = 0  # events behind the newest snapshot
+    replayed: int = 0  # events after the newest snapshot
 
 
 class States:
@@ -42,7 +42,7 @@ class States:
         self, streams: Streams, apply: Apply, *, first: Value = None, snapshot_every: int | None = 100
     ) -> None:
         """Args:
-        apply: whoever changes it so that old snapshots are wrong begins a new form of the events.
+        apply: a change to it that invalidates old snapshots needs a new form of the events.
         first: the state before all events.
         snapshot_every: None: never.
         """
@@ -67,9 +67,9 @@ class States:
         return State(version, value, at_ns, version - since)
 
     async def change(self, stream: str, decide: Decide) -> State:
-        """Append what the present request asks for, once for all copies of it, and decide anew if somebody was faster.
+        """Append the present request's events, once for all its copies; decide again if another writer was faster.
 
-        Returns: the state behind its events. Raises what `decide` does, and what a call does.
+        Returns: the state after its events. Raises what `decide` does, and what a call does.
         """
         service, request = self.streams.service, self.streams.service.request
         while service.node.monotonic_ns() < request.until_ns:
@@ -92,7 +92,7 @@ class States:
             if outcome.again:  # and perhaps it was decided on another state
                 return await self.load(stream, outcome.at_ns)
             return State(outcome.version, after, outcome.at_ns)
-        raise Failed("always-late")  # others were faster each time, and nobody waits for the answer any more
+        raise Failed("always-late")  # other writers were faster each time, and the caller has given up
 
     def replay(self, value: Any, events: Iterable[tuple[str, Any]]) -> Any:
         """The state after some events in the latest form."""

@@ -31,7 +31,7 @@ class Event(NamedTuple):
 
 
 class OtherVersion(Refused):
-    """Nothing was appended: somebody else has appended to the stream since."""
+    """Nothing was appended: another writer has appended to the stream since."""
 
 
 class Streams:
@@ -68,8 +68,8 @@ class Streams:
             expected: the version that the stream must have; None: any.
             name: of the request that it serves, as `self.request.name` has it. The store carries out one append to a
                 stream for each name, and gives copies the same answer.
-            snapshot: the state that all events come to with these, alone in a tuple, to be kept; needs `expected`.
-            refused: why the request that it serves comes to nothing; copies of it are told so.
+            snapshot: the state after these events, alone in a tuple, to be kept; needs `expected`.
+            refused: why the request that it serves is refused; its copies get the same reason.
         """
         kinds, data = tuple(kind for kind, _ in events), tuple(one for _, one in events)
         if snapshot is not None and expected is None:
@@ -84,11 +84,11 @@ class Streams:
             raise
 
     async def read(self, stream: str, since: int = 0, until_ns: int | None = None) -> list[Event]:
-        """The next events behind a version, and not later than a time. Those of a long stream come in several pages."""
+        """The next events after a version, and not later than a time. A long stream comes in several pages."""
         return self.events_in(await self.service.call(self.store, "read", stream, (since, until_ns)))
 
     async def load(self, stream: str, until_ns: int | None = None) -> tuple[int, Snapshot | None, list[Event]]:
-        """The version of a stream, now or at some time, the newest snapshot up to there, and the next events behind it.
+        """The version of a stream, now or at some time, the newest snapshot up to there, and the next events after it.
 
         A snapshot in an older form than the latest one does not count.
         """
@@ -96,7 +96,7 @@ class Streams:
         return version, Snapshot(*snapshot) if snapshot else None, self.events_in(page)
 
     async def follow(self, since: int) -> list[Event]:
-        """The next events of all streams behind a position, at least one: it waits for them, and for the store."""
+        """The next events of all streams after a position. Waits for at least one, and retries if the store fails."""
         while True:
             try:
                 if events := self.events_in(await self.service.call(self.store, "follow", "", since)):

@@ -1,14 +1,14 @@
 """Old events in their present form.
 
-Events stay as they were written, and code changes. Each time that it does, the chain gets a step: by the kind of an
-event, what the next form makes of its data. Kinds that a step does not name stay as they are.
+Events stay as they were written, but code changes. Each change adds a step to the chain: for each kind of event, a
+function that converts its data to the next form. Kinds that a step does not name stay as they are.
 
     FORMS = Upcasters(
         {"paid": lambda euros: ("paid", euros * 100)},  # form 2 counts in cents
         {"paid": lambda cents: ("moved", -cents)},  # form 3 has one kind for both directions
     )
 
-Who reads must know a form before anybody writes it.
+Readers must know a form before any writer uses it.
 """
 
 from collections.abc import Callable, Mapping
@@ -17,7 +17,7 @@ from typing import Any, TypeAlias
 from splitbrain.actors.message import Value
 
 Step: TypeAlias = Mapping[str, Callable[[Any], tuple[str, Value]]]
-"""Kind -> what makes (kind, data) of the next form from data of the one before."""
+"""Kind -> the function from data of one form to (kind, data) of the next."""
 
 
 class Upcasters:

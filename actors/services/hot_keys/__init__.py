@@ -1,1 +1,4 @@
-"""Counts of likes, on servers that each have some of the keys, and what helps when most requests are for one key."""
+"""Hot keys: counts of likes on sharded servers, and cures for when most requests are for one key.
+
+Read `likes.py` first; `shard.py` holds the counts, and `heavy_hitters.py` finds the hot keys.
+"""

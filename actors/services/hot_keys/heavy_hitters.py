@@ -15,7 +15,7 @@ class HeavyHitters:
         self.errors: dict[str, int] = {}
 
     def add(self, key: str) -> None:
-        """A key has come once more. Without a free counter it takes over the lowest one, with what that had counted."""
+        """Count a key. Without a free counter, a new key takes over the lowest one, with its count."""
         self.total += 1
         if key in self.counts:
             self.counts[key] += 1

@@ -1,4 +1,4 @@
-"""Servers that count likes on shards. Each looks for keys that most requests are for, and does what its cure says."""
+"""Servers that count likes on shards. Each detects hot keys, and applies the cure that its settings name."""
 
 from typing import Any, ClassVar, Literal
 
@@ -17,11 +17,11 @@ WINDOW = 100  # requests, after which it begins anew
 
 
 class LikesSettings(ProtectedSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of servers that count likes."""
 
     cure: Literal["none", "salt", "split", "cache", "coalesce"] = "none"  # what is done about a hot key
-    hot: Share = 0.1  # of the requests to a server; a key with more of them is hot
-    lifetime_ns: DurationNs = 100 * MS  # of what `cache` keeps
+    hot: Share = 0.1  # a key with more than this share of a server's requests is hot
+    lifetime_ns: DurationNs = 100 * MS  # how long the cure `cache` keeps a count
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
@@ -48,7 +48,7 @@ class Counter:
         return self.moved.get(key) or self.shards[hash_of(key) % len(self.shards)]
 
     async def ask(self, function: str, key: str, value: Value = None, *, timeout_ns: int = 0) -> Any:
-        """Ask the home of a key, also if that is a new one."""
+        """Call the home of a key; if the key has moved, call its new home."""
         try:
             return await self.likes.call("shard", function, key, value, to=self.home(key), timeout_ns=timeout_ns)
         except Refused as why:
@@ -68,7 +68,7 @@ class Counter:
 
 
 class Salted(Counter):
-    """A hot key is counted by all shards, each a part of it. Who reads it must ask them all."""
+    """A hot key is counted by all shards, each a part of it. A read must ask them all."""
 
     def __init__(self, likes: "Likes") -> None:
         super().__init__(likes)
@@ -101,17 +101,17 @@ class Split(Counter):
     async def like(self, key: str) -> None:
         """See `Likes.on_like`."""
         if key in self.likes.hot and key not in self.moved:
-            self.moved[key] = self.home(key)  # nobody here asks for it again
+            self.moved[key] = self.home(key)  # so that this server asks for the move only once
             self.moved[key] = await self.ask("move", key, self.spare, timeout_ns=PATIENCE_NS)
         await super().like(key)
 
 
 class Cached(Counter):
-    """The number of a hot key is read once in a while, and is a little old in between."""
+    """The count of a hot key is cached for `lifetime`, and may be that stale."""
 
     def __init__(self, likes: "Likes") -> None:
         super().__init__(likes)
-        self.kept: dict[str, tuple[int, int]] = {}  # key -> (its number, until when it is good enough)
+        self.kept: dict[str, tuple[int, int]] = {}  # key -> (its count, when that expires)
 
     async def read(self, key: str) -> int:
         """See `Likes.on_read`."""
@@ -125,7 +125,7 @@ class Cached(Counter):
 
 
 class Coalesced(Counter):
-    """Who wants a number that another one on this server is asking for waits for that answer."""
+    """Concurrent reads of a key on this server share one call."""
 
     def __init__(self, likes: "Likes") -> None:
         super().__init__(likes)
@@ -173,7 +173,7 @@ class Likes(ProtectedService):
         await self.counter.like(key)
 
     async def on_read(self, key: str) -> int:
-        """How many there are."""
+        """The number of likes of a key."""
         self.watch(key)
         return await self.counter.read(key)
 

@@ -1,4 +1,4 @@
-"""Servers with a part of the keys each, and how often each key was liked."""
+"""Shards: each server has a part of the keys, and counts their likes."""
 
 from typing import ClassVar
 
@@ -8,11 +8,11 @@ from splitbrain.actors.services.overload.service import ProtectedService
 from splitbrain.actors.settings import SECOND
 
 SALTED, MOVED = "salted/", "moved/"
-PATIENCE_NS = 10 * SECOND  # for what makes a queue shorter and must stand in it first, as answers do too
+PATIENCE_NS = 10 * SECOND  # for calls that relieve a hot shard: they and their answers wait in its queue
 
 
 class Shard(ProtectedService):
-    """One of them. A key that it has not counted yet has 0 likes."""
+    """One shard. A key that it has not counted yet has 0 likes."""
 
     logs: ClassVar = {"rows": tuple[str, int]}
 
@@ -32,7 +32,7 @@ class Shard(ProtectedService):
         self.write(key, self.rows.get(key, 0) + count)
 
     async def on_count(self, key: str) -> tuple[int, bool]:
-        """What was counted here of a key, and whether other servers count it too."""
+        """This shard's count of a key, and whether other servers count it too."""
         await self.stays(key)
         return self.rows.get(key, 0), SALTED + key in self.rows
 
@@ -41,7 +41,7 @@ class Shard(ProtectedService):
         self.write(SALTED + key, 1)
 
     async def on_move(self, key: str, to: NodeId) -> NodeId:
-        """Hand a key over to another server; who asks for it meanwhile waits. Returns where it is then."""
+        """Hand a key over to another server; requests for it wait meanwhile. Returns its new home."""
         if key in self.moving:
             await self.moving[key]
         elif to != self.node.id and MOVED + key not in self.rows:
@@ -54,11 +54,11 @@ class Shard(ProtectedService):
         return self.rows.get(MOVED + key, self.node.id)
 
     def on_take(self, key: str, count: int) -> None:
-        """Have a key from now on, with what was counted of it."""
+        """Take over a key with its count."""
         self.write(key, count)
 
     async def stays(self, key: str) -> None:
-        """Raise Refused with the new home of a key that has moved, once it has."""
+        """Wait for a key's move to end, and raise Refused with the new home if it has moved."""
         if key in self.moving:
             await self.moving[key]
         if (home := self.rows.get(MOVED + key)) is not None:

@@ -1,4 +1,4 @@
-"""What cures overload, one file a cure. `service.py` has the base class of services whose settings turn them on.
+"""Cures of overload, one file each. Read `cure.py` first: the hooks that a cure may override.
 
-`cure.py` says what a cure may have a say in, and `engine.py` asks it.
+`engine.py` calls these hooks. `service.py` has the base class of services whose settings turn cures on.
 """

@@ -1,8 +1,8 @@
-"""A circuit breaker: whoever sees that most calls to a service fail leaves it alone for a while.
+"""A circuit breaker: a caller stops calling a service for a while if most calls to it fail.
 
-It is closed while calls go well. When most of the latest ones have failed it opens: calls are refused at once, which
-spares the service, and the caller the wait. After a rest it is half open: one call goes through, and what becomes of
-it closes the breaker or opens it anew.
+It is closed while calls succeed. When most of the latest ones have failed it opens: calls are refused at once, which
+spares the service the load and the caller the wait. After a rest it is half open: one call goes through, and its
+outcome closes the breaker or opens it again.
 
 Source: Nygard, "Release It!", 2007.
 """
@@ -15,7 +15,7 @@ from splitbrain.actors.settings import SECOND
 
 
 class Circuit:
-    """What is known of one service."""
+    """The breaker's state for one service."""
 
     def __init__(self, latest: int) -> None:
         self.is_closed = True

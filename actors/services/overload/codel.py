@@ -1,8 +1,9 @@
-"""CoDel: a queue may be long for a moment, not for long. It looks at how long requests waited, not at how many wait.
+"""CoDel: a queue may be long for a moment, but not for long. It measures waiting time, not the queue's length.
 
-Made for routers: once packets have waited too long for a whole interval, it drops one, then another one sooner each
-time, until senders have slowed down. Callers of a service don't slow down because one of them was refused. So RPC
-libraries took over the judgement and not the law: while there is an overload, who has waited too long is refused.
+It was made for routers: once packets have waited too long for a whole interval, it drops one, then further ones at
+shrinking intervals, until senders have slowed down. Callers of a service don't slow down because one of them was
+refused. So RPC libraries took over its test for overload but not its control law: during an overload, every request
+that has waited too long is refused.
 
 Sources: Nichols and Jacobson, RFC 8289; for requests, the description of folly's `Codel`.
 """
@@ -14,15 +15,15 @@ from splitbrain.actors.services.overload.cure import Cure
 from splitbrain.actors.settings import MS
 
 TARGET_NS = 5 * MS  # a wait that is no sign of overload
-INTERVAL_NS = 100 * MS  # for so long all must have waited longer
+INTERVAL_NS = 100 * MS  # overload: all waits were above the target for this long
 
 
 class RequestCodel(Cure):
-    """While the shortest wait of an interval was too long, whoever has waited twice the target is refused."""
+    """If the last interval's shortest wait was above the target, refuses requests that waited twice the target."""
 
     def __init__(self) -> None:
         self.until_ns = 0  # the end of this interval
-        self.shortest_ns = 0  # wait in it
+        self.shortest_ns = 0  # the shortest wait in it
         self.is_overloaded = False
 
     def drops(self, asked: Asked, now_ns: int) -> bool:
@@ -36,7 +37,7 @@ class RequestCodel(Cure):
 
 
 class PacketCodel(Cure):
-    """The law for packets: the n-th drop in a row comes an interval / sqrt(n) after the one before."""
+    """The control law for packets: the n-th drop in a row comes an interval / sqrt(n) after the one before."""
 
     def __init__(self) -> None:
         self.long_from_ns = 0  # when waits will have been too long for an interval; 0: the last one was not
@@ -54,7 +55,7 @@ class PacketCodel(Cure):
             return False
         if self.is_dropping:
             self.count += 1
-        else:  # soon after the last time it begins with the rate that was right then
+        else:  # soon after the last episode, it resumes at that episode's rate
             lately = self.count - self.first_count
             is_soon = lately > 1 and now_ns - self.next_drop_ns < 16 * INTERVAL_NS
             self.count = self.first_count = lately if is_soon else 1

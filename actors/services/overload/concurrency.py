@@ -17,7 +17,7 @@ class VegasLimit(Cure):
 
     def __init__(self, first: int = 10) -> None:
         self.limit = float(first)
-        self.fastest_ns: dict[str, int] = {}  # by function, for they differ in what they need
+        self.fastest_ns: dict[str, int] = {}  # by function, since their costs differ
 
     def admits(self, asked: Asked, working: int, waiting: int, now_ns: int) -> bool:
         """See `Cure.admits`."""
@@ -30,5 +30,5 @@ class VegasLimit(Cure):
         inside = working * (1 - fastest_ns / took_ns)
         if inside > MANY:
             self.limit -= 1 / self.limit  # a limit's worth of requests changes it by one
-        elif inside < FEW and 2 * working >= self.limit:  # else it was never put to the test
+        elif inside < FEW and 2 * working >= self.limit:  # else the load is too low to test the limit
             self.limit += 1 / self.limit

@@ -1,4 +1,4 @@
-"""What a cure of overload may have a say in: who is let into the queue and who is next, and what calls leave."""
+"""The hooks of a cure of overload: which requests are queued, which is next, and which calls are made."""
 
 from collections import deque
 from typing import ClassVar
@@ -7,18 +7,18 @@ from splitbrain.actors.service_caller import Asked
 
 
 class Cure:
-    """Stands before the queue of a service, or around its calls. What it does not say stays as it is without it."""
+    """Acts before the queue of a service, or around its calls. The default of each hook changes nothing."""
 
-    refusal: ClassVar[str] = "overloaded"  # what the caller is told whose call is not made
+    refusal: ClassVar[str] = "overloaded"  # the error of a call that this cure prevents
 
     # before the queue
 
     def admits(self, asked: Asked, working: int, waiting: int, now_ns: int) -> bool:
-        """Whether to take a request that has come, while so many others are in work, and so many wait."""
+        """Whether to accept a new request, given the numbers of running and waiting ones."""
         return True
 
     def choose(self, queued: deque[Asked]) -> Asked | None:
-        """Take the next one for a worker out of the queue; None: this cure does not mind who it is."""
+        """Take the next request for a worker out of the queue; None: this cure has no preference."""
         return None
 
     def drops(self, asked: Asked, now_ns: int) -> bool:
@@ -26,12 +26,12 @@ class Cure:
         return False
 
     def worked(self, asked: Asked, working: int, now_ns: int) -> None:
-        """A request is done; so many were in work, with it."""
+        """Called when a request is done; `working` is the number of running requests, including it."""
 
     # around a call
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
-        """How long a call may take that is made for a request (None: for nobody); 0: it is not made."""
+        """The time-out of a call that is made for a request (None: for no request); 0: the call is not made."""
         return time_ns
 
     def hedge_ns(self, service: str, function: str) -> int | None:
@@ -39,4 +39,4 @@ class Cure:
         return None
 
     def heard(self, service: str, *, well: bool, took_ns: int, now_ns: int) -> None:
-        """A call has ended. It went well if the service answered in time, be it with a no."""
+        """Called when a call ends. `well`: the service answered in time, even if with a refusal."""

@@ -1,4 +1,4 @@
-"""Deadlines that travel along: nobody works for a caller who has given up.
+"""Deadline propagation: no service works for a caller that has given up.
 
 Each request says how long its caller waits. Without this cure a service gives every call that it makes for the request
 its own full time-out, and its queue is full of requests whose callers are gone.

@@ -1,4 +1,4 @@
-"""The engine of a service with cures: it asks them at each step of a request and of a call."""
+"""The engine of a service with cures: it calls their hooks at each step of a request and of a call."""
 
 from collections.abc import Callable
 from functools import partial
@@ -15,7 +15,7 @@ from splitbrain.actors.services.overload.cure import Cure
 
 
 class Over(First, eq=False):
-    """The end of the first of several promises, good or bad."""
+    """Ends when the first of several promises does, by success or failure."""
 
     def hear(self, _: Promise) -> None:
         """See `First.hear`."""
@@ -23,12 +23,12 @@ class Over(First, eq=False):
 
 
 class ProtectedEngine(ServiceEngine):
-    """Does what every service's engine does, as far as its cures let it."""
+    """A `ServiceEngine` that applies cures."""
 
     cures: tuple[Cure, ...] = ()
 
     def protect(self, cures: tuple[Cure, ...]) -> None:
-        """Ask these cures too, behind those that are there. Raises RuntimeError once the service is at work."""
+        """Add these cures after the present ones. Raises RuntimeError once the service is at work."""
         if self.desk is not None:
             raise RuntimeError("a service names its cures in `start`")
         self.cures += cures
@@ -59,7 +59,7 @@ class ProtectedEngine(ServiceEngine):
             super().work(asked, now_ns)
 
     def drop(self, asked: Asked) -> None:
-        """Refuse a request that was let in. Its caller hears of it if no other copy was, which may be done."""
+        """Drop an accepted request. Answer `busy` only if no other copy was accepted: that might be carried out."""
         command = asked.command
         serial, copies = self.heard.get(command.process, (0, 0))
         if serial == command.serial:
@@ -113,7 +113,7 @@ class ProtectedEngine(ServiceEngine):
         return self.spawn(self.first_answer(first, hedge_ns, partial(ask, to=one_of(self.choices, others))))
 
     async def first_answer(self, first: Promise, hedge_ns: int, ask_other: Callable[[], Promise]) -> Any:
-        """What the first server says, or the other one if it is asked and sooner."""
+        """The first server's answer, or the second one's if that is asked and answers sooner."""
         over = Over(self.flows)
         for promise in (first, self.sleep(hedge_ns)):
             promise.waiting.append(over)

@@ -1,4 +1,4 @@
-"""Hedged requests: who has waited longer than usual asks a second server too, and takes the first answer.
+"""Hedged requests: a call that takes longer than usual is sent to a second server too; the first answer counts.
 
 It helps against single servers that are slow for a moment. Only calls that are slower than nearly all others are made
 twice, so that it costs little. In an overload it does harm: all servers are slow, and get more to do.
@@ -10,7 +10,7 @@ from collections import defaultdict, deque
 
 from splitbrain.actors.services.overload.cure import Cure
 
-LATEST = 200  # calls that say what is usual
+LATEST = 200  # calls from which the usual latency is estimated
 
 
 class Hedging(Cure):

@@ -1,8 +1,8 @@
 """A queue that serves the latest request first.
 
-In an overload a queue is always full. First in, first out, each request waits for its whole length, and when its turn
-comes its caller may be gone: all are late. Last in, first out, those who come now are served at once, and the others
-starve. So it needs a cure that drops these, and no order of requests that callers rely on.
+In an overload a queue is always full. With first in, first out, each request waits for the whole queue, and when its
+turn comes its caller may be gone: all are late. With last in, first out, new requests are served at once, and the old
+ones starve. So it needs another cure that drops these, and callers must not rely on the order of requests.
 
 Source: "Fail at Scale", ACM Queue 13 (8), 2015: adaptive LIFO.
 """

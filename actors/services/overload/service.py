@@ -17,12 +17,12 @@ from splitbrain.actors.services.overload.shedding import Shedding
 
 
 class ProtectedSettings(ServiceSettings, frozen=True):
-    """What a file may say of a service that can have cures. `retry` has one more, its `budget`, as clients do."""
+    """The settings of a service that can have cures. One more cure is the `budget` of `retry`, as for clients."""
 
-    breaker: bool = False  # leave a service alone for a while that fails most calls
-    deadlines: bool = False  # do nothing for a caller that has given up, and have no other service do it
+    breaker: bool = False  # stop calling a service for a while if most calls to it fail
+    deadlines: bool = False  # drop the work for a caller that has given up, also in further calls
     order: Literal["first-in", "last-in"] = "first-in"  # which of the requests that wait is next
-    codel: Literal["none", "requests", "packets"] = "none"  # refuse who has waited too long, by which rule
+    codel: Literal["none", "requests", "packets"] = "none"  # the rule for refusing requests that waited too long
     adaptive: bool = False  # find out how many requests can be in work at once, and refuse more
     important: tuple[str, ...] = ()  # functions for which half of the queue is kept
     hedged: tuple[str, ...] = ()  # functions of others that are asked of a second server if the first one is slow
@@ -31,12 +31,10 @@ class ProtectedSettings(ServiceSettings, frozen=True):
         """See `Settings.problems`."""
         found = super().problems()
         if self.important and self.queue is None:
-            found.append(("important", "without `queue` nobody is refused; say how many may wait"))
+            found.append(("important", "without `queue` no request is refused; set how many may wait"))
         if self.workers is None:
             waiting = {"order": self.order != "first-in", "codel": self.codel != "none"}
-            found += [
-                (name, "nobody waits for a worker without `workers`") for name, is_set in waiting.items() if is_set
-            ]
+            found += [(name, "it needs `workers`, or no request waits") for name, is_set in waiting.items() if is_set]
         return found
 
 
@@ -68,6 +66,6 @@ class ProtectedService(Service):
         self.protect(*(cure(settings) for name, cure in self.cures.items() if is_on[name]))
 
     def protect(self, *cures: Cure) -> None:
-        """Let these cures stand before the queue and around all calls."""
+        """Apply these cures before the queue and around all calls."""
         assert isinstance(self._engine, ProtectedEngine)
         self._engine.protect(cures)

@@ -1,7 +1,7 @@
-"""Load shedding by priority: when not all can be served, those are refused first who matter least.
+"""Load shedding by priority: when not all requests can be served, the least important are refused first.
 
-The queue is for everybody while it is short. Once it is half full the rest of it is kept for what is important. So the
-other requests wait for half of the queue at most, and important ones find room as long as they alone are not too many.
+The queue is open to all requests while it is short. Once it is half full, the rest is kept for important ones. So the
+other requests wait for half of the queue at most, and important ones find room unless they alone are too many.
 
 Source: "Handling Overload" in "Site Reliability Engineering", O'Reilly, 2016: criticality.
 """
@@ -13,7 +13,7 @@ from splitbrain.actors.services.overload.cure import Cure
 
 
 class Shedding(Cure):
-    """Keeps half of the queue for what is important."""
+    """Keeps half of the queue for important requests."""
 
     def __init__(self, queue: int, is_important: Callable[[Asked], bool]) -> None:
         """Args:

@@ -1,4 +1,4 @@
-"""Users' browsers: they look up where the store is, keep the answer while it holds, and ask that region."""
+"""Users' browsers: they look up the store's region, cache the answer for its lifetime, and call that region."""
 
 from splitbrain.actors.flow import Busy, Failed, Flow
 from splitbrain.actors.message import Value
@@ -8,13 +8,13 @@ from splitbrain.actors.services.regions.places import by_region
 
 
 class BrowserSettings(ServiceSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of browsers."""
 
     of: str = "store"  # the service that they ask
 
 
 class Browser(Service):
-    """One of them stands for the users who share its cache of addresses."""
+    """One browser; it represents the users who share its cache of addresses."""
 
     settings_type = BrowserSettings
     settings: BrowserSettings
@@ -32,7 +32,7 @@ class Browser(Service):
         self.number = self.node.peers.index(self.node.id)
         near = by_region(self.node, "resolver").get(self.node.regions[self.node.id])
         self.resolver = near[self.number % len(near)] if near else None
-        self.asked: dict[int, tuple[int, Flow]] = {}  # process -> its last request, and what it comes to
+        self.asked: dict[int, tuple[int, Flow]] = {}  # process -> the serial and the flow of its last request
 
     async def on_add(self, key: str, item: Value) -> Value:
         """Put an item into a cart."""
@@ -47,15 +47,15 @@ class Browser(Service):
         return await self.once("change", key, given)
 
     async def on_read(self, key: str) -> Value:
-        """What the nearest region has."""
+        """Read a key in the region that the resolver named."""
         return await self.ask("read", key, None)
 
     async def once(self, function: str, key: str, value: Value) -> Value:
-        """Pass a request on once: a copy gets the same answer, for it might go to another region."""
+        """Pass a request on once. A copy gets the same answer, because it might go to another region."""
         command = self.request.command
         serial, flow = self.asked.get(command.process, (0, None))
         if command.serial < serial:
-            raise Failed("given-up")  # its user has gone on, and hears nothing of this
+            raise Failed("given-up")  # an old copy: its caller has sent a later request since
         if flow is None or command.serial > serial:
             flow = self.spawn(self.ask(function, key, value))
             self.asked[command.process] = command.serial, flow
@@ -67,12 +67,12 @@ class Browser(Service):
         if self.node.monotonic_ns() >= self.until_ns:
             await self.look_up()
         servers = self.places[self.region]
-        server = servers[self.number % len(servers)]  # always the same one, which knows what was done here before
+        server = servers[self.number % len(servers)]  # always the same one, which has this browser's earlier writes
         answer: Value = await self.call(self.settings.of, function, key, value, to=server)
         return answer
 
     async def look_up(self) -> None:
-        """Ask where the store is. An old answer is better than none."""
+        """Ask a resolver for the store's region. If none answers, keep the old answer."""
         for resolver in (self.resolver, None):  # its own, or any other one
             try:
                 region, left_ns = await self.call("resolver", "find", to=resolver)

@@ -1,7 +1,7 @@
-"""Shopping carts in several regions, and what becomes of one that is changed in two of them at the same time.
+"""Shopping carts in several regions, and ways to resolve concurrent changes to a cart.
 
-A cart is a value that is read, changed and written back as a whole, or a set that is told what to add and remove. A
-merge of one's own is a subclass:
+A cart is either a value that is read, changed and written back as a whole, or a set with operations to add and remove.
+A merge of one's own is a subclass:
 
     class Carts(splitbrain.actors.services.regions.carts.Carts):
         def merge(self, carts):
@@ -22,17 +22,17 @@ Cart: TypeAlias = tuple[Value, ...]
 Conflicts: TypeAlias = Literal["last-writer", "last-of-concurrent", "siblings", "merge", "add-wins-set"]
 
 KINDS: dict[str, type[State]] = {"last-writer": LastWriter, "add-wins-set": AddWinsSet}
-"""The types of carts whose conflicts nobody needs to settle."""
+"""The types of carts that resolve conflicts by themselves."""
 
 
 class CartSettings(ReplicaSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of carts."""
 
-    conflicts: Conflicts = "add-wins-set"  # what becomes of carts that were changed at the same time
+    conflicts: Conflicts = "add-wins-set"  # how concurrent changes to a cart are resolved
 
 
 class Carts(Replica):
-    """One server: `add` and `remove` change a cart by one item, `read` gives the cart, or all that there are of it."""
+    """One server: `add` and `remove` change a cart by one item, `read` returns the cart, or all its versions."""
 
     settings_type = CartSettings
     settings: CartSettings
@@ -44,11 +44,11 @@ class Carts(Replica):
         super().start()
 
     def merge(self, carts: list[Cart]) -> Cart:
-        """One cart of several that were written at the same time, oldest first: all that is in any of them."""
+        """Merge concurrently written carts, given oldest first: the union of their items."""
         return tuple(dict.fromkeys(item for cart in carts for item in cart))
 
     def carts(self, key: str) -> list[tuple[list[Dot], Cart]]:
-        """What there is of a cart, each version with the writes that it stands for. The last one is the latest."""
+        """The versions of a cart, each with the dots of the writes that it covers. The last one is the latest."""
         value = self.value_of(key)
         if isinstance(value, AddWinsSet):
             return [([], value.value)]
@@ -95,5 +95,5 @@ class Carts(Replica):
         return True
 
     def on_read(self, key: str) -> tuple[Cart, ...]:
-        """All versions of a cart: one, unless conflicts are left to who reads."""
+        """All versions of a cart: one, unless conflicts are left to the reader."""
         return tuple(cart for _, cart in self.carts(key))

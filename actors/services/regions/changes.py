@@ -1,7 +1,7 @@
 """The changes that a server knows, each with its place among those that were made at the same server.
 
-A server takes the changes of each origin in their order and without a gap. So how many it has of each says all about
-what it lacks (a summary vector), and any server can pass on what any other one made.
+A server takes the changes of each origin in order and without a gap. So its count for each origin (a summary vector)
+shows exactly which changes it lacks, and any server can pass on the changes of any other.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -18,13 +18,13 @@ class Change(Message, frozen=True):
     origin: NodeId
     number: int
     key: str
-    what: State  # to be joined to what the key has: the news alone, or all of it
+    what: State  # to be joined to the key's value: a delta, or the whole state
     made: Stamp
     command: tuple[int, int]  # (process, serial) that asked for it
 
 
 class Changes:
-    """Those of all origins."""
+    """The changes of all origins."""
 
     def __init__(self) -> None:
         self.made: dict[NodeId, list[tuple[int, Change]]] = {}  # by origin, each with the time when it came, in ns
@@ -46,11 +46,11 @@ class Changes:
         return True
 
     def covers(self, vector: Iterable[tuple[NodeId, int]]) -> bool:
-        """Whether all is here that somebody with this vector has."""
+        """Whether all changes that this vector counts are here."""
         return all(self.known(origin) >= count for origin, count in vector)
 
     def beyond(self, vector: Mapping[NodeId, int], came_by_ns: int) -> Iterator[Change]:
-        """What somebody with this vector lacks, of those changes that have been here since that time."""
+        """The changes that a server with this vector lacks, among those that arrived here by `came_by_ns`."""
         for origin in sorted(self.made):
             for came_ns, change in self.made[origin][vector.get(origin, 0) :]:
                 if came_ns > came_by_ns:

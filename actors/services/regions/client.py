@@ -1,4 +1,4 @@
-"""Clients of a store in several regions, and of the browsers before it."""
+"""Clients of a store in several regions, and of the browsers in front of it."""
 
 from splitbrain.actors.caller import NOBODY, Slot
 from splitbrain.actors.settling import SettlingClient

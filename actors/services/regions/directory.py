@@ -1,8 +1,8 @@
-"""A directory that sends users to the nearest region that is well, as a GeoDNS service does.
+"""A directory that sends users to the nearest healthy region, as a GeoDNS service does.
 
-It asks every server of the store how it is. When some answers in a row have failed to come, a region is down. One that
-is back, and has not caught up yet, gets users only if there is no better one. Others keep an answer for its lifetime: a
-region that fails has users until all such answers are over.
+It sends health checks to every server of the store. After several failed checks in a row a region is down. One that is
+back but has not caught up yet gets users only if there is no better one. Resolvers and browsers cache an answer for its
+lifetime, so a failed region gets users until all those answers have expired.
 """
 
 from typing import Any, ClassVar
@@ -18,7 +18,7 @@ STATES = (READY, BEHIND, DOWN)
 
 
 class DirectorySettings(ServiceSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a directory."""
 
     of: str = "store"  # the service whose regions it knows
     lifetime_ns: DurationNs = 5 * SECOND  # of an answer
@@ -34,7 +34,7 @@ class DirectorySettings(ServiceSettings, frozen=True):
 
 
 class Directory(Service):
-    """One server. What it knows of regions is on its disk, so that a restart sends nobody to one that is down."""
+    """One server. The states of regions are on its disk, so that after a restart it avoids those that are down."""
 
     settings_type = DirectorySettings
     settings: DirectorySettings
@@ -54,7 +54,7 @@ class Directory(Service):
             self.spawn(self.watch(region, servers))
 
     async def watch(self, region: str, servers: list[int]) -> None:
-        """Check a region for ever, from any moment on: checks and crashes keep no step."""
+        """Check a region for ever, from a random moment on, so that checks are not in phase with crashes."""
         await self.sleep(self.node.random(region).randrange(self.settings.check_every_ns))
         failures = 0
         while True:
@@ -65,7 +65,7 @@ class Directory(Service):
             await self.sleep(self.settings.check_every_ns)
 
     async def look_at(self, servers: list[int]) -> str:
-        """How a region is: as its worst server."""
+        """The state of a region: that of its worst server."""
         timeout_ns, found = self.settings.check_timeout_ns, READY
         answers = [self.call(self.settings.of, "health", to=server, timeout_ns=timeout_ns) for server in servers]
         for answer in answers:
@@ -77,14 +77,14 @@ class Directory(Service):
         return found
 
     def mark(self, region: str, state: str) -> None:
-        """Take a region for ready, behind or down from now on."""
+        """Mark a region as ready, behind or down."""
         if self.states[region] != state:
             self.states[region] = state
             self.node.save(states=dict(self.states))
             self.node.emit(RegionMarked(region, state))
 
     def on_find(self, _: str, trips: Any) -> tuple[str, int]:
-        """The best region for somebody who is so far from each, and for how long that holds.
+        """The best region for a user with these round trips, and the lifetime of that answer.
 
         Args:
             trips: pairs of a region and a round trip in ns.

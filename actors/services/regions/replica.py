@@ -1,8 +1,8 @@
-"""A replica in each region: it answers at once, and tells the others later (asynchronous replication).
+"""A replica in each region: it answers at once, and sends changes to the others later (asynchronous replication).
 
-Each key holds a replicated data type, so that changes which were made in several regions at the same time merge. A
-server sends its changes to the others as it makes them. What gets lost on the way, or was made while a region was away,
-comes when that one asks for what it lacks.
+Each key holds a replicated data type, so that concurrent changes in several regions merge. A server sends its changes
+to the others as it makes them. Changes that are lost on the way, or were made while a region was away, arrive when that
+region asks for the ones that it lacks.
 """
 
 from collections.abc import Callable, Mapping
@@ -34,10 +34,10 @@ class News(Message, frozen=True):
 
 
 class ReplicaSettings(ServiceSettings, frozen=True):
-    """What a file may say of any of them."""
+    """The settings of every such replica."""
 
-    sends: Literal["changes", "states"] = "changes"  # to other servers: the news of a key, or all that it has
-    waits_for: int = 0  # other servers that must have a change before it is acknowledged; 0: nobody waits
+    sends: Literal["changes", "states"] = "changes"  # sent to other servers: a key's delta, or its whole state
+    waits_for: int = 0  # other servers that must have a change before it is acknowledged; 0: none
     push_every_ns: DurationNs = 0  # how long changes are collected before they leave; 0: none waits
     ask_every_ns: DurationNs = 1 * SECOND  # how often a server asks the others for what it lacks
     batch: int = 500  # changes in an answer to that
@@ -48,11 +48,11 @@ class ReplicaSettings(ServiceSettings, frozen=True):
         """See `Settings.problems`."""
         found = super().problems()
         if self.waits_for < 0:
-            found.append(("waits_for", "a number of servers from 0 on"))
+            found.append(("waits_for", "it can't be below 0"))
         if self.push_every_ns < 0:
-            found.append(("push_every_ns", "a time from 0 on"))
+            found.append(("push_every_ns", "it can't be below 0"))
         if self.ask_every_ns < 10 * MS:
-            found.append(("ask_every_ns", "10 ms at least: it is for what got lost"))
+            found.append(("ask_every_ns", "it must be 10 ms at least: it only fetches changes that were lost"))
         if self.batch < 1:
             found.append(("batch", "at least 1 is needed"))
         return found
@@ -71,7 +71,7 @@ class Replica(Service):
     logs: ClassVar = {"changes": Change}
     events: ClassVar = (*Service.events, ChangeHeld, CaughtUp, Held, Configured)
     client_type: ClassVar[type[Client] | None] = RegionClient
-    kind: type[State]  # of what a key holds
+    kind: type[State]  # the type of each key's value
 
     def start(self) -> None:
         """See `Actor.start`."""
@@ -108,7 +108,7 @@ class Replica(Service):
         return Stamp(self.node.now_ns(), 0, self.node.id) if self.settings.clock == "wall" else self.clock.tick()
 
     def change(self, key: str, operation: Callable[[Any, Stamp], State]) -> None:
-        """Make a change: it is on this disk before anybody hears of it, and elsewhere later.
+        """Make a change. It is on this disk before it is acknowledged or sent; other servers get it later.
 
         A request that comes twice changes something once. Raises Refused if the type can't take what it is given.
         """
@@ -133,7 +133,7 @@ class Replica(Service):
         """Merge a change, if it is the next one of its origin."""
         if not self.changes.take(change, self.node.monotonic_ns()):
             return False
-        self.clock.latest = max(self.clock.latest, change.made)  # else who writes over it loses, if that clock is wrong
+        self.clock.latest = max(self.clock.latest, change.made)  # else a later write here could lose to a fast clock
         key, (process, serial) = change.key, change.command
         value = self.values[key] = self.value_of(key).join(change.what)
         self.done[process] = max(serial, self.done.get(process, 0))
@@ -149,13 +149,13 @@ class Replica(Service):
         self.push_now()
 
     def push_now(self) -> None:
-        """Send the others what has been changed since the last time."""
+        """Send the others the changes made since the last push."""
         changes, self.unsent = tuple(self.unsent), []
         for other in self.others if changes else ():
             self.send_news(other, changes)
 
     async def confirmed(self) -> None:
-        """Wait until as many other servers as they must have all changes that were made here so far."""
+        """Wait until `waits_for` other servers have all changes that were made here so far."""
         count = min(self.settings.waits_for, len(self.others))
         if count:
             self.push_now()
@@ -166,7 +166,7 @@ class Replica(Service):
                 del waiting[await self.first(list(waiting.values()))]
 
     async def on_taken(self, _: str, wanted: Any) -> NodeId:
-        """Answer, with who answers, when this server has so many changes of another one."""
+        """Answer with this server's id once it has the given number of an origin's changes."""
         origin, number = wanted
         while self.changes.known(origin) < number:
             await self.news
@@ -187,9 +187,9 @@ class Replica(Service):
             came.end()
 
     def on_lacking(self, _: str, vector: Any) -> Vector:
-        """Send another server what it lacks, and say what is here.
+        """Send another server the changes that it lacks, and return this server's vector.
 
-        What came just now may still be on its own way to it. One that has missed much does not wait for that.
+        Recent changes are left out, since they may still be on their way to it; unless it is catching up.
         """
         asker, known, hurry = vector
         by_ns = self.node.monotonic_ns() - (0 if hurry else self.settings.ask_every_ns)
@@ -203,9 +203,9 @@ class Replica(Service):
             self.send_news(other, changes)
 
     async def keep_up(self) -> None:
-        """Ask the others for what this server lacks, for ever. Who hears from nobody may be missing something.
+        """Ask the others for missing changes, for ever. If none answers, this server counts as not caught up.
 
-        It has caught up when it has all that those had who answered the last time, and still answer.
+        It has caught up when it has all changes reported in the last round by the servers that still answer.
         """
         before: dict[NodeId, Vector] = {}
         while True:
@@ -220,12 +220,12 @@ class Replica(Service):
                 await self.sleep(self.settings.ask_every_ns)
 
     def ask(self, other: NodeId) -> Promise:
-        """Ask another server for what this one lacks, and for what is there."""
+        """Ask another server for the changes that this one lacks, and for its vector."""
         asked = (self.node.id, self.changes.vector, not self.caught_up)
         return self.call(self.service, "lacking", "", asked, to=other)
 
     async def ask_others(self) -> dict[NodeId, Vector]:
-        """What those have who answer."""
+        """Ask all other servers. Returns the vectors of those that answer."""
         answers = {other: self.ask(other) for other in self.others}
         heard = {}
         for other, answer in answers.items():
@@ -236,7 +236,7 @@ class Replica(Service):
         return heard
 
     def tell_caught_up(self, yes: bool) -> None:
-        """Note whether this server has missed something, and tell observers."""
+        """Note whether this server has caught up, and emit `CaughtUp` if that has changed."""
         if yes != self.caught_up:
             self.caught_up = yes
             self.node.emit(CaughtUp(yes))

@@ -1,6 +1,6 @@
-"""Resolvers: they ask the directory for the users of their region, and keep its answer for as long as it holds.
+"""Resolvers: they ask the directory for the users of their region, and cache its answer for its lifetime.
 
-Some keep it longer, whatever the directory says. Users behind them stay with a region that is gone.
+Some cache it longer, whatever the directory says. Their users then stay with a region that is gone.
 """
 
 from splitbrain.actors.flow import Failed
@@ -13,18 +13,18 @@ TRIPS = 3  # at a time
 
 
 class ResolverSettings(ServiceSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of resolvers."""
 
     of: str = "store"  # the service that users look for
     keeps_ns: DurationNs = 0  # how long they keep any answer at least; 0: they respect its lifetime
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
-        return super().problems() + ([("keeps_ns", "a time from 0 on")] if self.keeps_ns < 0 else [])
+        return super().problems() + ([("keeps_ns", "it can't be below 0")] if self.keeps_ns < 0 else [])
 
 
 class Resolver(Service):
-    """One server. It measures how far the regions are, which stands for the tables that directories buy."""
+    """One server. It measures the round trips to the regions, in place of the tables that real directories buy."""
 
     settings_type = ResolverSettings
     settings: ResolverSettings
@@ -53,7 +53,7 @@ class Resolver(Service):
             await self.sleep(MEASURE_EVERY_NS)
 
     async def trip_to(self, region: str, server: int) -> None:
-        """Measure one way, if somebody answers. The shortest trip counts, for the others have waited for something."""
+        """Measure the round trip to a region, if it answers. The shortest counts, since the others include waits."""
         for _ in range(TRIPS):
             began_ns = self.node.monotonic_ns()
             try:
@@ -64,7 +64,7 @@ class Resolver(Service):
             self.trips[region] = min(trip_ns, self.trips.get(region, trip_ns))
 
     async def on_find(self, _: str) -> tuple[str, int]:
-        """The region for users here, and for how long they may keep that. An old answer is better than none."""
+        """The region for users here, and how long they may cache it. If the directory fails, the old answer."""
         if self.node.monotonic_ns() >= self.until_ns:
             await self.measured
             try:
@@ -74,7 +74,7 @@ class Resolver(Service):
                     raise
                 return self.region, 0
             keeps_ns = max(lifetime_ns, self.settings.keeps_ns)
-            if not self.region:  # others have asked before the run began, so that this answer is of any age
+            if not self.region:  # as if it was cached before the run began, at a random time
                 keeps_ns = int(keeps_ns * self.node.random("age").random())
             self.region, self.until_ns = region, self.node.monotonic_ns() + keeps_ns
         return self.region, self.until_ns - self.node.monotonic_ns()

@@ -9,13 +9,13 @@ from splitbrain.actors.services.regions.replica import Replica, ReplicaSettings
 
 
 class TypedReplicaSettings(ReplicaSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of typed replicas."""
 
     type: TypeName = "add-wins-set"  # what each key holds
 
 
 class TypedReplica(Replica):
-    """One server: `change` is given (operation, value), and `read` gives what people see."""
+    """One server: `change` takes (operation, value), and `read` returns the value that users see."""
 
     settings_type = TypedReplicaSettings
     settings: TypedReplicaSettings
@@ -34,6 +34,6 @@ class TypedReplica(Replica):
         await self.confirmed()
 
     def on_read(self, key: str) -> Value:
-        """What is here of a key."""
+        """This server's value of a key."""
         value: Value = self.value_of(key).value
         return value

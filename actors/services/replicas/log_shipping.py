@@ -1,11 +1,12 @@
 """A database on several servers: the primary writes a log and ships it, standbys save and apply it.
 
-`confirm` says who must have a write on its disk before its client is told: `none` but the primary (asynchronous), a
-`majority` of all servers with the primary, or `all` of them (synchronous). The service `monitor` promotes a standby
-when the primary falls silent. What the old one had confirmed alone is lost then, and it takes it back when it returns.
+`confirm` names the servers that must have a write on disk before it is acknowledged: `none` but the primary
+(asynchronous), a `majority` of all servers including the primary, or `all` of them (synchronous). The service `monitor`
+promotes a standby when the primary falls silent. Writes that only the old primary had are lost then, and it rolls them
+back when it returns.
 
-The old primary stops by itself: it may write and read only as long as its lease from the monitor lasts, and standbys
-that have heard of a later term take nothing more from it.
+The old primary stops by itself: it may write and read only while its lease from the monitor lasts, and standbys that
+know a later term reject its entries.
 
 Sources: the streaming replication of PostgreSQL; Raft for what a new primary may take for confirmed ("Commitment from
 previous terms"); Gray and Cheriton, "Leases", 1989.
@@ -34,10 +35,10 @@ ELSEWHERE = "elsewhere"
 
 
 class LogShippingSettings(ServiceSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a database with standbys."""
 
-    confirm: Literal["none", "majority", "all"] = "none"  # who must save a write first, besides the primary
-    reads: Literal["primary", "any"] = "primary"  # who answers reads; standbys are behind
+    confirm: Literal["none", "majority", "all"] = "none"  # the servers besides the primary that must save a write first
+    reads: Literal["primary", "any"] = "primary"  # the servers that answer reads; standbys lag behind
     resend_ns: DurationNs = 500 * MS  # what a standby has not confirmed by then is shipped again
     monitor: str = "monitor"  # the service that promotes standbys
     mutant: MutantName | None = None
@@ -48,7 +49,7 @@ class LogShippingSettings(ServiceSettings, frozen=True):
         return super().problems() + short
 
     def copies(self, servers: int) -> int:
-        """How many servers have saved a write when its client is told."""
+        """How many servers have saved a write when it is acknowledged."""
         return {"none": 1, "majority": servers // 2 + 1, "all": servers}[self.confirm]
 
 
@@ -88,7 +89,7 @@ class LogShipping(Service):
         """See `Actor.start`: read the disk, and ask who is the primary."""
         stored, me = self.node.load(), self.node.id
         self.log = WriteAheadLog(stored.logs.get("wal", []))
-        self.term: int = stored.facts.get("term", 0)  # it takes nothing from primaries of earlier ones
+        self.term: int = stored.facts.get("term", 0)  # it rejects entries from primaries of earlier terms
         self.values: dict[str, Value] = {}
         self.confirmed = 0  # up to there the log is applied, and stays
         self.primary: NodeId | None = None
@@ -100,13 +101,13 @@ class LogShipping(Service):
         self.spawn(self.follow_monitor())
         self.spawn(self.look_after_standbys())
 
-    # who is the primary
+    # finding the primary
 
     async def follow_monitor(self) -> None:
-        """Tell the monitor how far this server is, and hear who is the primary."""
+        """Report this server's position to the monitor, and learn which server is the primary."""
         enough = 1 if self.copies == 1 else len(self.node.peers) - self.copies + 1
         session_ns = patience_ns = SECOND
-        missed = 0  # answers in a row; one may get lost, but who misses more is cut off
+        missed = 0  # answers missed in a row; one may be lost, more mean that this server is cut off
         while True:
             asked_ns, hears = self.node.monotonic_ns(), missed <= 1
             knows = NOBODY if self.primary is None else self.primary
@@ -125,13 +126,13 @@ class LogShipping(Service):
             missed = 0
 
     def hear(self, term: int, primary: NodeId, until_ns: int) -> None:
-        """The monitor says who is the primary, and until when that may go on; it may be old news."""
+        """Take the monitor's answer, which may be outdated: the primary, and the end of its lease."""
         if term < self.term:
             return
         if term > self.term:
             self.enter(term)
         if primary == self.node.id and until_ns <= self.node.monotonic_ns():
-            primary = NOBODY  # that was too late; asked by somebody who knows of nobody, it answers at once
+            primary = NOBODY  # the lease is over; the monitor answers at once a server that knows no primary
         self.primary = None if primary == NOBODY else primary
         if primary == self.node.id:
             if self.leading is None:
@@ -141,20 +142,20 @@ class LogShipping(Service):
             self.node.set_timer("lease", until_ns - self.node.monotonic_ns())
 
     def enter(self, term: int) -> None:
-        """Another term has begun: from now on nothing counts that a primary of an earlier one says."""
+        """Enter a later term: from now on messages of earlier primaries are ignored."""
         self.term, self.primary = term, None
         self.node.save(term=term)
         self.step_down()
 
     def lead(self) -> None:
-        """Be the primary. What earlier ones had written is confirmed along with this one's first entry."""
+        """Become the primary. Earlier primaries' entries are confirmed along with this one's first entry."""
         self.leading = self.leading_type(self.log.end, self.others)
         self.node.emit(RoleChanged("leader", self.term))
         self.node.emit(Promoted(self.term, self.log.end))
         self.write(Entry(self.term, NOBODY, 0, "", None))
 
     def step_down(self) -> None:
-        """Be the primary no more."""
+        """Stop being the primary; waiting requests fail."""
         if self.leading is not None:
             waiting, self.leading, self.primary = self.leading.waiting, None, None
             self.node.emit(RoleChanged("follower", self.term))
@@ -162,7 +163,7 @@ class LogShipping(Service):
                 promise.end(why=Failed("primary-changed"))
 
     def let_go(self) -> None:
-        """The lease may be over."""
+        """Step down if the lease is over."""
         if not self.may_go_on():
             self.step_down()
 
@@ -171,7 +172,7 @@ class LogShipping(Service):
         return self.leading is not None and self.node.monotonic_ns() < self.leading.until_ns
 
     def as_primary(self) -> Leading:
-        """What this server knows as the primary. Raises Busy with the one to ask if it is not, or may not go on."""
+        """This server's state as the primary. Raises Busy, with the server to ask, if it is none or has no lease."""
         if self.leading is None or not self.may_go_on():
             raise Busy(ELSEWHERE, None if self.primary == self.node.id else self.primary)
         return self.leading
@@ -193,7 +194,7 @@ class LogShipping(Service):
             self.write(Entry(self.term, command.process, command.serial, key, value))
             last = self.log.requests[command.process]
         elif last.serial > command.serial:
-            raise Failed("forgotten")  # its caller has asked for something else since
+            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
         await self.until_confirmed(max(last.position, leading.began + 1))
 
     async def until_confirmed(self, position: int) -> None:
@@ -214,7 +215,7 @@ class LogShipping(Service):
         self.node.set_timer("ship", 0)
 
     def confirm(self) -> None:
-        """See what enough servers have by now. Entries of earlier primaries count only along with one's own."""
+        """Confirm the entries that enough servers have. Earlier primaries' count only along with one of this term."""
         assert self.leading is not None
         position = self.leading.position_of(self.copies, self.log.end)
         if position > max(self.confirmed, self.leading.began):
@@ -235,7 +236,7 @@ class LogShipping(Service):
                 standby.shipped, standby.told = after + len(entries), self.confirmed
 
     def take_saved(self, node: NodeId, saved: Saved) -> None:
-        """A standby has so much of the log."""
+        """Note how much of the log a standby has saved."""
         if self.leading is None or saved.term != self.term:
             return
         standby = self.leading.standbys[node]
@@ -265,7 +266,7 @@ class LogShipping(Service):
                 if has == standby.seen != (self.log.end, self.confirmed):
                     standby.ship_again()
                 standby.seen = has
-                standby.told = -1  # one that has begun anew must hear how far it may apply its log
+                standby.told = -1  # a restarted standby must learn how far it may apply its log
                 self.node.set_timer("ship", 0)
 
     # a standby
@@ -297,12 +298,12 @@ class LogShipping(Service):
         return self.log.has(shipped.after, shipped.last_term)
 
     def cut(self, position: int) -> None:
-        """Take back what an earlier primary had written behind a position, if there is anything."""
+        """Roll back an earlier primary's entries after a position, if there are any."""
         if position >= self.log.end:
             return
         self.log.cut(position)
         self.node.cut("wal", position)
-        if position < self.confirmed:  # it had confirmed that alone
+        if position < self.confirmed:  # this server had confirmed them alone, as the primary
             self.values, self.confirmed = {}, 0
             self.apply(position)
 

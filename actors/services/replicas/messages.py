@@ -1,18 +1,18 @@
-"""What a primary and its standbys say to one another."""
+"""The messages between a primary and its standbys."""
 
 from splitbrain.actors.message import Message
 from splitbrain.actors.services.replicas.write_ahead_log import Entry
 
 
 class Shipped(Message, frozen=True):
-    """The entries behind a position, where the primary's log has an entry of `last_term`."""
+    """The entries after a position, at which the primary's log has an entry of `last_term`."""
 
     term: int
-    attempt: int  # how often the primary has begun anew from an earlier position
+    attempt: int  # how often the primary has restarted shipping from an earlier position
     after: int
     last_term: int
     entries: tuple[Entry, ...]
-    confirmed: int  # what lies before that position will stay
+    confirmed: int  # the log is confirmed up to this position
 
 
 class Saved(Message, frozen=True):
@@ -20,11 +20,11 @@ class Saved(Message, frozen=True):
 
     term: int
     position: int
-    confirmed: int  # up to there it knows that the log will stay
+    confirmed: int  # it knows the log to be confirmed up to this position
 
 
 class Lacking(Message, frozen=True):
-    """The standby can't take what was shipped: its log may be the primary's up to this position, and not further."""
+    """The standby can't append the shipped entries: its log agrees with the primary's at most up to this position."""
 
     term: int
     attempt: int

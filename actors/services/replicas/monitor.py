@@ -1,9 +1,9 @@
-"""The monitor of databases with standbys: it decides who is the primary, on one server or on several by Raft.
+"""The monitor of databases with standbys: it chooses the primary, on one server or on several by Raft.
 
-Each server tells it again and again how far its log is. With each answer the primary may go on for a while: it has a
-lease. When it has been silent for longer than that, a new term begins in which nobody is the primary. Servers that have
-heard of it take nothing more from the old one, so that how far they are stands still. Then the one that is furthest is
-promoted. Both steps are on the monitor's disk before anybody hears of them, so no term ever has two primaries.
+Each server keeps reporting the end of its log. Each answer renews the primary's lease. When the primary has been silent
+for longer than its lease, a new term begins without a primary. Servers that know this term reject the old primary's
+entries, so their logs stop growing. Then the server with the most advanced log is promoted. Both steps are on the
+monitor's disk before they are announced, so no term ever has two primaries.
 """
 
 from collections import defaultdict
@@ -21,25 +21,25 @@ LEAD = "primary/"  # database -> `Lead`
 
 
 class Lead(NamedTuple):
-    """Who is the primary in a term; NOBODY until that is decided."""
+    """The primary of a term; NOBODY until that is decided."""
 
     term: int
     primary: NodeId
 
 
 class Report(NamedTuple):
-    """What a server says of itself."""
+    """A server's report to the monitor."""
 
-    term: int  # the latest that it has heard of: it takes nothing from primaries of earlier ones
+    term: int  # the latest that it knows: it rejects entries from primaries of earlier ones
     last_term: int  # of its last entry
     position: int  # the end of its log
-    enough: int  # so many servers together have all that was ever confirmed
-    knows: NodeId  # whom it takes for the primary
-    hears: bool  # whether it had an answer lately; only then this one may give it a lease
+    enough: int  # any set of so many servers has every confirmed entry
+    knows: NodeId  # the primary, as far as it knows
+    hears: bool  # whether it got an answer recently; only then may the next answer give it a lease
 
 
 class Monitor(Heartbeats):
-    """One server of it, or the leader of several."""
+    """The monitor: a single server, or the leader of several."""
 
     settings_type = HeartbeatSettings
 
@@ -57,12 +57,12 @@ class Monitor(Heartbeats):
         self.spawn(self.look_after())
 
     async def on_beat(self, database: str, value: Any) -> Value:
-        """A server of a database is alive.
+        """Take a heartbeat from a server of a database.
 
         Args:
             value: its `Report`.
 
-        Returns: the `Lead`, and for how long the primary may go on from when it asked.
+        Returns: the `Lead`, and the session, from which the primary computes its lease.
         """
         server, report = self.request.client, Report(*value)
         self.reports[database][server] = report
@@ -85,7 +85,7 @@ class Monitor(Heartbeats):
         self.heard_ns[server] = now_ns
 
     async def look_after(self) -> None:
-        """Find out who is silent."""
+        """Check regularly for silent primaries."""
         while True:
             await self.sleep(self.settings.beat_every_ns)
             for database in self.leads:
@@ -102,7 +102,7 @@ class Monitor(Heartbeats):
             self.decide(database, Lead(self.term_after(lead), NOBODY))
 
     def furthest(self, database: str, term: int) -> NodeId | None:
-        """Who is to be the primary; None until all servers that are alive have heard of the term, and are enough."""
+        """The server to promote; None until all live servers know the term, and there are enough of them."""
         alive = self.alive(database)
         reports = {server: self.reports[database].get(server) for server in alive}
         known = {server: report for server, report in reports.items() if report is not None and report.term == term}
@@ -111,7 +111,7 @@ class Monitor(Heartbeats):
         return max(known, key=lambda server: (known[server].last_term, known[server].position, -server))
 
     def is_enough(self, known: Mapping[NodeId, Report], alive: Sequence[NodeId]) -> bool:
-        """Whether the furthest of these has all that was ever confirmed, and nobody who is alive may be further."""
+        """Whether the furthest of these has every confirmed entry, and no live server may be further."""
         return len(known) == len(alive) and len(known) >= max(report.enough for report in known.values())
 
     def term_after(self, lead: Lead) -> int:
@@ -123,7 +123,7 @@ class Monitor(Heartbeats):
         return [server for server in self.node.services[database] if self.was_heard(server)]
 
     def decide(self, database: str, lead: Lead) -> None:
-        """Let all know of a new term, or of its primary."""
+        """Save and announce a new term, or its primary."""
         self.leads[database] = lead
         self.write({f"{LEAD}{database}": lead})
         if database in self.news:

@@ -1,4 +1,4 @@
-"""What a primary writes before anything else, and ships to its standbys.
+"""The write-ahead log that a primary writes first, and ships to its standbys.
 
 A position counts entries: the log up to position 3 is its first three. Each primary begins a new term, so that two logs
 are the same up to a position if their entries there have the same term.
@@ -16,7 +16,7 @@ TERM = attrgetter("term")
 
 
 class Entry(Message, frozen=True):
-    """One write, and the request that asked for it; a primary's first entry is nobody's, and has no key."""
+    """One write, and the request that asked for it. A primary's first entry has no process and no key."""
 
     term: int  # of the primary that wrote it
     process: int
@@ -33,7 +33,7 @@ class Place(NamedTuple):
 
 
 class WriteAheadLog:
-    """The log of one server in memory; what calls it writes the same to the disk."""
+    """The log of one server in memory; its caller makes the same changes on disk."""
 
     def __init__(self, entries: Iterable[Entry] = ()) -> None:
         self.entries: list[Entry] = []
@@ -46,14 +46,14 @@ class WriteAheadLog:
         return len(self.entries)
 
     def add(self, entries: Iterable[Entry]) -> None:
-        """Write entries behind all others."""
+        """Append entries."""
         for entry in entries:
             self.entries.append(entry)
             if entry.process != NOBODY:
                 self.requests[entry.process] = Place(entry.serial, len(self.entries))
 
     def cut(self, position: int) -> None:
-        """Take back all entries behind a position."""
+        """Drop all entries after a position."""
         kept, self.entries, self.requests = self.entries[:position], [], {}
         self.add(kept)
 
@@ -70,7 +70,7 @@ class WriteAheadLog:
         return position <= self.end and self.term_at(position) == term
 
     def known(self, after: int, entries: Sequence[Entry]) -> int:
-        """How many of the entries behind a position are here already."""
+        """How many of the entries after a position are here already."""
         mine = self.entries[after : after + len(entries)]
         same = (place for place, entry in enumerate(entries) if place >= len(mine) or mine[place].term != entry.term)
         return next(same, len(entries))

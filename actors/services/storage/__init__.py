@@ -1,1 +1,4 @@
-"""A store that takes so many writes and no more, by how it lays out rows on its disk, and what its callers can do."""
+"""A store whose write rate is limited by its layout of rows on disk, and ways for callers to raise that rate.
+
+Read `row_store.py` first, with its engines `pages.py` and `runs.py`; then `intake.py`, the callers.
+"""

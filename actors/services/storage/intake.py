@@ -1,4 +1,4 @@
-"""Servers that take writes for a store: what each does with them before the store has them."""
+"""Servers that take writes for a store, and pass them on one by one, in batches, behind or by a queue."""
 
 from collections.abc import Callable, Coroutine
 from functools import partial
@@ -11,13 +11,13 @@ from splitbrain.actors.services.until_answered import until_answered
 from splitbrain.actors.settings import MS, DurationNs
 from splitbrain.actors.settling import SettlingClient
 
-PAUSE_NS = 50 * MS  # before rows are written again that nobody has acknowledged
+PAUSE_NS = 50 * MS  # before unacknowledged rows are written again
 
 
 class IntakeSettings(ProtectedSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of intake servers."""
 
-    way: Literal["one-by-one", "batches", "behind", "queue"] = "one-by-one"  # by which rows come to the store
+    way: Literal["one-by-one", "batches", "behind", "queue"] = "one-by-one"  # how rows reach the store
     every_ns: DurationNs = 50 * MS  # of `batches` and `behind`: how long rows are gathered
 
     def problems(self) -> list[tuple[str, str]]:
@@ -26,7 +26,7 @@ class IntakeSettings(ProtectedSettings, frozen=True):
 
 
 class Intake(ProtectedService):
-    """One of them. Each row has its home among the store's servers, by its number."""
+    """One intake server. Each row has its home among the store's servers, by its number."""
 
     settings_type = IntakeSettings
     settings: IntakeSettings
@@ -42,7 +42,7 @@ class Intake(ProtectedService):
         self.begin_batch()
 
     def begin_batch(self) -> None:
-        """Gather rows anew. Nobody's request is worked for here: its deadline would be that of all rows."""
+        """Start a new batch. It must work for no request, whose deadline would else apply to all rows."""
         self.gathered: list[int] = []
         self.came = self.promise()  # the first of them
         self.written: Promise = self.spawn(self.write_batch())
@@ -63,7 +63,7 @@ class Intake(ProtectedService):
         return servers[row // 10 % len(servers)]
 
     def gather(self, row: int) -> Promise:
-        """Have a row written with others that come soon. Returns what ends when they are on the disk."""
+        """Add a row to the next batch. Returns a promise that ends when the batch is on disk."""
         self.gathered.append(row)
         self.came.end()
         return self.written
@@ -81,23 +81,23 @@ class Intake(ProtectedService):
             await written
 
     async def write(self, server: NodeId, rows: list[int]) -> None:
-        """Write the rows of one server: until it has them, if nobody else will ask again."""
+        """Write the rows of one server. With `behind` it retries until answered, since no client will."""
         ask = partial(self.call, "store", "write", "", tuple(rows), to=server)
         await (until_answered(self, ask, PAUSE_NS) if self.settings.way == "behind" else ask())
 
 
 async def one_by_one(intake: Intake, row: int) -> None:
-    """Each row by itself."""
+    """Write each row by itself."""
     await intake.call("store", "write", "", (row,), to=intake.home(row))
 
 
 async def in_batches(intake: Intake, row: int) -> None:
-    """Rows that come at about the same time together: they share pages, and the callers wait a little longer."""
+    """Write rows of about the same time together: they share pages, and the callers wait a little longer."""
     await intake.gather(row)
 
 
 async def behind(intake: Intake, row: int) -> None:
-    """As in batches, and nobody waits. What is in memory when the server crashes is lost, though acknowledged."""
+    """Like batches, but acknowledged at once. Rows that are still in memory at a crash are lost."""
     intake.gather(row)
 
 

@@ -1,4 +1,4 @@
-"""Rows in pages that are changed where they are, as a B-tree has them: a page is written whole for a single row."""
+"""Rows in pages that are updated in place, as in a B-tree: a whole page is written for a single row."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any

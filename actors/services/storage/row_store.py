@@ -1,4 +1,4 @@
-"""A store of rows on a disk that takes so many bytes a second: how many rows that is depends on the engine."""
+"""A store of rows on a disk with a limited write rate; the engine decides how many rows a second that allows."""
 
 from typing import ClassVar, Literal
 
@@ -13,13 +13,13 @@ ENGINES: dict[str, type[Pages | Runs]] = {"pages": Pages, "log-structured": Runs
 
 
 class StoreSettings(ProtectedSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a row store."""
 
-    engine: Literal["pages", "log-structured"] = "pages"  # how rows lie on the disk
+    engine: Literal["pages", "log-structured"] = "pages"  # the layout of rows on the disk
 
 
 class RowStore(ProtectedService):
-    """One server. With several, callers know which has what."""
+    """One server. With several, the callers choose the server of each row."""
 
     settings_type = StoreSettings
     settings: StoreSettings
@@ -38,7 +38,7 @@ class RowStore(ProtectedService):
         self.node.emit(RowsWritten(ROW_BYTES * len(rows), self.engine.write(rows)))
 
     def on_take(self, _: str, row: int) -> None:
-        """Keep a row that a message asks for."""
+        """Keep a row that comes from a queue."""
         self.on_write("", (row,))
 
     def on_read(self, _: str) -> Value:

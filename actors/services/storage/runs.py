@@ -1,7 +1,7 @@
 """A log-structured engine: rows go to the end of a log, and later into sorted runs, which are merged now and then.
 
-Nothing is ever changed where it is. A row is written into the log, into a first run, and once more with each merge: so
-several times in all, but never with a whole page around it.
+Nothing is updated in place. A row is written into the log, into a first run, and once more with each merge: several
+times in all, but never with a whole page around it.
 
 Source: O'Neil, Cheng, Gawlick and O'Neil, "The log-structured merge-tree", 1996; merged by size, as Cassandra does by
 default.

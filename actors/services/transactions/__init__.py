@@ -1,1 +1,4 @@
-"""A transactional store, in `transactions.py`; the other files hold its versions, its locks and its clients."""
+"""A transactional store with six isolation levels. Read `transactions.py` first.
+
+The other files hold its steps, versions, locks, records and clients.
+"""

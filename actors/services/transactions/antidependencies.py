@@ -1,9 +1,9 @@
-"""Serializable snapshot isolation (SSI): which transactions have read what others then replaced.
+"""Serializable snapshot isolation (SSI): tracks which transactions have read values that others then replaced.
 
-Snapshots alone allow write skew. In each execution that is not serializable there are three transactions, each beside
-the next: one reads what a pivot replaces, the pivot reads what a third one replaces, and the third one commits first of
-the circle. So whoever would be the last of such three to commit is aborted. If the first one only reads, it is only
-dangerous when the third one had committed before its snapshot.
+Snapshots alone allow write skew. Each execution that is not serializable has three transactions, each concurrent with
+the next: one reads what a pivot replaces, the pivot reads what a third one replaces, and the third one is the first of
+the cycle to commit. So a transaction is aborted if it would be the last of three such to commit. If the first one only
+reads, the structure is dangerous only if the third one had committed before its snapshot.
 
 Sources: Cahill, Röhm, Fekete, "Serializable isolation for snapshot databases", SIGMOD 2008; Ports and Grittner,
 "Serializable snapshot isolation in PostgreSQL", VLDB 2012, §3 and §4.
@@ -28,7 +28,7 @@ class Member:
         self.ended = NEVER  # when it committed
         self.commit = 0  # its number among the commits that write
         self.writes = False
-        self.keys: dict[str, None] = {}  # that it has read
+        self.keys: dict[str, None] = {}  # the keys that it has read
         self.ranges: list[Range] = []
         self.ins: dict[int, Member] = {}  # they have read what it replaces
         self.outs: dict[int, Member] = {}  # they replace what it has read
@@ -36,20 +36,20 @@ class Member:
 
     @property
     def acted(self) -> int:
-        """Until when another one must have committed to be dangerous with this one ahead."""
+        """The tick by which the third transaction must have committed for a dangerous structure with this one first."""
         return self.ended if self.writes else self.began
 
 
 class Antidependencies:
-    """Who reads and writes beside whom. Time is counted in ticks: one for each snapshot and each commit."""
+    """The antidependencies of concurrent transactions. Time is in ticks: one for each snapshot and each commit."""
 
     def __init__(self) -> None:
         self.ticks = 0
         self.active: dict[int, Member] = {}  # oldest snapshot first
-        self.over: deque[Member] = deque()  # committed beside an active one, in the order of their commits
+        self.over: deque[Member] = deque()  # committed, but concurrent with an active one; in order of commit
         self.commits: dict[int, Member] = {}  # of those, by the number of the commit
-        self.readers: dict[str, dict[int, Member]] = {}  # key -> who has read it
-        self.scanners: dict[int, Member] = {}  # who have read ranges
+        self.readers: dict[str, dict[int, Member]] = {}  # key -> its readers
+        self.scanners: dict[int, Member] = {}  # the readers of ranges
 
     def begin(self, number: int) -> Member:
         """A transaction takes its snapshot."""
@@ -62,7 +62,7 @@ class Antidependencies:
 
         Args:
             newer: the commits since its snapshot that have replaced the value.
-            writer: who has replaced it and is yet to commit.
+            writer: the open transaction that has replaced it, if any.
         """
         member.keys[key] = None
         self.readers.setdefault(key, {})[member.number] = member
@@ -91,7 +91,7 @@ class Antidependencies:
                 self.join(reader, member)
 
     def join(self, reader: Member, writer: Member) -> None:
-        """One has read what the other replaces, and neither sees the other."""
+        """Record an antidependency if reader and writer are concurrent, so that neither sees the other."""
         if reader is not writer and reader.ended > writer.began and writer.ended > reader.began:
             reader.outs[writer.number] = writer
             writer.ins[reader.number] = reader
@@ -130,14 +130,14 @@ class Antidependencies:
             self.forget(self.over.popleft())
 
     def forget(self, member: Member) -> None:
-        """Nobody runs any more who ran beside this one."""
+        """Drop a transaction: it was aborted, or no concurrent one is active any more."""
         self.forget_reads(member)
         self.commits.pop(member.commit, None)
         if member.ended != NEVER:
             member.ins, member.outs = {}, {}  # else each would keep alive all that came before it
 
     def forget_reads(self, member: Member) -> None:
-        """Nobody replaces any more what a transaction has read."""
+        """Stop tracking the reads of a transaction."""
         for key in member.keys:
             readers = self.readers[key]
             del readers[member.number]

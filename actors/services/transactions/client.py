@@ -24,7 +24,7 @@ from splitbrain.actors.settings import MS, DurationNs, Share
 from splitbrain.actors.workload import Workload
 
 Step: TypeAlias = tuple[str, Any, Any]
-"""(f, key, value): what the store is asked, or a micro-operation of the history."""
+"""(f, key, value): a step sent to the store, or a micro-operation of the history."""
 
 
 class TransactionWorkload(Workload, frozen=True):
@@ -33,9 +33,9 @@ class TransactionWorkload(Workload, frozen=True):
     functions: ClassVar = ("txn",)
 
     level: Level | None = None  # of isolation; without it the store's own
-    tries: int = 10  # how often a transaction is begun that the store aborts, in all
-    try_again_ns: DurationNs = 5 * MS  # the mean pause before the second try; later ones are as many times longer
-    roll_back: Share = 0.0  # transactions that their client aborts when they are through
+    tries: int = 10  # the most tries of a transaction that the store aborts, the first included
+    try_again_ns: DurationNs = 5 * MS  # the mean pause before the second try; it grows linearly with each further one
+    roll_back: Share = 0.0  # transactions that their client aborts after the last step
 
     known_before: ClassVar[bool] = False  # whether all steps are known before the first answer
 
@@ -44,7 +44,7 @@ class TransactionWorkload(Workload, frozen=True):
         raise NotImplementedError
 
     def steps(self, plan: Value, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
-        """The next steps of a transaction; none: it is through. They may follow from what was read.
+        """The next steps of a transaction; none: it is finished. They may depend on what was read.
 
         Args:
             done: its micro-operations so far; none at first.
@@ -73,9 +73,9 @@ class Attempt(msgspec.Struct):
     transaction: int = 0  # as the store calls it
     rolls_back: bool = False
     todo: tuple[Step, ...] = ()
-    step: int = 0  # how many were asked for
+    step: int = 0  # the number of steps sent so far
     done: tuple[Step, ...] = ()  # as micro-operations
-    rested: bool = False  # before it begins
+    rested: bool = False  # whether the pause before it has been taken
 
 
 class TransactionClient(Client):
@@ -127,7 +127,7 @@ class TransactionClient(Client):
             self.ask_for(slot, "begin", workload.level or "")
 
     def ask_for(self, slot: Slot, function: str, key: str, value: Value = None) -> None:
-        """Ask the store for the next part of a transaction: all by the server that began it."""
+        """Send the next part of a transaction; all parts go to the server that began it."""
         slot.serial += 1
         slot.open = Command(slot.process, slot.serial, function, key, value)
         route = self.routes[""]
@@ -176,7 +176,7 @@ class TransactionClient(Client):
         super().on_reply(server, reply)
 
     def on_redirect(self, server: NodeId, redirect: Redirect) -> None:
-        """See `Caller.on_redirect`: a server that leads no more has lost the transactions that were open there."""
+        """See `Caller.on_redirect`: a server that no longer leads has lost its open transactions."""
         slot = self.slot_of(redirect.process, redirect.serial)
         if slot is not None and slot.to == slot.target == server:
             self.end(slot, LOST, None)
@@ -207,7 +207,7 @@ class TransactionClient(Client):
         super().end(slot, error, done)
 
     def leave(self, slot: Slot, attempt: Attempt) -> None:
-        """Tell the store, if it hears that, that nobody will commit this transaction."""
+        """Send the store an abort for a transaction that the client gives up, without waiting for an answer."""
         if attempt.transaction:
             slot.serial += 1
             self.node.send(
@@ -233,7 +233,7 @@ class TransactionClient(Client):
 
 
 def is_refusal(error: str | None) -> bool:
-    """Whether the store has said no: then the transaction is over."""
+    """Whether the store has refused; then the transaction is over."""
     return error is not None and error.startswith("refused: ")
 
 

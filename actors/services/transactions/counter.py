@@ -1,7 +1,7 @@
-"""A counter in front of the transactional store: one server sells from memory, and tells the store later.
+"""A counter in front of the transactional store: one server sells from memory, and updates the store later.
 
-It needs no locks, for it does one thing at a time, and no buyer waits for the store. What was sold since the last time
-is in its memory only, unless it writes each sale to its own disk first.
+It needs no locks, because it handles one request at a time, and no buyer waits for the store. Sales since the last
+update are in its memory only, unless it writes each sale to its own disk first.
 """
 
 from typing import Any, ClassVar
@@ -15,11 +15,11 @@ MANY = 500  # orders in one transaction
 
 
 class CounterSettings(ServiceSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a counter."""
 
     stock: int = 50  # items of each product
-    reconcile_ns: DurationNs = 500 * MS  # how often it tells the store what was sold
-    durable: bool = False  # whether each sale is on its own disk before the buyer hears of it
+    reconcile_ns: DurationNs = 500 * MS  # how often it writes its sales to the store
+    durable: bool = False  # whether each sale is on its own disk before it is acknowledged
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -46,7 +46,7 @@ class Counter(Service):
     def start(self) -> None:
         """See `Actor.start`: it goes on from what the store knows, and from its own disk."""
         self.sold: dict[str, int] = {}
-        self.told: dict[str, int] = {}  # the store
+        self.told: dict[str, int] = {}  # product -> the sales that the store has
         self.answers: dict[str, int] = {}  # request -> the item that it got
         self.open = False
         self.spawn(self.work())
@@ -76,7 +76,7 @@ class Counter(Service):
                 return done[-1][2]
 
     async def reconcile(self) -> None:
-        """Tell the store of all sales since the last time. Told twice, they are the same."""
+        """Write all sales since the last time to the store. Writing them twice has the same effect."""
         for product, sold in list(self.sold.items()):
             while (first := self.told.get(product, 0)) < sold:
                 last = min(sold, first + MANY)

@@ -1,4 +1,4 @@
-"""What the commits of a transactional store come to on each of several servers: see `actors/services/replicated.py`."""
+"""The replicated state of a transactional store on several servers: see `actors/services/replicated.py`."""
 
 from collections.abc import Iterable
 from typing import Any, ClassVar
@@ -25,7 +25,7 @@ class Commits(Records):
 
     values: dict[str, Value] = {}
     ended: Ended = msgspec.field(default_factory=Ended)
-    answers: dict[int, Told] = {}  # process -> to its last request that was a whole transaction
+    answers: dict[int, Told] = {}  # process -> the answer to its last request that was a whole transaction
 
     def add(self, record: Commit) -> None:
         """See `Records.add`."""
@@ -46,7 +46,7 @@ class Commits(Records):
         return Stored(snapshot=Checkpoint(values, tuple(ended.latest), ended.forgotten, tuple(self.answers.values())))
 
     def read(self, command: Command) -> Answer | None:
-        """See `Records.read`: a transaction that only reads sees a moment of the past."""
+        """See `Records.read`: a read-only transaction sees the state at some past moment."""
         steps: Any = command.value
         if command.function != "txn" or not isinstance(steps, tuple) or not all(map(is_plain_read, steps)):
             return None
@@ -54,7 +54,7 @@ class Commits(Records):
         return None, done
 
     def between(self, low: str, high: str) -> Any:
-        """The keys from one up to another, without that, each with its value."""
+        """The keys from `low` up to but not including `high`, each with its value."""
         return tuple((key, self.values[key]) for key in sorted(self.values) if low <= key < high)
 
     def peek(self, key: str) -> Value:

@@ -1,4 +1,4 @@
-"""The life of transactions, from their beginning to their commit or abort, and what of them is on the disk."""
+"""The life cycle of transactions, from begin to commit or abort, and their records on disk."""
 
 from typing import Any
 
@@ -18,7 +18,7 @@ class Lives(Steps):
     settings: TransactionSettings
 
     def start(self) -> None:
-        """See `Actor.start`: what was committed is in the checkpoint and the log, and all else was never there."""
+        """See `Actor.start`: commits are in the checkpoint and the log; all other transactions leave no trace."""
         super().start()
         self.snapshots: dict[int, int] = {}  # open transaction -> the last commit that it sees, oldest first
         self.committed = Ended()
@@ -45,15 +45,15 @@ class Lives(Steps):
                 self.install(commit)
 
     def note_answer(self, answer: Answer) -> None:
-        """A copy of this request is answered so."""
+        """Remember an answer, for copies of its request."""
         promise = self.promise()
         promise.end(answer.value, Refused(answer.refused) if answer.refused else None)
         remember(self.asked, answer.process, (answer.serial, promise))
 
     def begin(self, level: str) -> Transaction:
-        """Begin a transaction, and see to it that it ends when nobody asks for more."""
+        """Begin a transaction, which is aborted if it stays idle for too long."""
         if self.logged >= self.settings.checkpoint_every:
-            self.make_checkpoint()  # now, for all that is in the log has been answered
+            self.make_checkpoint()  # now, since all that is in the log has been answered
         self.begun += 1
         transaction = Transaction(self.begun, LEVELS[level], self.node.monotonic_ns() + self.settings.idle_ns)
         self.open[self.begun] = transaction
@@ -63,7 +63,7 @@ class Lives(Steps):
         return transaction
 
     async def watch(self) -> None:
-        """Abort transactions that nobody asks anything of, as long as there are any."""
+        """Abort idle transactions, as long as any are open."""
         while self.open:
             await self.sleep(self.settings.idle_ns // 2)
             now_ns = self.node.monotonic_ns()
@@ -72,7 +72,7 @@ class Lives(Steps):
         self.watches = False
 
     async def carry_out(self, transaction: Transaction, f: str, key: Any, value: Any) -> Value:
-        """Carry out one step. Whatever is refused aborts its transaction."""
+        """Carry out one step. A refusal aborts the transaction."""
         transaction.until_ns = max(transaction.until_ns, self.request.until_ns)
         if transaction.snapshot is None:
             self.take_snapshot(transaction)
@@ -104,7 +104,7 @@ class Lives(Steps):
             raise Refused("not serializable")
         commit = Commit(transaction.number, tuple(transaction.writes.items()), answer)
         if commit.writes or answer is not None or self.is_shared:
-            self.log(commit)  # of several servers also what has only read: else one that leads no more might answer
+            self.log(commit)  # with several servers read-only ones too: else a deposed leader might answer
         self.end(transaction, self.install(commit))
 
     def refuse_open_step(self, transaction: Transaction) -> None:
@@ -118,7 +118,7 @@ class Lives(Steps):
         return transaction.member is not None and self.watched.is_dangerous(transaction.member)
 
     def log(self, commit: Commit) -> None:
-        """Write a commit to the disk: nobody hears of it before it is there."""
+        """Write a commit to the disk. Later messages leave only once it is there."""
         self.logged += 1
         self.node.append("commits", [commit])
 
@@ -135,7 +135,7 @@ class Lives(Steps):
 
         Args:
             commit: the number of its commit, 0 if it wrote nothing; None: it was aborted.
-            why: it was aborted, for the step that it may still wait with.
+            why: the reason for an abort, as the error of a step that may still wait for a lock.
         """
         if self.open.pop(transaction.number, None) is None:
             return

@@ -1,11 +1,11 @@
-"""Locks on keys and on ranges of keys, held until their transaction ends; a wait that closes a circle is refused.
+"""Locks on keys and on ranges of keys, held until their transaction ends; a wait that closes a cycle is refused.
 
-Whoever waits for a key goes behind those that wait for it already. Only who has read a key, alone or in a range, and
-now writes it, goes ahead of them: they wait for it in any case.
+Waiters for a key queue in order of arrival. Only a transaction that has read the key, alone or in a range, and now
+writes it, goes to the front: the others wait for it in any case.
 
-Ranges and keys would starve each other: some key of a busy range is always written. So who holds nothing yet first
-waits until those have theirs that came before, and that it would hold up. Nobody waits for such a newcomer but other
-newcomers, so that no circle can close through them.
+Range locks and key locks would starve each other, since some key of a busy range is always being written. So a
+newcomer, a transaction without locks, first waits until the earlier waiters that it would hold up have their locks.
+Only other newcomers wait for a newcomer, so no cycle can close through one.
 """
 
 from collections import deque
@@ -19,7 +19,7 @@ Owner: TypeAlias = int
 """A transaction's number."""
 
 Range: TypeAlias = tuple[str, str]
-"""From a key up to another one, without that."""
+"""From a key up to but not including another one."""
 
 
 class Wait:
@@ -44,26 +44,26 @@ class Wait:
 
 
 class Locks:
-    """Who holds which lock, and who waits for one. Each transaction waits for one lock at most."""
+    """The holders of locks, and their waiters. Each transaction waits for one lock at most."""
 
     def __init__(self, promise: Callable[[], Promise], wait_for: Callable[[Promise], Awaitable[Any]]) -> None:
         self.promise = promise
         self.wait_for = wait_for
-        self.items: dict[str, dict[Owner, bool]] = {}  # key -> who holds it -> exclusively
-        self.writers: dict[str, Owner] = {}  # key -> who holds it exclusively
+        self.items: dict[str, dict[Owner, bool]] = {}  # key -> holder -> whether exclusive
+        self.writers: dict[str, Owner] = {}  # key -> its exclusive holder
         self.ranges: dict[Owner, list[Range]] = {}
-        self.keys: dict[Owner, dict[str, None]] = {}  # that each one holds
-        self.queues: dict[str, deque[Wait]] = {}  # of those that wait for a key
-        self.scans: dict[Owner, Wait] = {}  # that wait for a range
+        self.keys: dict[Owner, dict[str, None]] = {}  # the keys that each one holds
+        self.queues: dict[str, deque[Wait]] = {}  # the waiters for each key
+        self.scans: dict[Owner, Wait] = {}  # the waiters for ranges
         self.new_writers: dict[Owner, Wait] = {}  # newcomers that let others go first
         self.new_scans: dict[Owner, Wait] = {}
         self.waits: dict[Owner, Wait] = {}  # all that wait
         self.tickets = 0
 
     async def take(self, owner: Owner, key: str, *, exclusive: bool) -> None:
-        """Lock a key, now or when those are through that are in the way. Raises Refused for a deadlock."""
+        """Lock a key, waiting for conflicting transactions to end. Raises Refused for a deadlock."""
         mine = self.items.get(key, {}).get(owner)
-        ahead = mine is not None or self.has_range(owner, key)  # then nobody else writes it, at least
+        ahead = mine is not None or self.has_range(owner, key)  # then at least no other transaction writes it
         if mine or (ahead and not exclusive):
             return
         await self.granted(self.new_wait(owner, key, exclusive=exclusive), ahead=ahead)
@@ -73,12 +73,12 @@ class Locks:
         await self.granted(self.new_wait(owner, (low, high), exclusive=False))
 
     def new_wait(self, owner: Owner, what: str | Range, *, exclusive: bool) -> Wait:
-        """What somebody asks for now."""
+        """A new request for a lock."""
         self.tickets += 1
         return Wait(owner, what, exclusive, self.promise(), self.tickets)
 
     async def granted(self, wait: Wait, *, ahead: bool = False) -> None:
-        """Ask for a lock, and wait for it unless that would be for ever."""
+        """Ask for a lock, and wait for it unless that would be a deadlock."""
         if self.enter(wait, ahead=ahead):
             return
         self.waits[wait.owner] = wait
@@ -89,7 +89,7 @@ class Locks:
             raise Refused("over")  # it was granted, but its transaction ended before it could go on
 
     def enter(self, wait: Wait, *, ahead: bool = False) -> bool:
-        """Grant a lock if nobody is in the way, else let it wait at its place."""
+        """Grant a lock if nothing conflicts with it, else queue the request. Returns whether it was granted."""
         if (earlier := self.earlier(wait)) is not None:
             earlier.next.append(wait)
             self.newcomers(wait)[wait.owner] = wait
@@ -110,13 +110,13 @@ class Locks:
         return False
 
     def earlier(self, wait: Wait) -> Wait | None:
-        """Whom a newcomer lets go first; None: nobody, or it holds something already."""
+        """The waiter that a newcomer lets go first; None if there is none, or the owner holds a lock already."""
         if wait.owner in self.keys or wait.owner in self.ranges:
             return None
         if isinstance(wait.what, tuple):
             low, high = wait.what
             queues = (reversed(queue) for key, queue in self.queues.items() if low <= key < high)
-            # The last ones first, for then those before them are through, too.
+            # The last ones first, because those before them have their locks by then, too.
             others: Iterator[Wait] = chain(reversed(self.new_writers.values()), *queues)
         elif wait.exclusive and (self.scans or self.new_scans):
             others = chain(self.scans.values(), self.new_scans.values())
@@ -125,11 +125,11 @@ class Locks:
         return next((other for other in others if other.ticket < wait.ticket and other.holds_up(wait)), None)
 
     def newcomers(self, wait: Wait) -> dict[Owner, Wait]:
-        """Those of its kind that let others go first."""
+        """The table of waiting newcomers of this kind: scans or writers."""
         return self.new_scans if isinstance(wait.what, tuple) else self.new_writers
 
     def follow(self, wait: Wait) -> None:
-        """Somebody waits no more: newcomers that let it go first have their turn."""
+        """A wait has ended: the newcomers that let it go first have their turn."""
         for newcomer in wait.next:
             if self.newcomers(newcomer).pop(newcomer.owner, None) is not None:
                 self.enter(newcomer)
@@ -139,14 +139,14 @@ class Locks:
         return any(low <= key < high for low, high in self.ranges.get(owner, ()))
 
     def is_free(self, wait: Wait) -> bool:
-        """Whether nobody holds a lock that keeps this one from being granted."""
+        """Whether no conflicting lock is held."""
         return next(self.holders(wait), None) is None
 
     def holders(self, wait: Wait, *, behind: bool = False) -> Iterator[Owner]:
-        """Who holds a lock that keeps this one from being granted.
+        """The holders of locks that conflict with this request.
 
         Args:
-            behind: whether somebody waits ahead for the key alone, so that every lock on it is in the way.
+            behind: whether an exclusive request is ahead in the key's queue, so that every lock on it is in the way.
         """
         if isinstance(wait.what, tuple):
             low, high = wait.what
@@ -162,9 +162,9 @@ class Locks:
     def is_deadlock(self, owner: Owner) -> bool:
         """Whether a transaction waits for itself by way of others.
 
-        Those that wait ahead of somebody wait for nothing else, so that it is enough to look at whom they wait for.
+        Waiters ahead in a queue wait for nothing else, so it is enough to follow the holders that they wait for.
         """
-        seen: set[Owner] = set()  # asked only whether somebody is in it
+        seen: set[Owner] = set()  # used only to test membership
         todo = [owner]
         while todo:
             wait = self.waits.get(todo.pop())
@@ -179,14 +179,14 @@ class Locks:
         return False
 
     def is_behind(self, wait: Wait) -> bool:
-        """Whether somebody waits ahead for a key alone."""
+        """Whether an exclusive request is ahead of this one in its key's queue."""
         if isinstance(wait.what, tuple):
             return False
         ahead = takewhile(lambda other: other is not wait, self.queues.get(wait.what, ()))
         return any(other.exclusive for other in ahead)
 
     def grant(self, wait: Wait) -> None:
-        """Give a lock to who asked for it."""
+        """Grant a lock."""
         self.waits.pop(wait.owner, None)
         if isinstance(wait.what, tuple):
             self.scans.pop(wait.owner, None)
@@ -218,7 +218,7 @@ class Locks:
         self.advance_scans()
 
     def let_go(self, owner: Owner, key: str) -> None:
-        """One lock is held no more; who waits for it is yet to be looked at."""
+        """Remove one lock; the caller must then advance its waiters."""
         held = self.items[key]
         if held.pop(owner):
             del self.writers[key]
@@ -226,7 +226,7 @@ class Locks:
             del self.items[key]
 
     def withdraw(self, owner: Owner, why: str) -> None:
-        """A transaction waits no more, for it is over: the flow that waited raises Refused."""
+        """Cancel the wait of a transaction that has ended: the waiting flow raises Refused."""
         wait = self.waits.pop(owner, None)
         if wait is None:
             return
@@ -240,7 +240,7 @@ class Locks:
         self.follow(wait)
 
     def advance(self, key: str) -> None:
-        """Grant a key to those at the front of its queue, as far as nobody is in the way."""
+        """Grant a key to the waiters at the front of its queue, as long as no lock conflicts."""
         queue = self.queues.get(key)
         while queue and self.is_free(queue[0]):
             self.grant(queue.popleft())
@@ -248,6 +248,6 @@ class Locks:
             del self.queues[key]
 
     def advance_scans(self) -> None:
-        """Grant the ranges in which nobody writes any more."""
+        """Grant the ranges in which no key is locked for writing any more."""
         for wait in [wait for wait in self.scans.values() if self.is_free(wait)]:
             self.grant(wait)

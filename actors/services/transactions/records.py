@@ -13,7 +13,7 @@ REMEMBERED = 10_000  # committed transactions, and processes, whose last request
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """What a request came to that was a whole transaction. Its copies are answered alike, also after a crash."""
+    """The result of a request that was a whole transaction. Its copies get the same, also after a crash."""
 
     process: int
     serial: int
@@ -30,7 +30,7 @@ class Commit(msgspec.Struct, frozen=True):
 
 
 class Checkpoint(msgspec.Struct, frozen=True):
-    """What the log before it came to."""
+    """The state after the log's earlier records, which it replaces."""
 
     values: tuple[tuple[str, Value], ...]
     committed: tuple[int, ...]  # the latest transactions
@@ -54,23 +54,23 @@ class Ended(msgspec.Struct):
 
 
 class Transaction:
-    """One that is open."""
+    """An open transaction."""
 
     __slots__ = ("answer", "member", "number", "rules", "snapshot", "step", "until_ns", "writes")
 
     def __init__(self, number: int, rules: Rules, until_ns: int) -> None:
         self.number = number
         self.rules = rules
-        self.until_ns = until_ns  # when it is aborted if nobody asks for more
+        self.until_ns = until_ns  # when it is aborted unless another request comes
         self.snapshot: int | None = None  # the last commit that it sees, from its first step on
         self.member: Member | None = None
         self.writes: dict[str, Value] = {}
-        self.step = 0  # the number of the last one
-        self.answer: Promise | None = None  # to that
+        self.step = 0  # the number of its last step
+        self.answer: Promise | None = None  # the answer to that step
 
 
 def remember(latest: dict[int, Any], process: int, what: Any) -> None:
-    """Keep something of a process in mind, as long as not too many others have asked since."""
+    """Store a value for a process, and drop the oldest process's once there are more than REMEMBERED."""
     latest.pop(process, None)
     latest[process] = what
     if len(latest) > REMEMBERED:

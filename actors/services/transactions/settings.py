@@ -1,4 +1,4 @@
-"""What a file may say of the transactional store."""
+"""The settings of the transactional store."""
 
 from splitbrain.actors.services.replicated import ReplicatedSettings
 from splitbrain.actors.services.transactions.levels import Level
@@ -10,7 +10,7 @@ class TransactionSettings(ReplicatedSettings, frozen=True):
 
     level: Level = "serializable"  # of isolation; serializable levels hold only if all transactions have the same one
     idle_ns: DurationNs = SECOND  # after this time without a request a transaction is aborted
-    checkpoint_every: int = 10_000  # commits, after which the log begins anew behind a checkpoint
+    checkpoint_every: int = 10_000  # commits after which a checkpoint replaces the log
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

@@ -50,17 +50,17 @@ class Steps(ReplicatedService):
         return self.seen(transaction, key)
 
     def watch_key(self, transaction: Transaction, key: str) -> None:
-        """Keep in mind that a transaction has read a key, and who has replaced it beside."""
+        """For SSI, record a read of a key, and the concurrent transactions that have replaced it."""
         if transaction.member is not None and key not in transaction.writes:
             self.watched.read(transaction.member, key, *self.replacing(transaction, key))
 
     def replacing(self, transaction: Transaction, key: str) -> tuple[Iterable[int], Member | None]:
-        """Who has replaced what a transaction sees of a key: commits, and an open transaction."""
+        """The commits, and the open transaction, that have replaced the version of a key that a transaction sees."""
         writer = self.writer(key)
         return self.values.since(key, self.sees_until(transaction)), None if writer is None else writer.member
 
     async def read_range(self, transaction: Transaction, between: tuple[str, str], _: Value) -> Value:
-        """`range`: the keys from one up to another, without that, each with its value."""
+        """`range`: the keys from one up to but not including another, each with its value."""
         low, high = between
         if transaction.rules.locks_ranges:
             await self.lock_range(transaction, low, high)
@@ -79,23 +79,23 @@ class Steps(ReplicatedService):
         return tuple((key, value) for key, value in seen if value is not None)  # type: ignore[misc]
 
     async def lock_range(self, transaction: Transaction, low: str, high: str) -> None:
-        """Let nobody write between two keys until a transaction ends."""
+        """Lock a range against writes until a transaction ends."""
         await self.locks.take_range(transaction.number, low, high)
 
     def watch_range(self, transaction: Transaction, member: Member, low: str, high: str) -> None:
-        """Keep in mind that a transaction has read a range, and who has changed it beside."""
+        """For SSI, record a read of a range, and the concurrent transactions that have changed it."""
         self.watched.read_range(member, low, high)
         for key in (*self.values.between(low, high), *(key for key in self.locks.writers if low <= key < high)):
             self.watched.replaced(member, *self.replacing(transaction, key))
 
     async def claim(self, transaction: Transaction, key: str, _: Value = None) -> Value:
-        """`lock`: the value of a key that nobody else may write until the end (`select for update`)."""
+        """`lock`: read a key, and lock it exclusively until the end (`select for update`)."""
         await self.own(transaction, key)
         self.watch_key(transaction, key)
         return self.seen(transaction, key)
 
     async def own(self, transaction: Transaction, key: str) -> None:
-        """Let nobody else write a key until a transaction ends."""
+        """Lock a key exclusively until a transaction ends."""
         await self.locks.take(transaction.number, key, exclusive=True)
         self.check_unchanged(transaction, key)
 

@@ -1,9 +1,9 @@
 """A transactional store on one server: interactive transactions at six isolation levels.
 
 A transaction begins, reads and writes step by step, and commits or aborts; `actors/services/transactions/client.py` has
-its side of the client. What it writes it locks until its end, at every level, and keeps apart until it commits: so an
-abort has nothing to take back, and the log holds commits only. A commit is one record of the log, on the disk before
-anybody hears of it.
+the client's side. At every level its writes are locked until its end, and buffered until it commits; so an abort has
+nothing to undo, and the log holds commits only. A commit is one record of the log, which is on disk before the commit
+is acknowledged.
 
 | level | its reads see | what they lock |
 |---|---|---|
@@ -107,11 +107,11 @@ class Transactions(Lives):
         await self.once("", (("append", key, value),))
 
     async def once(self, level: str, steps: Any) -> Value:
-        """Carry out the transaction that a request is, once for all copies of it. Returns: its steps."""
+        """Carry out a request as one transaction, once for all its copies. Returns: its steps."""
         process, serial = self.request.command.process, self.request.command.serial
         last, promise = self.asked.get(process, (0, None))
         if serial < last:
-            raise Failed("forgotten")  # nobody waits for the answer: its caller has asked for something else since
+            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
         if promise is None or serial > last:
             promise = self.spawn(self.whole(process, serial, level, steps))
             remember(self.asked, process, (serial, promise))

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from splitbrain.actors.message import Value
 
-MANY = 8  # versions of one key; with more it is worth looking for those that nobody needs
+MANY = 8  # versions of one key; with more, the obsolete ones are dropped
 
 
 class Version(NamedTuple):
@@ -28,7 +28,7 @@ class Versions:
         """Add what a transaction has written. Returns: its number.
 
         Args:
-            needed: the oldest commit that somebody may still read at; versions that it hides are dropped.
+            needed: the oldest commit that a transaction may still read at; versions that it hides are dropped.
         """
         self.last += 1
         for key, value in dict(writes).items():
@@ -59,5 +59,5 @@ class Versions:
         return [version.number for version in self.by_key.get(key, ()) if version.number > number]
 
     def between(self, low: str, high: str) -> list[str]:
-        """The keys from `low` up to `high`, without that one, that were ever written; in their order."""
+        """The keys ever written from `low` up to but not including `high`, in order."""
         return self.keys[bisect_left(self.keys, low) : bisect_left(self.keys, high)]
