@@ -1,10 +1,10 @@
-"""What goes wrong, and when.
+"""Fault injection: which faults hit a run, and when. Read `schedule.py` first, then `controller.py`.
 
 schedule    the steps of a file's `chaos:`
-controller  carries them out, and heals all in the end
+controller  carries out the steps, and heals all faults at the end
 targets     the words that name nodes in a step
-conditions  what a step may wait for
+conditions  the conditions that a step can wait for
 faults/     the table of faults, one file each
-mixes/      schedules with a name
+mixes/      named schedules
 zoo/        systems with one mistake each, which checkers must catch
 """

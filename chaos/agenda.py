@@ -1,7 +1,7 @@
 """An agenda of tasks: generators that wait for a time, a condition, or another task's end.
 
 A task yields what it waits for, and is sent the moment when that happened: the planned time, or the time of the event
-that made the condition true. So a late wake-up delays nothing that follows. At one moment heals come first.
+that made the condition true. So a late wake-up does not delay later steps. At equal times, heals run first.
 """
 
 import heapq

@@ -21,8 +21,8 @@ class ClusterView:
         self.node: NodeId | None = None  # the node that emitted it
         self.members: tuple[NodeId, ...] = ()  # of a group
         self.told_times: dict[str, int] = {}  # number of events, by class name
-        self.leaders: list[NodeId] = []  # nodes that take themselves for leaders, the last elected at the end
-        self.elections = self.changes = 0  # a change: another node is elected than the last time
+        self.leaders: list[NodeId] = []  # nodes that believe they lead, the last elected at the end
+        self.elections = self.changes = 0  # a change: the elected node differs from the previous one
         self.elected: NodeId | None = None  # the last elected leader
         self.candidacies = self.followings = 0  # a following: a server enters a term that another one began
         self._terms: dict[NodeId, int] = {}  # the last term that each server has emitted since its start
@@ -46,7 +46,7 @@ class ClusterView:
 
     @property
     def servers(self) -> tuple[NodeId, ...]:
-        """Those of the service; of a group, those that have said anything about it."""
+        """The servers of the service; in a group's view, those that have emitted an event about the group."""
         return self.members or tuple(self.topology.servers)
 
     @property
@@ -62,7 +62,7 @@ class ClusterView:
         self.node, kind = node, type(event).__name__
         self.told_times[kind] = self.told_times.get(kind, 0) + 1
         for group in self.groups.values() if isinstance(event, NodeStarted | NodeStopped) else ():
-            self._tell(group, node, event, time_ns)
+            self._observe_in(group, node, event, time_ns)
         match event:
             case RoleChanged():
                 self._role(node, event)
@@ -115,11 +115,11 @@ class ClusterView:
             self.elected = node
 
     def _in_group(self, node: NodeId, event: InGroup, time_ns: int) -> None:
-        """Update a group's view, and what is true of all together: the server that leads most of them is the leader."""
+        """Update a group's view and the totals over all groups. The server that leads most groups is the leader."""
         group = self.groups.setdefault(event.group, ClusterView(self.topology))
         if node not in group.members:
             group.members = tuple(sorted((*group.members, node)))
-        self._tell(group, node, event.event, time_ns)
+        self._observe_in(group, node, event.event, time_ns)
         if isinstance(event.event, RoleChanged):
             leading = self._leading
             self.leaders = sorted(+leading, key=lambda leader: (leading[leader], -leader))
@@ -128,8 +128,8 @@ class ClusterView:
             self.last[type(event.event).__name__] = event.event
             self.heard[node] = self.heard.get(node, 0) + 1
 
-    def _tell(self, group: "ClusterView", node: NodeId, event: Event, time_ns: int) -> None:
-        """Let a group's view observe an event. The sums over all groups follow by the difference: they may be many."""
+    def _observe_in(self, group: "ClusterView", node: NodeId, event: Event, time_ns: int) -> None:
+        """Pass an event to a group's view. Totals are updated by the difference, because there may be many groups."""
         leader, sums = group.leader, (group.elections, group.changes, group.candidacies)
         group.observe(node, event, time_ns)
         if group.leader != leader:

@@ -65,7 +65,7 @@ class Controller(Director):
         events: tuple[type[Event], ...] = (),
     ) -> None:
         """Args:
-        events: what the run's nodes emit, as far as known: then those that no step waits for need not be observed.
+        events: the event types of the run's nodes, if known; those that no step waits for then need not be observed.
         """
         self._steps = keyed(steps)
         self._seed = seed
@@ -84,7 +84,7 @@ class Controller(Director):
     def watches(self) -> tuple[type[Event], ...] | None:
         """The events that `observe` needs; None for all, if a condition or a target may use any."""
         waited = set().union(*map(_waits_for, self._steps))
-        is_grouped = bool(waited) and InGroup.__name__ in self._events  # any event tells who belongs to a group
+        is_grouped = bool(waited) and InGroup.__name__ in self._events  # any event may reveal a group's member
         if self._steady or self._stop_when or is_grouped or not waited <= self._events.keys():
             return None
         return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *(self._events[name] for name in sorted(waited)))
@@ -100,7 +100,7 @@ class Controller(Director):
         """Store the levers, and start the tasks of all steps."""
         self._control = control
         self._record = record
-        self._sight = ClusterView(control.topology)
+        self._view = ClusterView(control.topology)
         for text in self._stop_when:
             self._agenda.begin(self._stop(text))
         if self._steady is None:
@@ -118,8 +118,8 @@ class Controller(Director):
 
     def observe(self, node: NodeId, event: Event, time_ns: int = 0) -> None:
         """Note an event of a node; steps that waited for it are due now."""
-        self._sight.observe(node, event, time_ns)
-        self._agenda.look(self._sight)
+        self._view.observe(node, event, time_ns)
+        self._agenda.look(self._view)
 
     def finish(self, now_ns: int) -> None:
         """Heal all faults that are still in force, the last injected first, and inject nothing more.
@@ -154,18 +154,18 @@ class Controller(Director):
     def _when(self, step: Step, text: str) -> TaskSteps:
         """Begin when a condition becomes true; `count` times, by default once."""
         deadline_ns = NEVER_NS if step.timeout_ns is None else step.timeout_ns
-        watch, now_ns = parse(text), self._sight.now_ns
+        watch, now_ns = parse(text), self._view.now_ns
         teller: NodeId | None = None
         test: Test
 
-        def heard(view: ClusterView) -> bool:
+        def test_and_note_node(view: ClusterView) -> bool:
             nonlocal teller
             teller = view.node
             return test(view)
 
         for number in range(step.count or 1):
-            test, teller = watch(self._sight, not number), None
-            seen_ns = self._sight.now_ns if test(self._sight) else (yield Seen(heard, deadline_ns))
+            test, teller = watch(self._view, not number), None
+            seen_ns = self._view.now_ns if test(self._view) else (yield Seen(test_and_note_node, deadline_ns))
             if seen_ns is None:
                 self._record(FaultSkipped(step.name, deadline_ns, f"not seen in time: {text}"))
                 return deadline_ns
@@ -181,8 +181,8 @@ class Controller(Director):
         raise AssertionError("there is no last time")
 
     def _wait_until_steady(self, steady: Steady) -> TaskSteps:
-        test = parse(steady.condition)(self._sight, True)
-        seen_ns = 0 if test(self._sight) else (yield Seen(test, steady.timeout_ns))
+        test = parse(steady.condition)(self._view, True)
+        seen_ns = 0 if test(self._view) else (yield Seen(test, steady.timeout_ns))
         if seen_ns is None:
             self._record(FaultSkipped("chaos", steady.timeout_ns, f"no steady state in time: {steady.condition}"))
         else:
@@ -190,8 +190,8 @@ class Controller(Director):
         return 0
 
     def _stop(self, text: str) -> TaskSteps:
-        test = parse(text)(self._sight, True)
-        seen_ns = 0 if test(self._sight) else (yield Seen(test, NEVER_NS))
+        test = parse(text)(self._view, True)
+        seen_ns = 0 if test(self._view) else (yield Seen(test, NEVER_NS))
         self._record(RunStopped(text, seen_ns or 0))
         self.over = True
         return seen_ns or 0
@@ -256,7 +256,7 @@ class Controller(Director):
         """Wait for a fault's end by the schedule; the fault began `late_ns` too late."""
         if step.until is not None:
             limit_ns = NEVER_NS if for_ns is None else now_ns + for_ns
-            seen_ns = yield Seen(parse(step.until)(self._sight, False), limit_ns)
+            seen_ns = yield Seen(parse(step.until)(self._view, False), limit_ns)
             return limit_ns if seen_ns is None else seen_ns
         if for_ns is not None:
             yield At(now_ns - late_ns + for_ns, heals=True, late_ns=late_ns)
@@ -277,7 +277,7 @@ class Controller(Director):
         # Named by step and occurrence: removing another fault changes no draw of this one.
         rng = stream(self._seed, "chaos", step.key, draw.name)
         takes_down, most, teller = fault.takes_down, step.max_affected, draw.teller
-        aim = Aim(self._control, self._sight, rng, takes_down=takes_down, max_affected=most, teller=teller)
+        aim = Aim(self._control, self._view, rng, takes_down=takes_down, max_affected=most, teller=teller)
         injection = self._injections
         try:
             with self._control.injecting(injection):

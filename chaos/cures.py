@@ -1,4 +1,4 @@
-"""Helpers for faults in several steps: all that they began ends with them."""
+"""Building blocks for faults with several steps: ending the fault undoes every step that it began."""
 
 from collections.abc import Callable, Iterable, Iterator
 
@@ -11,7 +11,7 @@ LOOK_EVERY_NS = 20 * MS  # whether a node is up, or may go down
 
 
 class Cures:
-    """Keeps the cures of all steps. Each may also be called earlier; a second call does nothing."""
+    """Keeps the cure (the undo call) of each step. Each may also be called earlier; a second call does nothing."""
 
     def __init__(self) -> None:
         self._cures: list[Heal] = []

@@ -39,7 +39,7 @@ class LinkFault(Fault, frozen=True):
         rules = [self.rule(*ways) for ways in self._ways(nodes, peers)]
         return Injected(
             nodes,
-            f"{control.topology.names(nodes)} {self.detail()}{ONE_WAY[self.direction]}{self._whom(peers, control)}",
+            f"{control.topology.names(nodes)} {self.detail()}{ONE_WAY[self.direction]}{self._with(peers, control)}",
             control.lay(tuple(rules)),
         )
 
@@ -54,5 +54,6 @@ class LinkFault(Fault, frozen=True):
             if rest := tuple(node for node in nodes if node not in peers):
                 yield tuple(node for node in peers if node in nodes), rest
 
-    def _whom(self, peers: tuple[int, ...], control: Control) -> str:
+    def _with(self, peers: tuple[int, ...], control: Control) -> str:
+        """The end of the description that names the peers, if the fault has any."""
         return "" if self.peers is None else f" with {control.topology.names(peers)}"

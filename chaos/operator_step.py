@@ -1,6 +1,6 @@
 """The base class of an operator's commands: messages to the servers, without a heal.
 
-The message goes to all servers of the service that it names, for those that don't lead pass it on. Its effect stays
+The message goes to all servers of the service that it names, and those that don't lead pass it on. Its effect stays
 when the step is over.
 """
 
@@ -34,7 +34,7 @@ class OperatorStep(Fault, kw_only=True, frozen=True):
         raise NotImplementedError
 
     def told(self, control: Control, meaning: Meaning) -> tuple[NodeId, ...]:
-        """The servers that get it."""
+        """The servers that get the message."""
         fields = dict.fromkeys(field for field, _ in targets_in(self))
         return control.topology.fellows(node for field in fields for node in meaning(getattr(self, field)))
 

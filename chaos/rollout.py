@@ -1,4 +1,4 @@
-"""Rollouts: nodes restart one by one as something else, and go back one by one when the step is over."""
+"""Rollouts: nodes restart one by one with a change, and restart again without it when the step is over."""
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import DurationNs

@@ -28,8 +28,8 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     values from the field's type. `splitbrain.experiments.spec.schedule` has the keys that differ.
     At most one of `at_ns`, `every_ns`, `between_ns`, `when`, `after` is set; none: when its turn comes.
 
-    A sweep finds its plans again by their bytes, so that a default is left out always or never. For a float that takes
-    a factory: msgspec leaves out only the very object that is the default, which a float that was read is not.
+    A sweep recognises its plans by their bytes, so a default must be left out either always or never. A float needs a
+    default factory for that: msgspec omits only the default object itself, and a decoded float is another object.
     """
 
     fault: str | None = None  # its name in FAULTS, or path/to/file.py:ClassName; None: a block or a wait
@@ -48,7 +48,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     after: str | None = None  # inject it whenever the step of this name has ended
     until_ns: int | None = None  # heal it at this time of the run
     until: str | None = None  # heal it when this condition becomes true
-    probability: Share = msgspec.field(default_factory=lambda: 1.0)  # that it happens at all, drawn each time
+    probability: Share = msgspec.field(default_factory=lambda: 1.0)  # the chance that it happens, drawn each time
     repeat: Annotated[int, Meta(ge=1, le=100_000)] = 1  # how often in a row, each time
     max_affected: int | None = None  # servers that may be down together with those that this step hits
     allow_empty: bool = False  # whether it may have no target, or not be carried out; else that is an error

@@ -23,11 +23,11 @@ TARGET_WORDS: dict[str, str] = {
     "teller": "the server that emitted the event that a step with `when` waited for, such as the leader just elected",
     "follower": "one server that is not the leader, drawn at random",
     "minority": "as many servers as can be missing from a majority, the first ones by name",
-    "majority": "the fewest servers that decide, the first ones by name",
+    "majority": "the smallest majority of the servers, the first ones by name",
     "random": "one server, drawn at random",
     "random minority": "as many servers as can be missing from a majority, drawn at random",
     "random region": "all servers of one region, drawn at random",
-    "random majority": "the fewest servers that decide, drawn at random",
+    "random majority": "the smallest majority of the servers, drawn at random",
 }
 """Besides these: a node's name (n1), a region's name, `random 3`, `not X` (all servers but X), or a list.
 
@@ -116,7 +116,7 @@ def _resolve_word(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
 
 
 def service_named(word: str, topology: Topology) -> str | None:
-    """The service whose servers a word means, whatever happens; None if it says none."""
+    """The service to whose servers a word always refers; None if it names none."""
     servers = {topology.name(node): topology.service_of(node) for node in topology.servers}
     return servers.get(word) or _parted(word, topology)[1]
 
@@ -184,12 +184,12 @@ def _fewer(group: Sequence[NodeId]) -> int:
 
 
 def _more(group: Sequence[NodeId]) -> int:
-    """The fewest of a service that decide."""
+    """The size of a service's smallest majority."""
     return len(group) // 2 + 1 if group else 0
 
 
 def _spread(count: int, groups: Sequence[Sequence[NodeId]], rng: Random) -> tuple[NodeId, ...]:
-    """So many servers, drawn at random, and no majority of any service as long as there are others."""
+    """Draw `count` servers at random, avoiding a majority of any service as long as other servers are left."""
     shuffled = [rng.sample(group, len(group)) for group in groups]
     first = [node for group in shuffled for node in group[: max(1, _fewer(group))]]
     others = [node for group in shuffled for node in group[max(1, _fewer(group)) :]]

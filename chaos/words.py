@@ -1,4 +1,4 @@
-"""Figures in the words that a fault describes itself by."""
+"""Formats the numbers in the descriptions of faults."""
 
 from splitbrain.actors.settings import MS, SECOND
 

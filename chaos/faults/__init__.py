@@ -1,4 +1,7 @@
-"""The faults that a schedule can name. To add one: its file here, and its line in FAULTS."""
+"""The faults that a schedule can name, one file each. Read `chaos/fault.py` first; `delay.py` is a short example.
+
+To add one: its file here, and its line in FAULTS.
+"""
 
 from splitbrain.actors.lazy_table import LazyTable
 from splitbrain.chaos.fault import Fault

@@ -1,4 +1,4 @@
-"""Add node: servers that stood outside become members."""
+"""Add node: servers outside the cluster become members."""
 
 from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.settings import Target
@@ -8,7 +8,7 @@ from splitbrain.cluster.control import Control
 
 
 class AddNode(ClusterFault, kw_only=True, frozen=True):
-    """Let `nodes` join. Where the step has an end they leave again then."""
+    """Let `nodes` join. If the step has an end, they leave again then."""
 
     nodes: Target
 

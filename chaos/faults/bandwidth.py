@@ -1,4 +1,4 @@
-"""Bandwidth: some links carry so many bytes a second; what comes faster waits in line."""
+"""Bandwidth: some links carry a limited number of bytes a second; the excess is queued."""
 
 from splitbrain.actors.settings import BytesPerSecond, Size
 from splitbrain.chaos.link_fault import LinkFault
@@ -9,7 +9,7 @@ from splitbrain.cluster.control import LinkRule
 class Bandwidth(LinkFault, kw_only=True, frozen=True):
     """Let each link from or to `nodes` carry no more than `rate`. Messages wait in a `buffer`; a full one loses them.
 
-    What waits when the fault heals arrives when it would have arrived.
+    Messages that are queued when the fault heals keep their arrival times.
     """
 
     rate: BytesPerSecond

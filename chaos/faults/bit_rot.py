@@ -1,4 +1,4 @@
-"""Bit rot: what lies on a disk becomes unreadable; a checksum shows it when a node starts."""
+"""Bit rot: data on a disk becomes unreadable; a checksum shows it when the node starts."""
 
 from random import Random
 from typing import ClassVar
@@ -9,7 +9,7 @@ from splitbrain.cluster.control import Control
 
 
 class BitRot(Fault, frozen=True):
-    """Crash `nodes` and spoil a drawn item of a log of theirs: when they restart, the log ends before it."""
+    """Crash `nodes` and corrupt a random item in one of their logs: when they restart, the log ends before it."""
 
     stops: ClassVar = True
     takes_down: ClassVar = True

@@ -7,7 +7,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class BoundedInbox(NodeFault, kw_only=True, frozen=True):
-    """Let no more than `messages` wait for each of `nodes`, which needs `time` for each; drop what comes on top."""
+    """Let at most `messages` wait for each of `nodes`, which needs `time` for each; drop the excess."""
 
     messages: int
     time_ns: DurationNs

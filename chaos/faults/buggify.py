@@ -1,4 +1,4 @@
-"""Buggify: a named point in the code fails now and then, where its author thought that this should be borne."""
+"""Buggify: a named point in the code fails now and then; its author marked it as a failure to be tolerated."""
 
 from splitbrain.actors.settings import Share
 from splitbrain.chaos.node_fault import NodeFault

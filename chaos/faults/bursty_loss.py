@@ -1,4 +1,4 @@
-"""Bursty loss: messages on some links vanish many in a row, as on radio or in a full queue."""
+"""Bursty loss: messages on some links are lost many in a row, as on a radio link or in a full queue."""
 
 from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault

@@ -29,7 +29,7 @@ class ClockStrobe(Fault, frozen=True):
         return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures))
 
     def moves(self, control: Control, nodes: tuple[int, ...], cures: Cures) -> Iterator[int]:
-        """Wrong and right."""
+        """Set the clocks off, and right again, in turn."""
         while True:
             right = cures.begin(control.impair(nodes, NodeImpairments(clock_offset_ns=self.by_ns)))
             yield self.time_ns

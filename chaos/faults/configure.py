@@ -14,10 +14,10 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class Configure(Fault, kw_only=True, frozen=True):
-    """Restart `nodes` one by one with another value of a `setting`: each is `down`, then there is `pause`.
+    """Restart `nodes` one by one with another value of a `setting`: each stays `down`, then a `pause` follows.
 
-    The setting is a number of their system, such as a service's `workers`. Where the step has an end, they are
-    restarted one by one from then on, with the value that they had.
+    The setting is an integer setting of their system, such as a service's `workers`. If the step has an end, they are
+    then restarted one by one with the old value.
     """
 
     stops: ClassVar = True

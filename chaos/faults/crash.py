@@ -9,9 +9,9 @@ from splitbrain.cluster.control import Control
 
 
 class Crash(Fault, frozen=True):
-    """Crash `nodes`, or all nodes of the hosts that those of `host_of` live in (`cluster.density` of them share one).
+    """Crash `nodes`, or all nodes on the hosts of the nodes in `host_of` (`cluster.density` nodes share a host).
 
-    The part of their disks that was not synced is lost too, but for a drawn number of records.
+    Their unsynced disk writes are lost too, except for a random number of records.
     """
 
     stops: ClassVar = True

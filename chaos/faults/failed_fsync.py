@@ -1,4 +1,4 @@
-"""Failed fsync: a disk reports that a write is not durable; its node stops, for it can't know what is lost."""
+"""Failed fsync: a disk reports that a write is not durable; its node stops, since it can't know what is lost."""
 
 from typing import ClassVar
 
@@ -9,7 +9,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 class FailedFsync(NodeFault, kw_only=True, frozen=True):
     """Let the next fsync of `nodes` fail, which stops them; when it heals they restart from what was durable.
 
-    Source: Rebello and others, "Can applications recover from fsync failures?", 2020: to try again is wrong.
+    Source: Rebello and others, "Can applications recover from fsync failures?", 2020: retrying is wrong.
     """
 
     stops: ClassVar = True

@@ -27,5 +27,5 @@ class ForceQuorum(OperatorStep, kw_only=True, frozen=True):
         return f"{control.topology.names(kept)} go on; what only {control.topology.names(lost)} held is lost"
 
     def told(self, control: Control, meaning: Meaning) -> tuple[NodeId, ...]:
-        """The servers that must decide."""
+        """The servers that form the new quorum."""
         return meaning(self.nodes)

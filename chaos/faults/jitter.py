@@ -1,4 +1,4 @@
-"""Jitter: messages on some links take longer by times that vary."""
+"""Jitter: messages on some links get a random extra delay."""
 
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.link_fault import LinkFault
@@ -7,7 +7,7 @@ from splitbrain.cluster.control import LinkRule
 
 
 class Jitter(LinkFault, kw_only=True, frozen=True):
-    """Add a drawn part of `time` to the trip of every message from or to `nodes`; their order stays."""
+    """Add a random part of `time` to the trip of every message from or to `nodes`; their order stays."""
 
     time_ns: DurationNs
 

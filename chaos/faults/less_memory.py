@@ -1,4 +1,4 @@
-"""Less memory: others on the machine use a part of it, as a neighbour or a leak does."""
+"""Less memory: part of the machine's memory is taken, as by a neighbour or a leak."""
 
 from typing import ClassVar
 

@@ -15,7 +15,7 @@ SHAPES = ("isolate", "halves", "between", "ring", "bridge")
 class Partition(Fault, frozen=True):
     """Cut the network: `isolate` nodes from the rest, split it in `halves`, or cut `between` two sets.
 
-    `ring: majorities` lets each server talk to a majority, no two to the same one; `bridge` leaves those nodes the only
+    `ring: majorities` lets each server reach a majority, and no two the same one. `bridge` makes those nodes the only
     ones that both halves reach.
 
     Servers are cut from servers; clients reach both sides unless `clients` is true: then each client node is cut off
@@ -74,7 +74,7 @@ class Partition(Fault, frozen=True):
 
 
 def _ring(control: Control) -> Injected:
-    """Each server hears as many neighbours on a ring as make a majority with it. Source: Jepsen's majorities ring."""
+    """Each server reaches just enough neighbours on a ring for a majority. Source: Jepsen's majorities ring."""
     rules = []
     for servers in control.topology.services.values():  # services still reach one another
         count, reach = len(servers), len(servers) // 2 + 1

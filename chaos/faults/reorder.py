@@ -7,7 +7,7 @@ from splitbrain.cluster.control import LinkRule
 
 
 class Reorder(LinkFault, kw_only=True, frozen=True):
-    """Let a `share` of the messages from or to `nodes` be late by a drawn part of `time`, out of order."""
+    """Delay a `share` of the messages from or to `nodes` by a random part of `time`, out of order."""
 
     share: Share
     time_ns: DurationNs

@@ -30,6 +30,6 @@ class Restart(Fault, frozen=True):
         return self.down_ns
 
     def moves(self, start: Heal) -> Iterator[int]:
-        """Down, then up for good."""
+        """Wait for the downtime, then restart."""
         yield self.down_ns
         start()

@@ -32,7 +32,7 @@ class RestartLoop(Fault, frozen=True):
         return Injected(nodes, detail, cures.end, moves=self.moves(control, resolve, nodes, cures))
 
     def moves(self, control: Control, resolve: Resolve, nodes: tuple[int, ...], cures: Cures) -> Iterator[int]:
-        """Down and up; not down again while others are, if those would be too many together."""
+        """Crash and restart in turn. A crash waits while too many servers would be down."""
         while True:
             yield from until_may_fall(resolve, nodes)
             start = cures.begin(control.crash(nodes))

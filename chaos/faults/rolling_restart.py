@@ -11,9 +11,9 @@ from splitbrain.cluster.control import Control, Heal
 
 
 class RollingRestart(Fault, frozen=True):
-    """Crash `nodes` one by one: each is `down`, then there is `pause` until the next.
+    """Crash `nodes` one by one: each stays `down`, then a `pause` follows before the next.
 
-    While other faults keep as many servers down as may be, the next one waits.
+    The next one waits while other faults keep the largest allowed number of servers down.
     """
 
     stops: ClassVar = True

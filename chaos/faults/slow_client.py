@@ -1,4 +1,4 @@
-"""Slow client: clients take their time between an answer and the next operation."""
+"""Slow client: clients pause between an answer and the next operation."""
 
 from splitbrain.actors.load import Load
 from splitbrain.actors.settings import DurationNs

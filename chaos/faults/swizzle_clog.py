@@ -1,6 +1,6 @@
 """Swizzle-clog: the links of nodes are stopped one after another, and come back in another order.
 
-Source: FoundationDB's simulation, which finds with it what no single cut does.
+Source: FoundationDB's simulation, where it finds bugs that no single cut does.
 """
 
 from collections.abc import Iterator
@@ -13,7 +13,7 @@ from splitbrain.cluster.control import Control, LinkRule
 
 
 class SwizzleClog(Fault, frozen=True):
-    """Cut `nodes` off one by one, `time` apart, then let them back one by one in another drawn order; and again."""
+    """Cut `nodes` off one by one, `time` apart, then reconnect them one by one in another random order; repeat."""
 
     nodes: Target
     time_ns: DurationNs = 200 * MS

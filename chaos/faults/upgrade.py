@@ -12,11 +12,11 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class Upgrade(Fault, kw_only=True, frozen=True):
-    """Restart `nodes` one by one in version `to`: each is `down`, then there is `pause` until the next.
+    """Restart `nodes` one by one in version `to`: each stays `down`, then a `pause` follows before the next.
 
-    An older version makes a mix out of a cluster that is up to date. Where the step has an end, they are restarted one
-    by one from then on, in the version that they came from. While other faults keep as many servers down as may be,
-    the next one waits.
+    Naming an older version turns an up-to-date cluster into a mixed one. If the step has an end, they are then
+    restarted one by one in their former version. The next one waits while other faults keep the largest allowed number
+    of servers down.
     """
 
     stops: ClassVar = True

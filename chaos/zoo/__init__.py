@@ -1,7 +1,8 @@
-"""The bug zoo: wrong variants of protocols, each one small change away from the right code.
+"""The bug zoo: wrong variants of protocols (mutants), each one small change away from the right code.
 
-A system's setting `mutant` names one; hunts and checkers must catch it. To add one: its class in the file of its
-protocol, its line in that protocol's table, and its line of facts: the property that it breaks, and a source.
+Each file has the mutants of one system, or of one part; read `raft_elections.py` first. A system's setting `mutant`
+names one; hunts and checkers must catch it. To add one: its class in the file of its protocol, its line in that
+protocol's table, and its line of facts: the property that it breaks, and a source.
 
 A wrong variant of the user's own stays outside the tree: `mutant` may name `path/to/file.py:ClassName`, too.
 """

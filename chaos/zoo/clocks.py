@@ -33,7 +33,7 @@ class Credulous(HybridClock):
 
 
 class BelievesFarAhead(Registers):
-    """Takes any stamp: what a clock has written that was an hour ahead stays, whatever others write within the hour."""
+    """Accepts any stamp: a write by a clock that was an hour ahead beats all other writes within that hour."""
 
     hybrid_type = Credulous
 
@@ -49,7 +49,7 @@ class MeanError(IntervalClock):
 
 
 class WaitsForMean(Registers):
-    """Waits for what clocks are off on average, in place of the bound: the next write may be stamped by a worse one."""
+    """Waits for the mean error of clocks instead of the bound: the next write may be stamped by a worse clock."""
 
     interval_type = MeanError
 
@@ -63,7 +63,7 @@ class StepsBackClock(SyncedClock):
 
 
 class StepsBack(Registers):
-    """Sets a clock back that was ahead: what it stamped before is later than what comes now."""
+    """Steps a clock back that was ahead: its earlier stamps are later than its new ones."""
 
     synced_type = StepsBackClock
 
@@ -77,7 +77,7 @@ class ForgetsDriftClock(SyncedClock):
 
 
 class ForgetsDrift(Registers):
-    """Goes on with the error that it had when a time server answered last, however long ago that is."""
+    """Keeps the error bound of the time server's last answer, however long ago that was."""
 
     synced_type = ForgetsDriftClock
 

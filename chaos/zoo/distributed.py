@@ -16,7 +16,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class DecisionForgotten(TwoPhaseCommit):
-    """Has no record of a commit: after a crash, "aborted" is what it says to participants who ask."""
+    """Keeps no record of a commit: after a crash it answers "aborted" to participants that ask."""
 
     def decide(self, transaction: str, places: tuple[str, ...], name: Name) -> None:
         """See `TwoPhaseCommit.decide`."""
@@ -24,7 +24,7 @@ class DecisionForgotten(TwoPhaseCommit):
 
 
 class SilenceIsYes(TwoPhaseCommit):
-    """Takes a participant that does not answer for one that has promised."""
+    """Counts a participant that does not answer as one that has promised."""
 
     async def promises(self, transaction: str, places: dict[str, Changes]) -> dict[str, int]:
         """See `TwoPhaseCommit.promises`."""
@@ -42,14 +42,14 @@ class SilenceIsYes(TwoPhaseCommit):
 
 
 class LockReleasedEarly(Accounts):
-    """Lets others at its accounts as soon as it has promised."""
+    """Locks no accounts after it has promised, so that other transactions use them."""
 
     def lock(self, name: str, changes: Changes) -> None:
         """See `Accounts.lock`."""
 
 
 class PromiseInMemory(Accounts):
-    """Promises what it has not on its disk: after a crash it takes the commit for one that it has carried out."""
+    """Keeps a promise in memory only: after a crash it mistakes the commit for one that it has carried out."""
 
     def vow(self, name: str, promise: tuple[str, Changes]) -> None:
         """See `Accounts.vow`."""
@@ -65,7 +65,7 @@ class EndForgotten(Accounts):
 
 
 class UndoneTwice(Accounts):
-    """Takes a step back as often as it is told to."""
+    """Undoes a step again for each copy of the request to undo it."""
 
     def on_undo(self, key: str, value: tuple[str, int]) -> None:
         """See `Accounts.on_undo`."""
@@ -84,7 +84,7 @@ class UndoneThenDone(Accounts):
 
 
 class PivotForgotten(Saga):
-    """Does not keep the direction: after a crash it may turn back from what it had passed."""
+    """Does not save the saga's direction: after a crash it may turn back although it had passed the pivot."""
 
     def turn(self, name: Name, direction: str, steps: Changes) -> None:
         """See `Saga.turn`."""
@@ -93,7 +93,7 @@ class PivotForgotten(Saga):
 
 
 class UnansweredKept(Saga):
-    """Takes back only what was done for sure: a step without an answer may have been done, too."""
+    """Undoes only the steps that were certainly done: a step without an answer may have been done, too."""
 
     async def take_back(self, name: Name, steps: Sequence[tuple[int, Change]]) -> None:
         """See `Saga.take_back`."""

@@ -49,7 +49,7 @@ class ContextDropped(Dynamo):
 
 
 class ReplyCoversUnseen(Dynamo):
-    """Tells a writer that it has seen all siblings (its next write takes the place of what it never saw)."""
+    """Gives a writer a context that covers all siblings (its next write replaces values that it never saw)."""
 
     def context_after(self, clock: Clock, seen: Context) -> Context:
         """See `Writes.context_after`."""
@@ -103,7 +103,7 @@ class WallClockDecides(Dynamo):
 
 
 class CountersReused(Dynamo):
-    """Goes on under its old name after losing its disk (new writes count as known, and are dropped silently)."""
+    """Keeps its old actor id after losing its disk (new writes count as known, and are dropped silently)."""
 
     def new_epoch(self) -> int:
         """See `Replica.new_epoch`; this one has only one."""
@@ -130,7 +130,7 @@ class OperationsNumberedAnew(Dynamo):
 
 
 class ForgetsPuts(Dynamo):
-    """Forgets at a restart which puts it has taken on (a late copy is a second event, which no delete covers)."""
+    """Forgets at a restart which puts it has accepted (a late copy is a second event, which no delete covers)."""
 
     def save_taken(self, client: NodeId, put: Put, passed_to: NodeId | None) -> None:
         """See `TakenPuts.save_taken`."""

@@ -18,7 +18,7 @@ FOR_EVER_NS = 1 << 62
 
 
 class HelperForgets(Dynamo):
-    """Forgets at the end of its own period the node that it probes for (a node that answers is suspected)."""
+    """Drops a probe for another node at the end of its own period (a node that answers is suspected)."""
 
     def forget_relays(self) -> None:
         """See `Swim.forget_relays`; this one goes by its own period."""
@@ -36,7 +36,7 @@ class OutageIsInterval(Dynamo):
 
 
 class BurstShortensIntervals(Dynamo):
-    """Expects heartbeats as often as those came that queued up while it was paused (false deaths)."""
+    """Learns its heartbeat interval from the burst that queued up while it was paused (false deaths)."""
 
     def start_detector(self) -> None:
         """See `PhiDetector.start_detector`."""
@@ -46,7 +46,7 @@ class BurstShortensIntervals(Dynamo):
 
 
 class BlamesOthers(Dynamo):
-    """Takes the others for dead when it has stood still itself (false deaths)."""
+    """Marks the others as dead when it was paused itself (false deaths)."""
 
     def stood_still_ns(self) -> int:
         """See `Swim.stood_still_ns`."""
@@ -64,7 +64,7 @@ class MissesEarlyPause(Dynamo):
 
 
 class DeadByHearsay(Dynamo):
-    """Takes another's word for a death, though it hears the dead one's heartbeats (one cut link, and all doubt)."""
+    """Believes a rumour of a node's death although it gets its heartbeats (one cut link, and all doubt it)."""
 
     def as_seen_here(self, rumour: Rumour) -> Rumour:
         """See `PhiDetector.as_seen_here`."""
@@ -79,7 +79,7 @@ class SeatFallsBack(Dynamo):
 
 
 class OldCommandCounts(Dynamo):
-    """Obeys whichever copy of a command comes last (a node that was let go joins again, and the other way round)."""
+    """Obeys whichever copy of a command comes last (a removed node joins again, and the other way round)."""
 
     def is_called_off(self, number: int) -> bool:
         """See `RingCommands.is_called_off`."""
@@ -95,23 +95,23 @@ class WaitsForTheDead(Dynamo):
 
 
 class LateBatchCounts(Dynamo):
-    """Takes a batch that it asked for before a restart for the answer to what it asks now (keys are skipped)."""
+    """Accepts a batch requested before a restart as the answer to its present request (keys are skipped)."""
 
     def on_fetched(self, source: NodeId, fetched: Fetched) -> None:
-        """See `RingChanges.on_fetched`; this one only looks whether a batch leads on."""
+        """See `RingChanges.on_fetched`; this one only checks that a batch begins after the last key."""
         if not fetched.copies or fetched.copies[0][0] > self.pulled_upto:
             super().on_fetched(source, replace(fetched, number=self.fetch))
 
 
 class TrustsOldRing(Dynamo):
-    """Acts by the ring that it knew before it was away (a removed node brings back what was deleted since)."""
+    """Acts by the ring that it knew before it was away (a removed node brings back deleted values)."""
 
     def ask_for_ring(self) -> None:
         """See `RingView.ask_for_ring`."""
 
 
 class AnswersByOldRing(Dynamo):
-    """Goes on with comparisons from before it was away (a removed node brings back what was deleted since)."""
+    """Goes on with comparisons from before it was away (a removed node brings back deleted values)."""
 
     def say(self, peer: NodeId, message: Message, keys: int = 0) -> None:
         """See `AntiEntropy.say`; this one does not ask first whether its ring is still the present one."""
@@ -119,10 +119,10 @@ class AnswersByOldRing(Dynamo):
 
 
 class HintWaitsInMail(Dynamo):
-    """Takes a hint for new that waited while it stood still (what was deleted since comes back)."""
+    """Treats a hint as new that waited in its inbox during a pause (deleted values come back)."""
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
-        """See `HintedHandoff.on_write_replica`; this one has no doubts."""
+        """See `HintedHandoff.on_write_replica`; this one accepts every hint."""
         Replica.on_write_replica(self, coordinator, write)
 
 

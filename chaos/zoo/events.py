@@ -15,7 +15,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class VersionOfTheDisk(EventStore):
-    """Gathers writes for a while, and looks for the version among what was written before."""
+    """Delays appends for a while, and checks the expected version only against what was written before."""
 
     async def on_append(self, stream: str, value: Any) -> Outcome:  # type: ignore[override]
         """See `EventStore.on_append`."""
@@ -37,13 +37,13 @@ class OffByOneStream(Stream):
 
 
 class OffByOneStreams(StoredStreams):
-    """All of them."""
+    """The streams of the next mutant."""
 
     stream_type = OffByOneStream
 
 
 class SnapshotOffByOne(EventStore):
-    """Takes a snapshot for the state before the last event: that is applied once more."""
+    """Labels a snapshot with the version before its last event: that event is applied twice."""
 
     streams_type = OffByOneStreams
 
@@ -60,19 +60,19 @@ class RefusalsStream(Stream):
 
 
 class RefusalsStreams(StoredStreams):
-    """All of them."""
+    """The streams of the next mutant."""
 
     stream_type = RefusalsStream
 
 
 class SnapshotOfRefusal(EventStore):
-    """Takes the time of a refusal for that of the last event, if a snapshot came with it."""
+    """Uses the time of a refusal as that of the last event, if a snapshot came with the refusal."""
 
     streams_type = RefusalsStreams
 
 
 class HastyAboutPast(EventStore):
-    """Tells of the past what it knows, though another server may lead since: later it is told otherwise."""
+    """Answers reads of the past without confirming that it still leads: a later answer may differ."""
 
     def confirm(self) -> None:
         """See `EventStore.confirm`."""
@@ -90,7 +90,7 @@ class RowsLater(Projection):
 
 
 class PositionFirst(Balances):
-    """Writes its position, and the rows with the next events: a crash between skips some."""
+    """Saves its position at once, but the rows only with the next events: a crash in between skips some."""
 
     projection_type = RowsLater
 
@@ -107,7 +107,7 @@ class PositionLater(Projection):
 
 
 class PositionLate(Balances):
-    """Writes the rows, and its position with the next events: a crash between repeats some."""
+    """Saves the rows at once, but its position only with the next events: a crash in between repeats some."""
 
     projection_type = PositionLater
 

@@ -12,14 +12,14 @@ from splitbrain.chaos.zoo.log import EFFECT, SEQUENCE, SPLITBRAIN
 
 
 class OldLeaderReturns(Keeper):
-    """Lets a broker that has restarted lead on: a proposal from before may come late, and count."""
+    """Lets a restarted broker stay the leader: a proposal from before the restart may come late, and count."""
 
     def lead_anew(self, log: str, broker: NodeId) -> None:
         """See `Leaders.lead_anew`."""
 
 
 class OldProposalCounts(Keeper):
-    """Takes a proposal that was made by what holds no more: who fell behind since is in sync again."""
+    """Accepts a proposal that is based on an outdated state: a replica that fell behind since is in sync again."""
 
     def is_current(self, lead: Lead, version: int) -> bool:
         """See `Leaders.is_current`."""
@@ -39,7 +39,7 @@ class ElectsAnybody(Keeper):
 
 
 class MarksForgotten(Keeper):
-    """Does not go on after a restart to tell partitions how transactions ended: nobody reads beyond them."""
+    """Does not resume writing transactions' end marks after a restart: readers never get beyond them."""
 
     def under(self, kind: str) -> list[tuple[str, Any]]:
         """See `RowsService.under`."""
@@ -55,7 +55,7 @@ class AwaitsLastMarks(Keeper):
 
 
 class CommitsUnfenced(Keeper):
-    """Lets a consumer commit for partitions that others read by now: what both passed on is there twice."""
+    """Lets a consumer commit for partitions that others read by now: records that both passed on are duplicated."""
 
     def offsets(self, name: str, member: str, commits: Any) -> dict[str, Value]:
         """See `Members.offsets`."""

@@ -1,4 +1,4 @@
-"""Wrong logs: brokers that lose what they acknowledged, or show what was never there."""
+"""Wrong logs: brokers that lose acknowledged records, or show records that were never committed."""
 
 from collections.abc import Iterable
 
@@ -23,7 +23,7 @@ class AnswersAloneLeading(Leading):
 
 
 class AnswersAlone(Broker):
-    """Takes for committed what the leader has: the next one may never have seen it."""
+    """Treats the leader's whole log as committed: the next leader may never have seen it."""
 
     leading_type = AnswersAloneLeading
 
@@ -38,7 +38,7 @@ class TrustsLowMarkLeading(Leading):
 
 
 class TrustsLowMark(Broker):
-    """Calls a follower in sync that has what a new leader knows to be committed, which may be less than what is."""
+    """Counts a follower as in sync at a new leader's high mark, which may be below what is committed."""
 
     leading_type = TrustsLowMarkLeading
 
@@ -57,13 +57,13 @@ class CountsProposedLeading(Leading):
 
 
 class CountsProposed(Broker):
-    """Does without a follower once it has proposed to: until the keeper agrees, that one may be the next leader."""
+    """Stops waiting for a follower once it has proposed to: until the keeper agrees, that one may become leader."""
 
     leading_type = CountsProposedLeading
 
 
 class CutsToHighMark(Broker):
-    """Cuts its log to what it knows to be committed when it follows a new leader, which may know no more itself."""
+    """Cuts its log to its own high mark when it follows a new leader, whose mark may be no higher."""
 
     def change_role(self, number: int, lead: Lead) -> None:
         """See `Broker.change_role`."""
@@ -75,7 +75,7 @@ class CutsToHighMark(Broker):
 
 
 class TakesLateAnswers(Broker):
-    """Believes an answer by the end of its log alone: a late copy may speak of another log that ended there."""
+    """Matches an answer by the end of its log alone: a late copy may refer to another log that ended there."""
 
     def is_answer(self, leader: NodeId, fetched: Fetched, partition: Partition) -> bool:
         """See `Broker.is_answer`."""
@@ -84,7 +84,7 @@ class TakesLateAnswers(Broker):
 
 
 class ForgetsWriters(Broker):
-    """Does not know as a new leader what producers wrote to the last one: a batch that comes again is there twice."""
+    """Forgets as a new leader what producers wrote to the last one: a batch that is sent again is duplicated."""
 
     def change_role(self, number: int, lead: Lead) -> None:
         """See `Broker.change_role`."""
@@ -103,7 +103,7 @@ class LateBatchJoinsPartition(Partition):
 
 
 class LateBatchJoins(Broker):
-    """Takes a late batch of a transaction that has ended: it is there twice, or nobody ever ends it."""
+    """Accepts a late batch of a transaction that has ended: it is duplicated, or stays open for ever."""
 
     partition_type = LateBatchJoinsPartition
 
@@ -118,7 +118,7 @@ class ShowsUncommittedPartition(Partition):
 
 
 class ShowsUncommitted(Broker):
-    """Shows readers what not all replicas have: after the leader's end it was never there."""
+    """Shows readers records that not all replicas have: they may be lost when the leader fails."""
 
     partition_type = ShowsUncommittedPartition
 
@@ -153,7 +153,7 @@ class RemovesEarly(Broker):
 
 
 class TellsEarly(Broker):
-    """Says as a new leader that a partition ends where it knows it to be committed: who begins there reads it anew."""
+    """Reports as a new leader its own high mark as a partition's end: a reader that begins there gets old records."""
 
     async def reached(self, leading: Leading, end: int) -> None:
         """See `Broker.reached`."""
@@ -170,7 +170,7 @@ class ReadsPastRemovedPartition(Partition):
 
 
 class ReadsPastRemoved(Broker):
-    """Reads on behind what was removed, and does not tell: a consumer never learns what it has missed."""
+    """Skips removed records silently: a consumer never learns that it has missed them."""
 
     partition_type = ReadsPastRemovedPartition
 
@@ -184,7 +184,7 @@ class CompactsForAbortedPartition(Partition):
 
 
 class CompactsForAborted(Broker):
-    """Takes for the last value of a key one that was aborted, and removes the one that holds."""
+    """Treats an aborted value as the last one of its key, and removes the committed one."""
 
     partition_type = CompactsForAbortedPartition
 

@@ -1,4 +1,4 @@
-"""Wrong systems of many Raft groups: what splits, merges and moves, or is kept for many, and gets lost on the way."""
+"""Wrong systems of many Raft groups: they lose data in splits, mergers and moves, or in what groups share."""
 
 from typing import Any
 
@@ -26,7 +26,7 @@ class SplitForgetsAnswersMachine(RangeMachine):
 
 
 class SplitForgetsAnswers(MultiRaft):
-    """A new group does not know what clients were told: a copy of a command is carried out again (exactly once)."""
+    """A new group does not inherit clients' answers: a copy of a command is carried out again (exactly once)."""
 
     machine_type = SplitForgetsAnswersMachine
 
@@ -42,7 +42,7 @@ class SplitKeepsKeysMachine(RangeMachine):
 
 
 class SplitKeepsKeys(MultiRaft):
-    """Goes on to answer for what it has passed on: two groups hold the same keys (linearizability)."""
+    """Keeps answering for the keys that it has passed on: two groups hold the same keys (linearizability)."""
 
     machine_type = SplitKeepsKeysMachine
 
@@ -56,7 +56,7 @@ class MergesWhileOpenMachine(RangeMachine):
 
 
 class MergesWhileOpen(MultiRaft):
-    """Takes commands after it has closed: another group has taken over what it had before (lost writes)."""
+    """Takes commands after it has closed: the group that takes it over gets only the earlier data (lost writes)."""
 
     machine_type = MergesWhileOpenMachine
 
@@ -73,7 +73,7 @@ class AbsorbsTwiceMachine(RangeMachine):
 
 
 class AbsorbsTwice(MultiRaft):
-    """Forgets whom it has taken over: a late copy brings old values back (linearizability)."""
+    """Forgets which groups it has taken over: a late copy brings old values back (linearizability)."""
 
     machine_type = AbsorbsTwiceMachine
 
@@ -88,7 +88,7 @@ class ReopensFromSnapshotMachine(RangeMachine):
 
 
 class ReopensFromSnapshot(MultiRaft):
-    """A snapshot does not tell that the group has closed: restored, it takes commands again (lost writes)."""
+    """A snapshot does not record that the group has closed: restored, it takes commands again (lost writes)."""
 
     machine_type = ReopensFromSnapshotMachine
 
@@ -102,7 +102,7 @@ class ReadsWhatHasMovedReplica(Replica):
 
 
 class ReadsWhatHasMoved(MultiRaft):
-    """Answers reads beside the log for keys that it has passed on: stale or empty values (linearizability)."""
+    """Answers reads outside the log for keys that it has passed on: stale or empty values (linearizability)."""
 
     replica_type = ReadsWhatHasMovedReplica
 
@@ -116,7 +116,7 @@ class StrangerStandsReplica(Replica):
 
 
 class StrangerStands(MultiRaft):
-    """A replica that has heard of no members yet stands for election, and needs nobody's vote (leader completeness)."""
+    """A replica that knows no members yet stands for election, and needs no other vote (leader completeness)."""
 
     replica_type = StrangerStandsReplica
 
@@ -130,13 +130,13 @@ class SplitWithLateMembersReplica(Replica):
 
 
 class SplitWithLateMembers(MultiRaft):
-    """A new group begins with the members of now, not those at its split: its replicas disagree on them (§6)."""
+    """A new group begins with the present members, not those at its split: its replicas disagree on them (§6)."""
 
     replica_type = SplitWithLateMembersReplica
 
 
 class BeginsWithLess(MultiRaft):
-    """Some servers leave a key out of what a new group begins with: its replicas are never alike (log matching)."""
+    """Some servers leave a key out of a new group's initial data: its replicas differ for ever (log matching)."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
         """See `MultiRaft.begin_group`."""
@@ -156,7 +156,7 @@ class NewGroupVotesAnew(MultiRaft):
 
 
 class NumberComesAgain(MultiRaft):
-    """Counts its new groups on the disk alone, where a crash takes back what others have (state machine safety)."""
+    """Numbers new groups by a counter on disk, which a crash may roll back after others know (state machine safety)."""
 
     def parted(self, stored: Stored) -> dict[int, Stored]:
         """See `MultiRaft.parted`."""

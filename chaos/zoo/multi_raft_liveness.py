@@ -1,4 +1,4 @@
-"""Wrong systems of many Raft groups that lose nothing, but leave keys without anybody who answers for them."""
+"""Wrong systems of many Raft groups that lose no data, but leave keys without a server that answers for them."""
 
 from typing import Any
 
@@ -18,7 +18,7 @@ from splitbrain.chaos.zoo.multi_raft import SPLITBRAIN
 
 
 class LeavesOthersInError(MultiRaft):
-    """Says nothing to who asks for the wrong group: a closed one offers its range in vain for ever (liveness)."""
+    """Sends no correction to a server that asks the wrong group: a closed one offers its range for ever (liveness)."""
 
     def set_right(self, asker: NodeId, group: int, place: int) -> Range:
         """See `Router.set_right`."""
@@ -45,7 +45,7 @@ class SleepsOnOfferReplica(Replica):
 
 
 class SleepsOnOffer(MultiRaft):
-    """A closed group falls asleep before another has taken it over: nobody answers for its keys (liveness)."""
+    """A closed group falls asleep before another has taken it over: no group answers for its keys (liveness)."""
 
     replica_type = SleepsOnOfferReplica
 
@@ -60,7 +60,7 @@ class LeaderAloneDismissesReplica(Replica):
 
 
 class LeaderAloneDismisses(MultiRaft):
-    """Only a leader tells who was removed while it was away, which never asks one that came later (liveness)."""
+    """Only a leader notifies a replica that missed its removal, but that never asks a newer leader (liveness)."""
 
     replica_type = LeaderAloneDismissesReplica
 
@@ -74,7 +74,7 @@ class LateDismissalCountsReplica(Replica):
 
 
 class LateDismissalCounts(MultiRaft):
-    """Believes that it was removed, though it is back since: it never stands, and its group may need it (liveness)."""
+    """Obeys a late notice of removal after it has rejoined: it never stands, and its group may need it (liveness)."""
 
     replica_type = LateDismissalCountsReplica
 
@@ -88,7 +88,7 @@ class LearnerWaitsReplica(Replica):
 
 
 class LearnerWaits(MultiRaft):
-    """A learner that was given up keeps commands for a leader that will never call it (availability)."""
+    """A learner that was dropped keeps commands for a leader that will never contact it (availability)."""
 
     replica_type = LearnerWaitsReplica
 
@@ -103,7 +103,7 @@ class KeepsReadsReplica(Replica):
 
 
 class KeepsReads(MultiRaft):
-    """Who was removed lets reads wait for a leader that does not know it any more (availability)."""
+    """A removed replica lets reads wait for a leader that no longer knows it (availability)."""
 
     replica_type = KeepsReadsReplica
 
@@ -152,7 +152,7 @@ class MissesItselfNeighbours(Neighbours):
 
 
 class MissesItself(MultiRaft):
-    """Takes itself for lost when it has nothing more to tell itself, and gives its groups away (availability)."""
+    """Counts itself as lost once it sends itself no more messages, and gives its groups away (availability)."""
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
@@ -168,7 +168,7 @@ class SleeperForgetsLeaderReplica(Replica):
 
 
 class SleeperForgetsLeader(MultiRaft):
-    """A follower that was asleep votes for anybody: each server that comes back takes the lead (availability)."""
+    """A follower that was asleep votes for any candidate: each server that returns takes the lead (availability)."""
 
     replica_type = SleeperForgetsLeaderReplica
 
@@ -182,7 +182,7 @@ class SleepersDoNotCountReplica(Replica):
 
 
 class SleepersDoNotCount(MultiRaft):
-    """A leader takes followers that it has put to sleep for silent, and steps down (availability)."""
+    """A leader counts its sleeping followers as silent, and steps down (availability)."""
 
     replica_type = SleepersDoNotCountReplica
 
@@ -196,7 +196,7 @@ class NewGroupWaitsReplica(Replica):
 
 
 class NewGroupWaits(MultiRaft):
-    """Refuses its vote to a new group's first leader, for it may have promised that to another one (availability)."""
+    """Refuses its vote to a new group's first leader, as if it had just heard another leader (availability)."""
 
     replica_type = NewGroupWaitsReplica
 

@@ -39,7 +39,7 @@ class HalfOpenForAll(Breaker):
 
 
 class BreakerOpensWide(Web):
-    """Lets all calls through once a breaker has rested, and not one: who is about to recover is overloaded again."""
+    """Lets all calls through after a breaker's rest, instead of one: a recovering service is overloaded again."""
 
     cures = {**CURES, "breaker": lambda _: HalfOpenForAll()}
 
@@ -71,7 +71,7 @@ class LongestWaitCodel(RequestCodel):
 
 
 class CodelFearsBursts(Web):
-    """Takes the longest wait of an interval for its judgement, and not the shortest: every burst is an overload."""
+    """Judges by the longest wait of an interval instead of the shortest: every burst counts as an overload."""
 
     cures = {**CURES, "codel": lambda _: LongestWaitCodel()}
 
@@ -85,7 +85,7 @@ class Undrained(ProtectedEngine):
 
 
 class BudgetNeverSpent(Web):
-    """Looks into its retry budget, and takes nothing out."""
+    """Checks its retry budget, but never spends it."""
 
     engine_type = Undrained
 
@@ -99,7 +99,7 @@ class RefusesCopies(ProtectedEngine):
 
 
 class RefusesWhatIsDone(Web):
-    """Drops a copy of a request out of its queue, and says that nothing was done: but another copy was."""
+    """Drops a copy of a request from its queue, and answers that nothing was done: but another copy was."""
 
     engine_type = RefusesCopies
 
@@ -115,7 +115,7 @@ class SaltedInSilence(Salted):
 
 
 class SaltsInSilence(Likes):
-    """Counts a hot key on all shards, and does not tell its home: readers ask there alone."""
+    """Counts a hot key on all shards without notifying its home shard: readers ask only that one."""
 
     hot_key_cures = {**HOT_KEY_CURES, "salt": SaltedInSilence}
 

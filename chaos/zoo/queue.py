@@ -1,4 +1,4 @@
-"""Wrong queues: they forget too early what they were asked for, so that a message is there twice."""
+"""Wrong queues: they forget requests or ids too early, so that a message is duplicated."""
 
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Value
@@ -10,7 +10,7 @@ from splitbrain.chaos.zoo.log import EFFECT
 
 
 class ForgetsClients(Queue):
-    """Forgets who asked for what while copies may still come: a message is there twice."""
+    """Forgets clients' requests while copies may still arrive: a message is duplicated."""
 
     def start(self) -> None:
         """See `Queue.start`."""

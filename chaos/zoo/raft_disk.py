@@ -22,15 +22,15 @@ class CountsOwnUnsaved(Raft):
 
 
 class VotesWithRottenLog(Raft):
-    """Takes a log that a wrong checksum cut short for all that it ever had, and votes by it (leader completeness)."""
+    """Treats a log that a wrong checksum cut short as complete, and votes by it (leader completeness)."""
 
     def lacks_promises(self) -> bool:
-        """See `Elections.lacks_promises`; this one has no regrets."""
+        """See `Elections.lacks_promises`; this one ignores bit rot."""
         return False
 
 
 class TakesOverWithRottenLog(Raft):
-    """Stands when its leader asks, though bit rot took what that leader knows it to hold (leader completeness)."""
+    """Stands when its leader asks, though bit rot took entries that it had acknowledged (leader completeness)."""
 
     def on_timeout_now(self, _: NodeId, request: TimeoutNow) -> None:
         """See `Transfer.on_timeout_now`; this one does not look at its log."""

@@ -37,7 +37,7 @@ class LeaderGrantsPreVotes(Raft):
     """Zoo 12. A leader forgets that it leads: a heartbeat no shorter than the time-out unseats it (availability)."""
 
     def hears_leader(self) -> bool:
-        """See `Elections.hears_leader`; this one asks for what it heard, and a leader hears none."""
+        """See `Elections.hears_leader`; this one goes only by messages from a leader, which a leader never gets."""
         silent_ns = self.node.monotonic_ns() - self.heard_ns
         return self.sticky and silent_ns < self.settings.election_timeout_ns[0]
 

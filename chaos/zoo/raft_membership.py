@@ -53,7 +53,7 @@ class RestartsOnCommittedConfiguration(Raft):
 
 
 class LearnersCount(Raft):
-    """Zoo 23. Counts learners in the quorum: what they alone hold is acknowledged (leader completeness)."""
+    """Zoo 23. Counts learners in the quorum: entries that only they hold are acknowledged (leader completeness)."""
 
     def advance_commit(self) -> None:
         """See `Replication.advance_commit`; this one counts every member."""
@@ -78,7 +78,7 @@ class VoterAtOnce(Raft):
     """Zoo 25. Lets an empty server vote at once: the leader may lose its quorum with it (availability)."""
 
     def learners_first(self, target: Target) -> Configuration | None:
-        """See `Membership.learners_first`; this one is in a hurry."""
+        """See `Membership.learners_first`; this one skips that step."""
         return None
 
     def have_caught_up(self, target: Target) -> bool:
@@ -104,7 +104,7 @@ class WitnessTooSoon(Raft):
 
 
 class ForcedQuorumReturns(Raft):
-    """Takes a forced quorum for later than its log if it had seen more changes: two commit (state machine safety).
+    """Ranks a forced quorum above its log if it had seen more changes: two leaders commit (state machine safety).
 
     The more a server had seen when the quorum was forced, the longer the others need to overtake it.
     """
@@ -118,12 +118,12 @@ class ForcedTermComesAgain(Raft):
     """Goes on in the next term that it knows of, in which a lost server may have led (election safety)."""
 
     def next_era(self, command: int = -1) -> int:
-        """See `Membership.next_era`; this one counts on."""
+        """See `Membership.next_era`; this one takes the next term."""
         return self.term + 1
 
 
 class ForcedQuorumsShareTerms(Raft):
-    """Forces a quorum in terms of another one, of which it never heard: a term has two leaders (election safety)."""
+    """Forces a quorum in the terms of another that it never heard of: a term has two leaders (election safety)."""
 
     def next_era(self, command: int = -1) -> int:
         """See `Membership.next_era`; this one goes by what it knows itself."""
@@ -131,7 +131,7 @@ class ForcedQuorumsShareTerms(Raft):
 
 
 class KeepsWhatWasGivenUp(Raft):
-    """Keeps what it had committed, though a forced quorum goes on without it: another state (state machine safety)."""
+    """Keeps committed entries that a forced quorum has dropped: its state differs (state machine safety)."""
 
     def is_denied(self, previous: LogId, entries: tuple[Entry, ...] = ()) -> bool:
         """See `Replication.is_denied`; this one does not look."""
@@ -139,7 +139,7 @@ class KeepsWhatWasGivenUp(Raft):
 
 
 class OldMembersReturn(Raft):
-    """Takes a snapshot's members for as new as its last entry: forced ones are forgotten (liveness)."""
+    """Treats a snapshot's members as being as new as its last entry: forced ones are forgotten (liveness)."""
 
     def is_forced(self) -> bool:
         """See `Membership.is_forced`; this one compares terms of entries, which a snapshot has only one of."""
@@ -148,7 +148,7 @@ class OldMembersReturn(Raft):
 
 
 class StartsOverForLateMessage(Raft):
-    """Takes a late message for the end of its leader's log, and forgets its own (leader completeness)."""
+    """Mistakes a late message for the end of its leader's log, and drops its own log (leader completeness)."""
 
     def is_denied(self, previous: LogId, entries: tuple[Entry, ...] = ()) -> bool:
         """See `Replication.is_denied`; this one ignores whose log it is."""
@@ -170,7 +170,7 @@ class TakesStateForSnapshot(Raft):
 
 
 class PassesOnForEver(Raft):
-    """Passes on what was passed on to it: a command is carried out that was refused (every command ends once)."""
+    """Forwards commands that were forwarded to it: a refused command is carried out (every command ends once)."""
 
     def pass_on(self, request: OperatorsCommand) -> None:
         """See `Commands.pass_on`; this one leaves the leader's term out."""

@@ -23,7 +23,7 @@ class LeaseWithoutMargin(Raft):
     """Zoo 18. A lease that allows for no clock drift: stale reads within the bound on drift (linearizability)."""
 
     def lease_ns(self) -> int:
-        """See `Reads.lease_ns`; this one takes all clocks for equal."""
+        """See `Reads.lease_ns`; this one assumes that all clocks run at one rate."""
         return self.settings.election_timeout_ns[0]
 
 
@@ -31,13 +31,13 @@ class ReadsNumberedAnew(Raft):
     """Numbers its reads from 1 after a restart: a late answer counts for a new one, a stale read (linearizability)."""
 
     def next_read(self) -> int:
-        """See `Reads.next_read`; this one forgets that it has lived before."""
+        """See `Reads.next_read`; this one ignores its incarnation."""
         self.reads_asked += 1
         return self.reads_asked
 
 
 class FreshByHearsay(Raft):
-    """Takes a leader that it hears for one that leads: reads are older than their bound (bounded staleness)."""
+    """Assumes that any leader it hears still leads: reads are older than their bound (bounded staleness)."""
 
     def __init__(self, node: Node, settings: RaftSettings) -> None:
         super().__init__(node, settings)
@@ -50,7 +50,7 @@ class FreshByHearsay(Raft):
 
 
 class AnswersBeforeRestored(Raft):
-    """Answers stale reads from whatever a restart left it with: what was read before is gone (monotonic reads)."""
+    """Answers stale reads before its state is restored after a restart: values go back in time (monotonic reads)."""
 
     def is_restored(self) -> bool:
         """See `Reads.is_restored`; this one does not wait."""
@@ -58,7 +58,7 @@ class AnswersBeforeRestored(Raft):
 
 
 class ForgetsWhatRotted(Raft):
-    """Takes what bit rot left for all that it had applied: what was read before is gone (monotonic reads)."""
+    """Treats the log that bit rot left as all that it had applied: values go back in time (monotonic reads)."""
 
     def start(self) -> None:
         """See `RaftBase.start`; this one asks the log alone."""
@@ -76,14 +76,14 @@ class WaitsForWhoLeft(Raft):
 
 
 class WaitsForNoLeader(Raft):
-    """Keeps reads for a leader's word that never comes: clients of a server that was removed wait on (liveness)."""
+    """Keeps reads for a leader's answer that never comes: clients of a removed server keep waiting (liveness)."""
 
     def give_up_reads(self) -> None:
         """See `Reads.give_up_reads`."""
 
 
 class ForgetsWhoReads(Raft):
-    """Forgets the reads that a leader was asked about once there is another: clients wait on (liveness)."""
+    """Forgets the reads that it asked a leader about when the leader changes: clients keep waiting (liveness)."""
 
     def ask_again(self) -> None:
         """See `Reads.ask_again`; this one leaves that to the clients."""

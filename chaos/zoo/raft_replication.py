@@ -75,7 +75,7 @@ class CommitStopsAtOldTerm(Raft):
 
 
 class NextNotAboveMatch(Raft):
-    """Zoo 13. Goes back behind what a follower is known to hold: entries sent again (waste under loss)."""
+    """Zoo 13. Goes back to entries that a follower is known to hold: they are sent again (waste under loss)."""
 
     def on_rejected(self, peer: NodeId, reply: Rejected) -> None:
         """See `Replication.on_rejected`; this one forgets what it knew."""
@@ -107,7 +107,7 @@ class NoSessions(Raft):
 
 
 class RefusesUnasked(Raft):
-    """Refuses what a follower passed on to the client itself, which asked another and waits on (liveness)."""
+    """Sends the refusal of a forwarded command straight to the client, which ignores it and waits (liveness)."""
 
     def on_forwarded(self, follower: NodeId, request: Forwarded) -> None:
         """See `Clients.on_forwarded`; this one leaves the follower out."""

@@ -11,7 +11,7 @@ from splitbrain.actors.state.snapshot import Snapshot
 
 
 class BlindAppendAfterSnapshot(Raft):
-    """Zoo 9. Appends a message that begins before its snapshot as if it began behind it (log matching).
+    """Zoo 9. Appends a message that begins before its snapshot as if it began after it (log matching).
 
     Source: SandTable's collection.
     """

@@ -1,4 +1,4 @@
-"""Wrong stores in several regions: they lose what was changed elsewhere meanwhile, or come back too early."""
+"""Wrong stores in several regions: they lose concurrent changes of other regions, or come back too early."""
 
 from collections.abc import Callable
 from typing import Any
@@ -18,7 +18,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class MergeDoubles(Carts):
-    """Merges carts by putting one behind the other: what both had is there twice."""
+    """Merges carts by concatenating them: items that both had are duplicated."""
 
     def merge(self, carts: list[Cart]) -> Cart:
         """See `Carts.merge`."""
@@ -26,7 +26,7 @@ class MergeDoubles(Carts):
 
 
 class RemoveForgetsAdds(Carts):
-    """Is one off in what a remove has seen: it takes the next add of each other region with it."""
+    """Is off by one in the context of a remove: it also removes the next add of each other region."""
 
     def change(self, key: str, operation: Callable[[Any, Stamp], State]) -> None:
         """See `Replica.change`."""
@@ -42,7 +42,7 @@ class RemoveForgetsAdds(Carts):
 
 
 class EventsCountedAnew(Carts):
-    """Forgets in a crash how many events it has made: others take its next adds for old ones."""
+    """Forgets in a crash how many events it has made: others mistake its next adds for old ones."""
 
     def start(self) -> None:
         """See `Replica.start`."""
@@ -54,7 +54,7 @@ class EventsCountedAnew(Carts):
 
 
 class BackTooEarly(Carts):
-    """Calls itself well as soon as it runs: users come back, and what they did elsewhere is not there."""
+    """Reports itself healthy as soon as it starts: users come back, and their changes from elsewhere are missing."""
 
     def start(self) -> None:
         """See `Replica.start`."""
@@ -63,7 +63,7 @@ class BackTooEarly(Carts):
 
 
 class CountsAnew(TypedReplica):
-    """Counts from zero after a crash, under its old name: others know a higher figure of it, and keep that."""
+    """Counts from zero after a crash, under its old name: others keep the higher count that they know for it."""
 
     def start(self) -> None:
         """See `Replica.start`."""

@@ -8,7 +8,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class RoundsShared(Bully):
-    """Goes on after a restart from the last round that it heard of (who leads in the next one, it may have missed)."""
+    """Continues after a restart from the last round that it knew (it may have missed the leader of the next one)."""
 
     def new_series(self, known: int) -> int:
         """See `Bully.new_series`; this one counts on."""

@@ -23,13 +23,13 @@ class CountsShippedLeading(Leading):
 
 
 class CountsShipped(LogShipping):
-    """Tells a client that its write is safe when it is on the way to a standby, and not when that has saved it."""
+    """Acknowledges a write when it is shipped to a standby, instead of when the standby has saved it."""
 
     leading_type = CountsShippedLeading
 
 
 class AppliesAfterGap(LogShipping):
-    """Takes what is shipped whatever it has missed before: entries stand in other places than the primary's."""
+    """Appends shipped entries even after a gap: entries are at other positions than in the primary's log."""
 
     def fits(self, shipped: Shipped) -> bool:
         """See `LogShipping.fits`."""
@@ -37,7 +37,7 @@ class AppliesAfterGap(LogShipping):
 
 
 class GoesOnWithoutLease(LogShipping):
-    """Stays the primary until it hears of another one, which it may not for long."""
+    """Stays the primary until it hears of another one, which may take a long time."""
 
     def may_go_on(self) -> bool:
         """See `LogShipping.may_go_on`."""
@@ -54,7 +54,7 @@ class ReadsTooSoon(LogShipping):
 
 
 class TakesBackOneByOne(LogShipping):
-    """Goes back by one entry with each answer of a standby that has others: that may take longer than all writes."""
+    """Goes back by only one entry for each rejection by a standby: that may take longer than all writes."""
 
     def take_lacking(self, node: NodeId, lacking: Lacking) -> None:
         """See `LogShipping.take_lacking`."""
@@ -62,7 +62,7 @@ class TakesBackOneByOne(LogShipping):
 
 
 class PromotesTwice(Monitor):
-    """Promotes another standby in the same term: nobody can tell the two primaries apart."""
+    """Promotes another standby in the same term: standbys can't distinguish the two primaries."""
 
     def term_after(self, lead: Lead) -> int:
         """See `Monitor.term_after`."""
@@ -78,7 +78,7 @@ class PromotesFirst(Monitor):
 
 
 class CountsTheDeaf(Monitor):
-    """Takes a primary for well that it hears, though that one does not hear it and has lost its lease."""
+    """Counts a primary as healthy if its heartbeats arrive, though it gets no answers and has lost its lease."""
 
     async def on_beat(self, database: str, value: Any) -> Value:
         """See `Monitor.on_beat`."""
@@ -86,7 +86,7 @@ class CountsTheDeaf(Monitor):
 
 
 class BlamesTheOthers(Monitor):
-    """Takes all servers for dead when it was cut off itself, and promotes the first that it hears again."""
+    """Counts all servers as dead when it was cut off itself, and promotes the first that it hears again."""
 
     def hear(self, database: str, server: NodeId) -> None:
         """See `Monitor.hear`."""

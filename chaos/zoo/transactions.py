@@ -22,7 +22,7 @@ class ReadLockGivenUp(Transactions):
 
 
 class SnapshotMoves(Transactions):
-    """Reads what was committed last, not what was when its snapshot was taken (snapshot isolation)."""
+    """Reads the latest commit instead of its snapshot (snapshot isolation)."""
 
     def sees_until(self, transaction: Transaction) -> int:
         """See `Transactions.sees_until`."""
@@ -37,7 +37,7 @@ class LastCommitWins(Transactions):
 
 
 class SkewAllowed(Transactions):
-    """Zoo 48. Takes snapshots for enough: two transactions each read what the other replaces (serializability)."""
+    """Zoo 48. Relies on snapshots alone: two transactions each read what the other replaces (serializability)."""
 
     def is_dangerous(self, transaction: Transaction) -> bool:
         """See `Transactions.is_dangerous`."""
@@ -45,7 +45,7 @@ class SkewAllowed(Transactions):
 
 
 class ReaderForgotten(Transactions):
-    """Forgets what a transaction has read when it commits, though others run on beside it (serializability)."""
+    """Forgets a transaction's reads when it commits, though concurrent ones still run (serializability)."""
 
     def end(self, transaction: Transaction, commit: int | None, why: str = "") -> None:
         """See `Transactions.end`."""
@@ -55,7 +55,7 @@ class ReaderForgotten(Transactions):
 
 
 class RangeNotWatched(Transactions):
-    """Zoo 49. Keeps in mind the keys that a range had, but not those that it may get: phantoms (serializability)."""
+    """Zoo 49. Tracks the keys that a range had, but not those that it may get: phantoms (serializability)."""
 
     def watch_range(self, transaction: Transaction, member: Member, low: str, high: str) -> None:
         """See `Transactions.watch_range`."""
@@ -106,7 +106,7 @@ class LoggedLater(Transactions):
 
 
 class DeadlockUnseen(Transactions):
-    """Looks for no deadlocks: who is in one waits until its client has given up (liveness)."""
+    """Detects no deadlocks: a transaction in one waits until its client has given up (liveness)."""
 
     def start(self) -> None:
         """See `Transactions.start`."""
@@ -157,7 +157,7 @@ class BeginsTooSoon(Transactions):
 
 
 class ReadsUnconfirmed(Transactions):
-    """With several servers: answers who has only read though it may lead no more (strict serializability)."""
+    """With several servers: answers read-only transactions though it may no longer lead (strict serializability)."""
 
     def log(self, commit: Commit) -> None:
         """See `Transactions.log`."""
@@ -213,7 +213,7 @@ TRANSACTIONS_FACTS: dict[str, Fact] = {
     "shared-for-update": Fact("no lost updates", KNOWN),
     "told-at-once": Fact("durability", f"{RAFT}, §5.3"),
     "begins-too-soon": Fact("durability", f"{RAFT}, §8"),
-    # A replaced leader falls silent with the first write that it is asked for, so only clients who never write hear it.
+    # A replaced leader falls silent at its first write, so only clients that never write get its stale answers.
     "reads-unconfirmed": Fact("serializability", f"{RAFT}, §8", hunted=False),
     "commits-forgotten": Fact("atomicity", f"{RAFT}, §8"),
 }

@@ -1,4 +1,4 @@
-"""Wrong workers: what they pass on in a transaction is there twice, or not at all."""
+"""Wrong workers: records that they pass on in a transaction are duplicated or lost."""
 
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Value
@@ -45,7 +45,7 @@ class OpensTwiceProducer(Producer):
 
 
 class OpensTwice(Worker):
-    """Begins a life for each partition that it writes to first: each aborts what the one before has sent."""
+    """Begins a producer life for each partition that it first writes to: each aborts what the one before has sent."""
 
     producer_type = OpensTwiceProducer
 
@@ -57,7 +57,7 @@ class LeftoversJoin(Worker):
 
 
 class LateSendsJoin(Worker):
-    """Takes a record into whatever transaction is open once it knows where to write it: its own may be aborted."""
+    """Adds a record to whichever transaction is open once it has found its partition: its own may be aborted."""
 
     producer_type = LateSendsJoinProducer
 
