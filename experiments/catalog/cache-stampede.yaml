@@ -31,6 +31,7 @@ variants:
   early-restart: {services.web.web.cure: early, chaos: [{at: 5s, crash: {nodes: cache}, for: 100ms}]}
   lease-restart: {services.web.web.cure: lease, chaos: [{at: 5s, crash: {nodes: cache}, for: 100ms}]}
 claim:
+  - {id: C10, says: "without a cure every request asks the database", shown_by: "none: queries_per_expiry >= 1000"}
   - {id: C10, says: "a shared lock lets about 1 query an expiry through", metric: "shared-lock.queries_per_expiry", figure: 1, verdict: holds}
   - {id: C10, says: "a lease lets about 1 through, too", metric: "lease.queries_per_expiry", figure: 1, verdict: holds}
   - {id: C10, says: "a local lock lets 1 a server through", metric: "local-lock.queries_per_expiry_server_max", figure: 1, verdict: holds}

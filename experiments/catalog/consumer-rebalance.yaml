@@ -1,21 +1,21 @@
-# Claim C20. After an outage the consumers find a backlog: 1,000 records in each partition, so that each of them gets as many at once as
-# it takes, whoever had its partition for a moment before. One is slow. Kafka's defaults are 500 records a poll and 300 s between two
-# polls: who takes over 0.6 s a record is out of the group. Here all times of the group are divided by 100, so 6 ms a record are too
-# many, and the slow one takes 8. Others get its partitions and begin behind its last commit, while it goes on.
+# Claim C20. After an outage the consumers find a backlog of 800 records in each partition, so that every poll is a full one. One
+# consumer is slow. Kafka's defaults are 500 records a poll and 300 s between two polls: over 0.6 s a record puts a consumer out of its
+# group. Here all times of the group are divided by 100, so the limit is 6 ms a record, and the slow consumer takes twice that. The
+# others get its partitions and begin at its last commit, while it is only half way through the same records.
 name: consumer-rebalance
 description: A slow consumer is put out of its group, and its messages are done again; what helps, and what does not.
 services:
   shop: {sender: {timeout: 500ms}}
   log: {nodes: 3, broker: {partitions: 3, timeout: 500ms}}
   keeper: {keeper: {}}
-  slow: {worker: {work: 8ms, group: {faster: 100}}}
+  slow: {worker: {work: 12ms, group: {faster: 100}}}
   consumer: {nodes: 2, worker: {work: 1ms, group: {faster: 100}}}
   inbox: {inbox: {knows_copies: false}} # an effect outside, such as a mail: it can't know what was done
 workload:
-  messages: {clients: 100, phases: [{for: 16s, rate: 400/s}, {for: 4s, rate: 5/s}], keys: 1000, timeout: 3s, settle: 4s}
-duration: 20s
+  messages: {clients: 100, phases: [{for: 6s, rate: 400/s}, {for: 16s, rate: 5/s}], keys: 1000, timeout: 3s, settle: 3s}
+duration: 22s
 chaos:
-  - {at: 0s, crash: {nodes: [slow, consumer]}, for: 8s, max_affected: all}
+  - {at: 0s, crash: {nodes: [slow, consumer]}, for: 6s, max_affected: all}
 check: [messages of log]
 variants:
   defaults: {}
@@ -25,12 +25,19 @@ variants:
   forwards: # fewer records, and more time
     services.slow.worker.group: {faster: 100, poll_records: 100, poll_interval: 600s}
     services.consumer.worker.group: {faster: 100, poll_records: 100, poll_interval: 600s}
-  batches: {services.slow.worker.at_once: 100} # 100 records in the time of one
+  batches: {services.slow.worker.at_once: 100, services.consumer.worker.at_once: 100} # 100 records in the time of one
   look-first: {services.slow.worker.looks_first: true, services.consumer.worker.looks_first: true}
   unique-key: {services.inbox.inbox.knows_copies: true} # in the transaction of the effect itself
 claim:
+  - {id: C20, says: "a slow consumer is evicted, and its messages have a second effect", shown_by: "defaults: doubled_messages >= 1"}
+  - id: C20
+    says: "more records a poll and less time keep it in the group"
+    metric: backwards.evictions
+    figure: 0
+    verdict: disagrees
+    because: "both make an eviction more likely; here even the fast consumers are evicted"
   - {id: C20, says: "fewer records a poll and more time keep it in the group", metric: forwards.evictions, figure: 0, verdict: holds}
-  - {id: C20, says: "batches keep it in the group, too", metric: batches.evictions, figure: 0, verdict: holds}
+  - {id: C20, says: "batches keep it in the group too", metric: batches.evictions, figure: 0, verdict: holds}
   - {id: C20, says: "a unique key prevents second effects", metric: unique-key.doubled_messages, figure: 0, verdict: holds}
 expect:
   - "defaults: evictions >= 1"

@@ -19,7 +19,5 @@ variants:
   unrelated: {system.raft.election_timeout: 400ms..800ms}
   slower: {cluster.cpu.message: 1850us}
 check: [linearizable, raft-safety]
-claim:
-  - {id: C23, says: "the comparison names what one setting changed", shown_by: "slower.latency_p50_ms > before.latency_p50_ms"}
 expect:
   - "slower.latency_p50_ms > before.latency_p50_ms"

@@ -25,6 +25,8 @@ variants:
     services.out: {nodes: 3, broker: {timeout: 500ms}}
     services.reader: {worker: {log: out, named_by: place, timeout: 500ms, at_once: 20, group: {faster: 100}}}
 claim:
+  - {id: C09, says: "at most once loses messages in a crash", shown_by: "at-most-once: lost_messages >= 1"}
+  - {id: C09, says: "at least once repeats messages after a crash", shown_by: "at-least-once: doubled_messages >= 1"}
   - {id: C09, says: "at most once repeats no message", metric: at-most-once.doubled_messages, figure: 0, verdict: holds}
   - {id: C09, says: "at least once loses none", metric: at-least-once.lost_messages, figure: 0, verdict: holds}
   - {id: C09, says: "with idempotency keys each has one effect", metric: idempotency-keys.doubled_messages, figure: 0, verdict: holds}

@@ -34,6 +34,9 @@ variants:
     workload.service: saga-group
     chaos.0.crash.nodes: leader of saga-group
 claim:
+  - {id: C16, says: "two-phase commit blocks while its coordinator is down (1 s)", shown_by: "two-phase-commit: blocked_max_ms >= 1s"}
+  - {id: C16, says: "a saga lets readers see half of a transfer", shown_by: "saga: partial_reads >= 1"}
+  - {id: C16, says: "a saga compensates what it cannot finish", shown_by: "saga: compensations >= 1"}
   - {id: C16, says: "two-phase commit is atomic", metric: two-phase-commit.partial_reads, figure: 0, verdict: holds}
 expect:
   - "two-phase-commit: transfers-whole is valid"

@@ -41,6 +41,7 @@ variants:
     workload.0.flash-sale: {stock: 1000000, take: for-update, products: 10}
     workload.1.report.level: snapshot
 claim:
+  - {id: C21, says: "read committed oversells", shown_by: "read-committed: oversold >= 1"}
   - {id: C21, says: "serializable does not oversell", metric: serializable.oversold, figure: 0, verdict: holds}
   - {id: C21, says: "select for update does not oversell", metric: for-update.oversold, figure: 0, verdict: holds}
   - {id: C21, says: "a conditional update does not oversell", metric: conditional.oversold, figure: 0, verdict: holds}

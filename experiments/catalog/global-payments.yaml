@@ -40,6 +40,12 @@ variants:
     check: [events-told of orders]
 claim:
   - id: C19
+    says: "with the best placement of 3 voters Singapore still waits over 100 ms"
+    shown_by: "best-placement: latency_p50_ms[region=ap-southeast-1,op=transfer] >= 150ms"
+  - id: C19
+    says: "a group inside one region commits in under 10 ms"
+    shown_by: "inside-us: latency_p50_ms[region=us-east-1,op=transfer] <= 10ms"
+  - id: C19
     says: "a leader in the eastern US commits in 90 ms, by the way to the EU"
     metric: "one-group.latency_p50_ms[region=us-east-1,op=transfer]"
     figure: 90ms

@@ -6,8 +6,9 @@ from typing import Any
 
 from splitbrain.experiments.claims.chapter import Chapter, chapter_of
 from splitbrain.experiments.claims.judged import JudgedRow
+from splitbrain.experiments.claims.statement import figure_text, measured_text
 from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.report.group_page import metrics_of, side_by_side, strip_of, value_of
+from splitbrain.experiments.report.group_page import metrics_of, side_by_side, strip_of
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.page import Page, Section
 from splitbrain.experiments.report.run_page import over_time
@@ -99,8 +100,8 @@ def _statements(row: JudgedRow) -> Markup:
     for same in zip(*row.statements.values(), strict=False):
         one = same[0]
         verdict = word(one.as_declared, yes=one.verdict, no=f"{one.verdict}, not {one.declared}")
-        asked = one.shown_by if one.values else one.figure
-        lines.append([one.says, asked, *map(value_of, same), [verdict, h("span", one.because, cls="more")]])
+        because = h("span", one.because, cls="more")
+        lines.append([one.says, figure_text(one), *map(measured_text, same), [verdict, because]])
     return table(["says", "figure", *row.statements, "verdict"], lines, stack=True)
 
 

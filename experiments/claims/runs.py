@@ -31,9 +31,9 @@ class Scope(NamedTuple):
 
 
 def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
-    """Experiment -> its plans. Time is real on Ray: without `full` it runs what claims name, with one seed."""
+    """Experiment -> its plans. Time is real on Ray: without `full` only the variants run that statements name."""
     is_short = scope.fabric == "ray" and not scope.full
-    repeat = FULL_SEEDS if scope.full else 1 if is_short else None
+    repeat = FULL_SEEDS if scope.full else claim.ray_seeds if is_short else None
     changes = Changes(fabric=scope.fabric, seed=scope.seed, repeat=repeat)
     found = {}
     for name in (claim.experiment, *claim.more) if scope.full else (claim.experiment,):
@@ -76,9 +76,12 @@ def _key(entry: Entry) -> tuple[str, str, int]:
 
 
 def run(plans: Sequence[Plan], store: Path, told: Callable[[Plan, Summary], None]) -> Runs:
-    """Run plans, and give what came of them; those that were lost are missing.
+    """Run plans, and give their summaries; runs that were lost are missing.
 
-    Raises: KeyboardInterrupt if a run was interrupted. What is over stays in the store, for the next time.
+    Args:
+        told: called after each run.
+
+    Raises: KeyboardInterrupt if a run was interrupted. Finished runs stay in the store for the next call.
     """
     found: Runs = []
     batch = Batch(plans=plans, store=store, group=new_group(), keep_going=True)

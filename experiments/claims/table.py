@@ -11,6 +11,7 @@ class Claim(NamedTuple):
     experiment: str  # shows all of it
     more: tuple[str, ...] = ()  # look at it from other sides, and run with `--full`
     statements: str = ""  # `module:function` here that judges what no metric can; see `traced.py`
+    ray_seeds: int = 1  # without `--full`; more only where the claim is about noise between runs
 
 
 CLAIMS = (
@@ -38,5 +39,5 @@ CLAIMS = (
     Claim("C20", "a slow consumer is put out of its group, and its work done twice", "consumer-rebalance"),
     Claim("C21", "two buyers get the last item, unless the store prevents it", "flash-sale", ("isolation-strategy",)),
     Claim("C22", "a replica far away is old, or makes each write wait", "cross-region-replication"),
-    Claim("C23", "two runs, one setting apart, show what it changed", "debug-and-compare"),
+    Claim("C23", "a comparison tells a change from noise", "debug-and-compare", (), "compared:statements", ray_seeds=5),
 )

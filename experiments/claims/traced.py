@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from splitbrain.experiments.claims.runs import Runs
+from splitbrain.experiments.claims.statement import own_statement
 from splitbrain.experiments.diagnosis.why import why
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
@@ -21,7 +22,7 @@ def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
         right[hidden != NONE].append(why(open_run(Path(summary.dir))).cause == hidden)
     return [
         _judged(claim, "a spike of the slowest requests is traced to its cause", right[True]),
-        _judged(claim, "where there is none, none is named", right[False]),
+        _judged(claim, "no cause is named for a run without a spike", right[False]),
     ]
 
 
@@ -32,17 +33,6 @@ def hidden_cause(plan: Plan) -> str:
 
 def _judged(claim: str, says: str, right: Sequence[bool]) -> JudgedClaim:
     share = sum(right) / len(right) if right else None
-    return JudgedClaim(
-        id=claim,
-        says=says,
-        metric="",
-        figure="100%",
-        shown_by=f"{sum(right)} of {len(right)} runs",
-        measured=share,
-        low=share,
-        high=share,
-        runs=len(right),
-        verdict="unjudged" if share is None else "holds" if share >= ENOUGH else "disagrees",
-        declared="holds",
-        because="",
-    )
+    holds = None if share is None else share >= ENOUGH
+    found = f"{sum(right)} of {len(right)} runs"
+    return own_statement(claim, says, figure="100%", found=found, holds=holds, runs=len(right), measured=share)

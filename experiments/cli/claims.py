@@ -3,16 +3,19 @@
 import re
 import signal
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 
 import click
 from rich.console import Console
 from rich.text import Text
 
+from splitbrain.cluster.fabric import fabric_session
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.judged import JudgedRow, document_of, judge_row
 from splitbrain.experiments.claims.runs import Runs, Scope, finished, plans_for, run, stored
+from splitbrain.experiments.claims.statement import figure_text, measured_text
 from splitbrain.experiments.claims.table import CLAIMS, Claim
 from splitbrain.experiments.cli.output import (
     INTERRUPTED,
@@ -24,10 +27,8 @@ from splitbrain.experiments.cli.output import (
     plain_table,
     store_option,
 )
-from splitbrain.experiments.cli.run_view import measured_text
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.report.claim_words import values_text
 from splitbrain.experiments.store.summary import Summary
 
 COURSE = "Write a course there, as pages to read: a chapter for each claim, with pictures of its runs."
@@ -60,17 +61,16 @@ def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, repor
         _make(report)  # before runs of minutes
     for number in (signal.SIGINT, signal.SIGTERM):  # also where a shell starts us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
-    errors = console(sys.stderr)
-    rows, runs, interrupted = list[JudgedRow](), dict[str, Runs](), False
+    found, interrupted = dict[Claim, dict[str, list[Runs]]](), False
     try:
-        for claim in wanted:
-            found = {one: _runs(claim, Scope(one, seed, full), store, errors) for one in FABRICS[fabric]}
-            rows.append(judge_row(claim, found))
-            runs[claim.id] = found[FABRICS[fabric][0]][0]
+        for name in FABRICS[fabric]:
+            for claim, groups in _runs(wanted, Scope(name, seed, full), store):
+                found.setdefault(claim, {})[name] = groups
     except KeyboardInterrupt:
         interrupted = True
+    rows = [judge_row(claim, by_fabric) for claim, by_fabric in found.items()]
     if report is not None:
-        _write_course(rows, runs, report)
+        _write_course(rows, {claim.id: runs[FABRICS[fabric][0]][0] for claim, runs in found.items()}, report)
     ok = all(row.ok for row in rows) and not interrupted
     document = {"claims": [document_of(row) for row in rows], "ok": ok}
     if interrupted:
@@ -120,28 +120,32 @@ def _about(word: str) -> list[Claim]:
     return found
 
 
-def _runs(claim: Claim, scope: Scope, store: Path, errors: Console) -> list[Runs]:
-    """The runs of each experiment of a claim."""
-    groups = []
-    for name, plans in plans_for(claim, scope).items():
-        known = finished(plans, store)
-        done = [plan for plan, _ in known]
-        missing = [plan for plan in plans if plan not in done]
-        groups.append(known + run(missing, store, _telling(claim, name, len(plans), len(known), errors)))
-    return groups
+def _runs(claims: Sequence[Claim], scope: Scope, store: Path) -> Iterator[tuple[Claim, list[Runs]]]:
+    """Each claim with the runs of each of its experiments, on one fabric."""
+    with ExitStack() as sessions:
+        for claim in claims:
+            groups = []
+            for name, plans in plans_for(claim, scope).items():
+                known = finished(plans, store)
+                done = [plan for plan, _ in known]
+                missing = [plan for plan in plans if plan not in done]
+                if missing:  # Ray takes seconds to start: the first run that needs it starts it for all
+                    sessions.enter_context(fabric_session(scope.fabric, None))
+                groups.append(known + run(missing, store, _progress(claim, name, len(plans), len(known))))
+            yield claim, groups
 
 
-def _telling(claim: Claim, name: str, total: int, known: int, errors: Console) -> Callable[[Plan, Summary], None]:
-    """What prints a line for each run that is over."""
-    done = known
+def _progress(claim: Claim, name: str, total: int, known: int) -> Callable[[Plan, Summary], None]:
+    """A callback that prints a line after each run."""
+    done, errors = known, console(sys.stderr)
 
-    def told(plan: Plan, summary: Summary) -> None:
+    def print_line(plan: Plan, summary: Summary) -> None:
         nonlocal done
         done += 1
         what = f"{claim.id} {name} on {plan.fabric} [{done}/{total}]"
         errors.print(f"{what} {plan.variant or ''} seed {plan.seed}: {summary.wall_s:.1f} s", soft_wrap=True)
 
-    return told
+    return print_line
 
 
 def _show(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
@@ -150,26 +154,14 @@ def _show(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
     for row in rows:
         table.add_row(row.id, Text(row.says, style="bold"), "", *("" for _ in fabrics), _verdict(row))
         for same in zip(*row.statements.values(), strict=False):
-            table.add_row("", same[0].says, same[0].figure, *map(_figure, same), _words(same))
+            measured = [*map(measured_text, same), *("not run" for _ in fabrics[len(same) :])]
+            table.add_row("", same[0].says, figure_text(same[0]), *measured, _words(same))
     out.print(table)
     for row in rows:
         if row.because:
             out.print(f"{row.id}: {row.because}", soft_wrap=True)
     judged = sum(row.verdict != "unjudged" for row in rows)
     out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} with the expected verdict")
-
-
-def _figure(claim: JudgedClaim) -> str:
-    """What a fabric has measured: the median, and the least and the most of several runs."""
-    if claim.values:
-        return values_text(claim)
-    if claim.shown_by and claim.measured is not None:
-        return claim.shown_by
-    if claim.shown_by:
-        return {"holds": "shown", "disagrees": "not shown", "unjudged": "no value"}[claim.verdict]
-    if claim.low is None or claim.high is None or claim.low == claim.high:
-        return measured_text(claim)
-    return f"{measured_text(claim)} ({claim.low:,.4g} to {claim.high:,.4g})"
 
 
 def _verdict(row: JudgedRow) -> Text:

@@ -4,7 +4,10 @@ import pytest
 import yaml
 from support.command import splitbrain
 
+from splitbrain.experiments.claims.judged import judge_row
+from splitbrain.experiments.claims.runs import run
 from splitbrain.experiments.claims.table import CLAIMS
+from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.spec.catalogue import CATALOG
 
 WITHOUT = {  # claim -> its file's variant with a cure, and that variant with the cure switched off
@@ -28,8 +31,23 @@ WITHOUT = {  # claim -> its file's variant with a cure, and that variant with th
     "C20": ("forwards", {}),
     "C21": ("serializable", {}),
     "C22": ("synchronous", {}),
-    "C23": ("slower", {}),
 }
+
+WHOLE_FILES = {  # claim -> keys of its file that keep it small, and those that take away what it is about
+    "C12": (
+        {"repeat": 1},
+        {"matrix": {"services.db.database.query": ["10ms"], "services.balances.balances.row": ["90ms"]}},
+    ),
+    "C17": (
+        {"repeat": 3},
+        {"variants": {"calm": {}, "spike": {"chaos": [{"at": "5s", "one_of": [{"name": "pause", "wait": "1ms"}]}]}}},
+    ),
+    "C23": ({}, {"variants": {"before": {}, "unrelated": {}, "slower": {"cluster.cpu.message": "1701us"}}}),
+}
+
+
+def test_each_claim_is_tested_without_its_cure():
+    assert sorted({*WITHOUT, *WHOLE_FILES}) == [claim.id for claim in CLAIMS]
 
 
 def with_variant(claim, changes=None):
@@ -62,3 +80,17 @@ def test_a_file_is_ok_with_its_cure_and_not_without(claim, tmp_path):
         file = tmp_path / "changed.yaml"
         file.write_text(yaml.safe_dump(with_variant(claim, changes), sort_keys=False))
         assert splitbrain("run", file, "--json", store=tmp_path / "runs").code == code
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("claim", [claim for claim in CLAIMS if claim.id in WHOLE_FILES], ids=lambda claim: claim.id)
+def test_a_row_over_all_runs_is_ok_with_its_cause_and_not_without(claim, tmp_path):
+    small, without = WHOLE_FILES[claim.id]
+    file = yaml.safe_load((CATALOG / f"{claim.experiment}.yaml").read_text()) | small
+    for is_ok, changes in ((True, {}), (False, without)):
+        (tmp_path / "changed.yaml").write_text(yaml.safe_dump(file | changes, sort_keys=False))
+        runs = run(
+            plans_of(str(tmp_path / "changed.yaml"), tmp_path, Changes()).plans, tmp_path / "runs", lambda *_: None
+        )
+        (first, *_) = judge_row(claim, {"sim": [runs]}).statements["sim"]
+        assert first.as_declared == is_ok

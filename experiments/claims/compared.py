@@ -1,0 +1,54 @@
+"""The claim that a comparison names what changed, and whether it is more than noise: `compare` is asked."""
+
+from collections.abc import Sequence
+
+from splitbrain.experiments.claims.runs import Runs, stored
+from splitbrain.experiments.claims.statement import own_statement
+from splitbrain.experiments.compare import Comparison, by_point, compare_sides
+from splitbrain.experiments.compare.comparison import CHANGES, MetricRow
+from splitbrain.experiments.judge.claims import JudgedClaim
+
+BASELINE, SLOWER, UNRELATED = "before", "slower", "unrelated"  # variants of the experiment
+SETTING = "cluster.cpu.message"  # that makes the slower one slower
+METRIC = "latency_p50_ms"
+UNJUDGED = ("unknown", "not comparable", "no noise estimate")
+
+
+def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
+    """What comparisons with the baseline say of a change that matters, and of one that does not."""
+    slower, unrelated = _compared(runs, SLOWER), _compared(runs, UNRELATED)
+    return [
+        _change(claim, "a change that costs time is told apart from noise", slower, is_real=True),
+        _setting(claim, "the comparison names the one setting that differs", slower),
+        _change(claim, "a change that costs nothing is not reported as one", unrelated, is_real=False),
+    ]
+
+
+def _compared(runs: Runs, variant: str) -> Comparison | None:
+    """A variant beside the baseline; None if one of them has no run."""
+    sides = by_point(stored([run for run in runs if run[0].variant in (BASELINE, variant)]))
+    return compare_sides(sides, metrics=[METRIC], with_shift=False) if len(sides) == 2 else None
+
+
+def _setting(claim: str, says: str, comparison: Comparison | None) -> JudgedClaim:
+    if comparison is None:
+        return own_statement(claim, says, figure="1", found="no runs", holds=None, runs=0)
+    paths = [one.path for one in comparison.differs if one.kind == "parameter" and one.path != "variant"]
+    runs = sum(len(side.runs) for side in comparison.sides)
+    return own_statement(claim, says, figure="1", found=", ".join(paths), holds=paths == [SETTING], runs=runs)
+
+
+def _change(claim: str, says: str, comparison: Comparison | None, *, is_real: bool) -> JudgedClaim:
+    figure = "worse" if is_real else "not worse"
+    if comparison is None:
+        return own_statement(claim, says, figure=figure, found="no runs", holds=None, runs=0)
+    (row,) = comparison.shown
+    holds = None if row.word in UNJUDGED else row.word == "worse" if is_real else row.word not in CHANGES
+    return own_statement(claim, says, figure=figure, found=_text(row), holds=holds, runs=row.runs_a + row.runs_b)
+
+
+def _text(row: MetricRow) -> str:
+    """The change of the metric with its 95% interval, as `worse: +22% (+18% to +27%)`."""
+    if row.ratio is None or row.low is None or row.high is None:
+        return row.word
+    return f"{row.word}: {row.ratio - 1:+.0%} ({row.low - 1:+.0%} to {row.high - 1:+.0%})"
