@@ -134,6 +134,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "starts-over-for-late-message": FORCED_COMPACTED,
         "takes-state-for-snapshot": FORCED_COMPACTED,
         "passes-on-for-ever": MEMBERS,
+        "leaves-with-commands": MEMBERS,
         "refuses-unasked": Need("forward: true", lambda settings, _: settings.forward),
         "same-term-unseats-leader": Need("reads: lease", lambda settings, _: settings.reads == "lease"),
         "reads-numbered-anew": Need("reads: follower", lambda settings, _: settings.asks_leaders),

@@ -176,3 +176,10 @@ class PassesOnForEver(Raft):
         """See `Commands.pass_on`; this one leaves the leader's term out."""
         if self.leader is not None and self.leader != self.node.id:
             self.node.send(self.leader, request)
+
+
+class LeavesWithCommands(Raft):
+    """Keeps its open commands when it is removed: one that no other server got never ends (operators are obeyed)."""
+
+    def give_up_commands(self) -> None:
+        """See `Commands.give_up_commands`; this one waits for a leader that never contacts it."""

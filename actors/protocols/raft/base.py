@@ -359,6 +359,9 @@ class RaftBase(Actor):
     def ask_again(self) -> None:
         raise NotImplementedError
 
+    def give_up_commands(self) -> None:
+        raise NotImplementedError
+
     def give_up_reads(self) -> None:
         raise NotImplementedError
 

@@ -24,6 +24,7 @@ from splitbrain.actors.state.configuration import Configuration
 
 REPLACED = "a later command took its place"
 LEADER_GONE = "its leader was replaced before it was done; ask again"
+REMOVED = "it was removed from the cluster before the command was done; ask again"
 
 
 class Commands(RaftBase):
@@ -107,6 +108,17 @@ class Commands(RaftBase):
                 self.refuse(number, LEADER_GONE)
             else:
                 self.end(number, reason)
+
+    def give_up_commands(self) -> None:
+        """A removed server refuses its open commands: no leader contacts it again, and no other server may have them.
+
+        The change that is in its log stays open, since the others may still commit it.
+        """
+        if self.node.id in self.configuration.members:
+            return
+        for number, order in tuple(self.orders.items()):
+            if order.request is not None and not self.is_under_way(order.request):
+                self.end(number, "" if self.holds(order.request) else REMOVED)
 
     def holds(self, request: OperatorsCommand) -> bool:
         """Whether a command is done, by the entries that this server knows to be committed."""

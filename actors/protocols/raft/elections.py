@@ -91,6 +91,8 @@ class Elections(RaftBase):
         self.leader = None
         if self.asked or self.later_reads:
             self.give_up_reads()
+        if self.orders:
+            self.give_up_commands()
         if not self.may_stand():
             self.reset_election_timer()
         elif self.settings.pre_vote:

@@ -282,3 +282,15 @@ def a_command_is_on_its_way_to_a_leader_that_is_replaced(kind: Kind) -> None:
     cluster.hand(late)
     cluster.settle()
     assert cluster.actors[1].configuration.voters == (0, 1, 2), "refused, and carried out"
+
+
+def a_leader_removes_itself_and_alone_has_the_next_command(kind: Kind) -> None:
+    """The others were down when the operator gave it, and the next leader sends nothing to a removed server."""
+    cluster = led(kind, 3)
+    cluster.ask(0, Reconfigure((1, 2), command=7))
+    cluster.ask(0, Reconfigure((0, 1), command=8))
+    cluster.settle()
+    cluster.elect(1)
+    cluster.fire(0, "election")
+    refused = [event.command for _, event in cluster.events if isinstance(event, CommandRefused)]
+    assert refused == [8], "a command never ends"
