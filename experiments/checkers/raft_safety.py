@@ -264,6 +264,8 @@ class Replay(InTurn):
 
     def compare(self, node: int, state: StateSummed) -> None:
         """State machine safety: the same entries lead to the same state."""
+        if self.survivors is not None and state.index > self.agreed[node]:
+            return  # see `commit`
         checksum, first = self.states.setdefault(state.index, (state.checksum, node))
         if checksum != state.checksum and self.is_judged(node):
             one, two = self.name(first), self.name(node)
@@ -285,6 +287,8 @@ class Replay(InTurn):
             if not self.survivors or not self.joins(log, index):
                 return
             self.survivors = {node, *self.survivors}
+        if self.survivors is not None and (not index or log[index - 1][0] <= self.forced_term):
+            return  # a leader's commit index from before the forced quorum, which may still give these entries up
         if index > self.reach[commit.term]:
             self.reach[commit.term] = index
         if index > log.shared:

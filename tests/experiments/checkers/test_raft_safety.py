@@ -102,6 +102,15 @@ def test_the_survivors_of_a_forced_quorum_keep_their_promises_among_themselves()
     assert "leader completeness: n2 became leader of term 5 with nothing in place of" in verdict.reason
 
 
+def test_a_commit_index_from_before_a_forced_quorum_promises_nothing():
+    """One survivor alone had the entry, and passes it on as committed. A leader of the others overwrites it."""
+    before = (log(0, (1, 1), (1, 2)), log(1, (1, 1)), log(2, (1, 1)), commits(0, 2, 1))
+    forced = [Observed(0, node, QuorumForced((0, 1, 2), 1, 1, 10)) for node in range(3)]
+    passed_on = (leads(1, 11), log(1, (11, 1), after=1), leads(0, 12), log(2, (1, 2), after=1), commits(2, 2, 12))
+    overwritten = (leads(1, 13), log(1, (13, 1), after=2), commits(1, 3, 13))
+    assert judged(*before, *forced, *passed_on, *overwritten).valid is True
+
+
 def test_who_follows_a_forced_quorum_is_judged_from_then_on():
     joined = (log(2, (1, 1), (4, 1)), commits(2, 2, 4))
     wrong = (log(2, after=1), leads(2, 5), log(2, (5, 1), after=1), commits(2, 2, 5))
