@@ -24,6 +24,7 @@ variants:
     services.consumer.worker.to: out
     services.out: {nodes: 3, broker: {timeout: 500ms}}
     services.reader: {worker: {log: out, named_by: place, timeout: 500ms, at_once: 20, group: {faster: 100}}}
+    services.inbox.inbox.knows_copies: true # by their place in that log: a record written twice counts twice, one read twice does not
 claim:
   - {id: C09, says: "at most once loses messages in a crash", shown_by: "at-most-once: lost_messages >= 1"}
   - {id: C09, says: "at least once repeats messages after a crash", shown_by: "at-least-once: doubled_messages >= 1"}
