@@ -99,12 +99,18 @@ variants:
   late: # the smallest cluster with a third party, and messages that arrive a term late
     check: [linearizable, invariants, {commands: {within: 2500ms}}]
     hunt:
-      themes: [overtake, overtake + rush, stall_commands, unseat + part_clocks + rush]
+      themes: [overtake, overtake + rush, stall_commands, command_alone, unseat + part_clocks + rush]
       vary:
         cluster.nodes: [3]
         system.raft.reads: [lease]
         system.raft.pre_vote: [false, false, true]
         system.raft.heartbeat: [20ms, null]
+      outside: []
+  learners: # with the leader they outnumber the voters, which may lag behind them
+    check: [linearizable, invariants]
+    hunt:
+      themes: [hold_back, repeat_fault, entrust]
+      vary: {cluster.nodes: [5], system.raft.voters: [3], system.raft.learners: [2]}
       outside: []
   moving: # the cluster moves to other servers while one hears nothing of it, and then it needs that one
     chaos:
@@ -113,7 +119,7 @@ variants:
       - {random: {between: 4s, heal: 2s}, partition: {isolate: random}}
     check: [{liveness: {within: 2700ms}}]
     hunt:
-      themes: [reorganise + keep_away, reorganise + keep_away, reorganise + keep_away, recruit_dead]
+      themes: [reorganise + keep_away, replace_unseen, replace_unseen, recruit_dead]
       vary: {cluster.nodes: [4, 5], system.raft.voters: [3]}
       outside: [{crash: {nodes: leader}}, {crash: {nodes: random}}]
   forced: # a majority is lost for good now and then, and what it alone held with it
@@ -143,6 +149,7 @@ variants:
         - force + reorganise + betray
         - force + reorganise + betray
         - force + hold_back
+        - force_twice
       outside: []
 hunt:
   calm: 3s

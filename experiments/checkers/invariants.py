@@ -60,6 +60,8 @@ INVARIANTS = Checker(
     invariants,
     lambda run: invariants(_while_promised(run), run.topology, looked=run.looked),
     properties=(
+        "election safety",
+        "leader completeness",
         "commit safety",
         "terms only grow",
         "bound on resends",

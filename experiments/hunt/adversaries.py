@@ -23,11 +23,20 @@ from splitbrain.chaos.faults.slow_fsync import SlowFsync
 from splitbrain.chaos.operator_step import OperatorStep
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.hunt import strength
-from splitbrain.experiments.hunt.emergencies import force
+from splitbrain.experiments.hunt.emergencies import force, force_twice
 from splitbrain.experiments.hunt.incarnations import outrun, restart_newcomer
 from splitbrain.experiments.hunt.late_messages import overtake, stall_commands
 from splitbrain.experiments.hunt.noise import ADD_UP
-from splitbrain.experiments.hunt.operators import OUTAGES, entrust, recruit_dead, remove_dead, resettle, retire
+from splitbrain.experiments.hunt.operators import (
+    OUTAGES,
+    command_alone,
+    entrust,
+    recruit_dead,
+    remove_dead,
+    replace_unseen,
+    resettle,
+    retire,
+)
 from splitbrain.experiments.hunt.outages import keep_away, overlap_outages, repeat_fault
 from splitbrain.experiments.hunt.scene import (
     AT_WORK_NS,
@@ -193,7 +202,8 @@ ADVERSARIES: dict[str, Adversary] = {
         (rush, keep_behind, hold_back, part_clocks),
         (outrun, restart_newcomer),
         (overtake, stall_commands),
-        (reorganise, entrust, resettle, retire, recruit_dead, remove_dead, force),
+        (reorganise, entrust, resettle, retire, recruit_dead, remove_dead, command_alone, replace_unseen),
+        (force, force_twice),
         (repeat_fault, keep_away, overlap_outages),
     )
     for adversary in group

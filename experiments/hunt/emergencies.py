@@ -57,6 +57,22 @@ def force(scene: Scene) -> Iterator[Step]:
         yield from next_emergency(scene, cast, comes_ns)
 
 
+def force_twice(scene: Scene) -> Iterator[Step]:
+    """A forced quorum is lost too. The operator then forces one of a server that was down, and never heard of it."""
+    if len(scene.servers) < 3 or not any(kind.fault == "force_quorum" for kind in scene.space.kinds):
+        return
+    unaware, *others = scene.rng.sample(scene.servers, len(scene.servers))
+    left = others[: scene.rng.randint(1, len(others) // 2)]
+    at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 2)
+    forced_ns = at_ns + scene.time_ns(*NOTICES_NS)
+    lost_ns = forced_ns + scene.time_ns(*TERM_NS)
+    again_ns = lost_ns + scene.time_ns(*NOTICES_NS)
+    if again_ns < scene.safety_ns:
+        yield {"at": duration_text(at_ns), **down([unaware]), "for": duration_text(lost_ns - at_ns)}
+        yield from emergency(at_ns, forced_ns, others[len(left) :], left)
+        yield from emergency(lost_ns, again_ns, left, [unaware])
+
+
 def next_emergency(scene: Scene, cast: Cast, comes_ns: int) -> Iterator[Step]:
     """Some of those that went on are lost, too, but never the one that may be restarting."""
     first, *others = cast.left

@@ -8,11 +8,12 @@ from splitbrain.chaos.zoo import FACTS, MUTANTS, huntable
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.hunt.hunting import quarry_of
 from splitbrain.experiments.hunt.resolve import resolve_document
-from splitbrain.experiments.hunt.search import Effort, Progress, drawn_for, search
+from splitbrain.experiments.hunt.search import Effort, HuntTarget, Progress, drawn_for, search
 from splitbrain.experiments.hunt.shrink import NotCondemned, shrink
 from splitbrain.experiments.hunt.shrink.condemned import place_of_mutant, right_twin
 from splitbrain.experiments.hunt.shrink.paths import Document, at
 from splitbrain.experiments.hunt.story import story_of
+from splitbrain.experiments.hunt.swarm import judged_by
 from splitbrain.experiments.hunt.trial import plan_of, try_document
 from splitbrain.experiments.spec.catalogue import CATALOG
 
@@ -114,8 +115,14 @@ def _every(number: int, told: Callable[[str], None]) -> Callable[[Progress], Non
     return now_and_then
 
 
+def _by_its_harm(target: HuntTarget) -> HuntTarget:
+    """The hunt without `invariants` if another checker can find the mutant: an invariant names the mistake."""
+    others = (target.properties or frozenset()) - {"invariants"}
+    return target._replace(swarm=judged_by(target.swarm, others), properties=others) if others else target
+
+
 def _caught(system: str, mutant: str, seed: int, told: Callable[[str], None]) -> Document | None:
-    target, progress = quarry_of(CATALOG / HUNTED[system], mutant=mutant), Progress(first=seed * RUNS)
+    target, progress = _by_its_harm(quarry_of(CATALOG / HUNTED[system], mutant=mutant)), Progress(first=seed * RUNS)
     search(target, progress, Effort(runs=RUNS, until_found=True), _every(30, told))
     if not progress.found:
         told("well hidden; another mistake, then")

@@ -13,7 +13,7 @@ from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.restart import Restart
 from splitbrain.chaos.faults.transfer import Transfer
-from splitbrain.experiments.hunt.scene import SOON_NS, Scene, Step, aimed, lasting
+from splitbrain.experiments.hunt.scene import SOON_NS, TERM_NS, Scene, Step, aimed, lasting
 from splitbrain.experiments.spec.written import duration_text
 
 STEPS_NS = (100 * MS, 1500 * MS)  # between two steps
@@ -124,3 +124,27 @@ def resettle(scene: Scene) -> Iterator[Step]:
         yield {"at": duration_text(at_ns), **change, "allow_empty": True}
         if len(inside) <= FEWEST:
             return
+
+
+def command_alone(scene: Scene) -> Iterator[Step]:
+    """An operator asks for other members twice in a row while all but the leader restart, and miss the commands."""
+    kinds = scene.kinds(Members)
+    if not kinds or not scene.kinds(Crash):
+        return
+    every_ns, down_ns = scene.time_ns(*TERM_NS), scene.time_ns(*FAILS_NS) + MS
+    for at_ns in range(every_ns, scene.safety_ns - down_ns, every_ns):
+        yield {"at": duration_text(at_ns), **lasting({"crash": {"nodes": "not leader"}}, down_ns)}
+        for _ in range(2):
+            yield {"at": duration_text(at_ns + MS), **scene.choice(kinds).step, "allow_empty": True}
+
+
+def replace_unseen(scene: Scene) -> Iterator[Step]:
+    """A newcomer replaces one of three voters while another is away: that one returns with the old members."""
+    outages = scene.aimable(*OUTAGES)
+    if not outages or not scene.kinds(Members) or len(scene.servers) <= FEWEST:
+        return
+    away, stays = scene.rng.sample(scene.servers[:FEWEST], 2)
+    voters = sorted((away, stays, scene.rng.choice(scene.servers[FEWEST:])))
+    at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 3)
+    yield {"at": duration_text(at_ns), **lasting(aimed(scene.choice(outages), away), scene.safety_ns - at_ns)}
+    yield {"at": duration_text(2 * at_ns), "members": {"voters": voters}, "allow_empty": True}

@@ -24,8 +24,12 @@ def test_every_mutant_says_what_it_breaks():
         assert "(" in (kind.__doc__ or ""), name
 
 
-def test_a_forced_quorum_that_returns_makes_two_leaders_if_no_invariant_stops_the_story(monkeypatch):
-    story, _ = CAUGHT_BY["forced-quorum-returns"]
-    monkeypatch.setattr(RAFT["forced-quorum-returns"], "check", lambda _: None)
-    with pytest.raises(AssertionError, match="two leaders"):
-        story(RAFT["forced-quorum-returns"])
+@pytest.mark.parametrize(
+    ("mutant", "harm"),
+    [("forced-quorum-returns", "two leaders"), ("takes-over-with-rotten-log", "leader completeness")],
+)
+def test_it_does_harm_if_no_invariant_stops_the_story(mutant, harm, monkeypatch):
+    story, _ = CAUGHT_BY[mutant]
+    monkeypatch.setattr(RAFT[mutant], "check", lambda _: None)
+    with pytest.raises(AssertionError, match=harm):
+        story(RAFT[mutant])

@@ -12,6 +12,8 @@ from splitbrain.actors.protocols.raft.base import FORCED_TERMS
 from splitbrain.actors.protocols.raft.elections import Elections
 from splitbrain.actors.protocols.raft.membership import Membership
 from splitbrain.actors.protocols.raft.reads import Reads
+from splitbrain.actors.state.configuration import overlap
+from splitbrain.actors.state.log import LogId
 
 
 class Invariants(Elections, Reads, Membership):
@@ -28,6 +30,7 @@ class Invariants(Elections, Reads, Membership):
         if self.forced is not None:
             last_forced = max(self.forced.forced, self.configurations[-1][1].forced)
             assert configuration.forced == last_forced, "members never go back behind a forced quorum"
+        assert self.rotten is None or self.role == "follower", "a server that lost entries to bit rot does not stand"
         if self.role == "leader":
             self.check_leader()
             return
@@ -53,12 +56,42 @@ class Invariants(Elections, Reads, Membership):
         """See `Actor.check_with_peers`: what a leader assumes about the others."""
         if self.role != "leader":
             return
+        committed = self.log.id_at(self.commit)
+        if committed.term < self.term and self.configurations[-1][0] <= self.commit and not self.forced:
+            self.check_votes(peers)  # while its members are those that elected it
         for node, peer in peers.items():
+            if peer.commit < self.commit and not peer.log.holds(committed):
+                assert not peer.can_win(peers), "no server that lacks a committed entry can be elected"
+            elif peer.term <= self.term and peer.configuration != self.configuration and peer.can_win(peers):
+                assert overlap(peer.configuration, self.configuration), "the quorums of possible leaders overlap"
             if peer.term == self.term:
                 if peer.leader == self.leader and node in self.progress:
                     self.check_match(peer, self.progress[node].match)
             elif peer.role == "leader" and peer.term < self.term and peer.era() == self.era():
                 assert not peer.holds_lease(), "no server leads while an earlier leader holds its lease"
+
+    def check_votes(self, peers: Mapping[NodeId, "Invariants"]) -> None:
+        """Election safety: a quorum has voted for a new leader. One that is down, or in a later term, may have."""
+        me, term = self.node.id, self.term
+        others = [
+            node for node, peer in peers.items() if peer.term <= term and (peer.term, peer.voted_for) != (term, me)
+        ]
+        voted = [node for node in self.configuration.members if node not in others]
+        assert self.configuration.election(voted) == "won", "a leader has the votes of a quorum"
+
+    def can_win(self, peers: Mapping[NodeId, "Invariants"]) -> bool:
+        """Whether the running servers would elect this one, if need be after a restart; False after a forced quorum."""
+        if self.rotten or not self.is_needed():
+            return False
+        last = self.log.last_id
+        votes = [node for node, peer in peers.items() if not peer.rotten and peer.last_on_disk() <= last]
+        won = self.configuration.election(votes) == "won"
+        return won and not any(peer.forced or peer.era() for peer in peers.values())
+
+    def last_on_disk(self) -> LogId:
+        """The end of its log, but for entries that a leader knows not to be on its disk yet."""
+        is_writing = self.settings.parallel_write and self.stored > self.log.start
+        return self.log.id_at(self.stored) if is_writing else self.log.last_id
 
     def era(self) -> int:
         """The forced quorum that its members come from; 0: none. Quorums of different ones need not overlap."""

@@ -284,7 +284,7 @@ CAUGHT_BY = {
     "reads-numbered-anew": (reads.a_leaders_answer_arrives_after_a_restart, "stale read"),
     "fresh-by-hearsay": (reads.a_replaced_leader_and_its_follower_are_read, "older than the bound"),
     "answers-before-restored": (reads.a_server_is_read_before_its_state_is_back, "went back"),
-    "takes-over-with-rotten-log": (disks.a_successors_log_rots_before_it_is_asked_to_stand, "leader completeness"),
+    "takes-over-with-rotten-log": (disks.a_successors_log_rots_before_it_is_asked_to_stand, "does not stand"),
     "forgets-what-rotted": (reads.a_server_is_read_whose_log_has_rotten, "went back"),
     "waits-for-who-left": (reads.all_others_leave_while_a_read_is_confirmed, "never answered"),
     "old-members-return": (
@@ -297,6 +297,7 @@ CAUGHT_BY = {
     "waits-for-no-leader": (reads.a_server_is_read_that_was_removed, "its client waits"),
     "refuses-unasked": (a_follower_passes_a_command_on_to_a_leader_that_hands_over, "its client waits"),
     "passes-on-for-ever": (members.a_command_is_on_its_way_to_a_leader_that_is_replaced, "refused, and carried out"),
+    "leaves-with-commands": (members.a_leader_removes_itself_and_alone_has_the_next_command, "never ends"),
     "fixed-timeout": (three_servers_start_at_one_moment, "without a leader"),
     "commit-without-majority": (the_leader_alone_holds_a_write, "completeness|acknowledged"),
     "votes-with-rotten-log": (disks.a_checksum_in_the_middle_of_a_log_is_wrong, "leader completeness"),
