@@ -1,6 +1,10 @@
-"""The hunt: search schedules and seeds on the simulator for a run that a judge condemns.
+"""The hunt: search fault schedules and seeds on the simulator for a run that fails a checker or an expectation.
 
-trial     one document and seed -> what was violated          swarm     seed -> a document with most knobs drawn anew
-resolve   a run's drawn faults as explicit steps              search    many trials over all cores, or a cluster
-found     the file that a hunt leaves                         shrink/   make it small
+Read `hunting.py` first: it runs a whole hunt. A "document" is an experiment file as a plain dict.
+
+swarm        draws a document from a seed                 trial           runs one document and checks it
+noise        faults at random times                       search          many trials, on all cores or a Ray cluster
+adversaries  faults that react to events                  resolve         rewrites drawn faults as explicit steps
+shrink/      makes a failing document small               counterexample  writes it as a commented file
+story        a run's events in words                      handout/        turns a failing run into an exercise
 """

@@ -1,8 +1,8 @@
-"""Adversaries: faults that answer to what happens, where a system has just promised something.
+"""Adversaries: faults that react to events, such as a vote, an election or a commit.
 
-Faults at drawn times seldom meet a promise that was just given. Each adversary here puts one kind of promise to the
-test, whoever gives it: a leader's, a disk's, that of a quorum which another one must overlap. None knows a protocol;
-they go by roles, by the events that the file names under `answers`, and by the faults that the file has.
+Faults at random times seldom hit the moment just after such an event. Each adversary tests one kind of guarantee: of a
+leader, of a disk, or of overlapping quorums. Adversaries know no protocol. They use only roles, the events that the
+file names under `answers`, and the file's faults. The target `teller` is the node that emitted the event.
 """
 
 from collections.abc import Collection, Iterator
@@ -66,23 +66,23 @@ from splitbrain.experiments.spec.written import duration_text
 
 
 def unseat(scene: Scene) -> Iterator[Step]:
-    """Each new leader is taken away once it is at work, though the last ones may not be back: the lead goes to and fro.
+    """Take each new leader away once it is working, even if earlier leaders are not back yet.
 
-    Clients still reach one that is cut off, so that logs part from each other; who comes back finds others that lead.
+    Clients still reach a leader that is cut off, so logs diverge, and it finds another leader when it returns.
     """
     faults = scene.rng.choice(((Partition,), (Partition,), (Partition,), (HalfOpen, Crash, Restart)))
     yield from _depose(scene, faults, AT_WORK_NS)
 
 
 def topple(scene: Scene) -> Iterator[Step]:
-    """Each is cut off while the first thing that it tells is still under way: some know of it, others don't."""
+    """Cut each new leader off while its first messages are in flight, so that only some servers receive them."""
     yield from _depose(scene, (Partition,), JUST_ELECTED_NS)
 
 
 def interrupt(scene: Scene) -> Iterator[Step]:
-    """Whoever tells of new members is cut off while the news is under way, now and then with another server.
+    """Cut off the server that reports a membership change, sometimes with a second one, while messages are in flight.
 
-    Then some go by the new members and others by the old, which is when quorums that don't overlap can both decide.
+    Some servers then use the new membership and others the old one, so quorums that don't overlap can both decide.
     """
     kinds = scene.aimable(Partition)
     if kinds and CHANGED in scene.space.answers:
@@ -101,10 +101,10 @@ def _depose(scene: Scene, faults: tuple[type[Fault], ...], waits_ns: tuple[int, 
 
 
 def cut_power(scene: Scene) -> Iterator[Step]:
-    """All servers crash where something was just promised, and come back: what is not on disk is gone.
+    """Crash and restart all servers just after an event such as a commit, so that unsynced writes are lost.
 
-    Some disks are slow, so that more is promised than written at any time: all along, or those of a new leader and
-    another server, since whose disk is always slow seldom wins an election.
+    Some disks are slowed so that there are always unsynced writes. They are slow either throughout, or only on a new
+    leader and one other server, because a server whose disk is always slow seldom wins an election.
     """
     for kind in scene.kinds(SlowFsync)[:1]:
         slow = {"time": duration_text(scene.time_ns(20 * MS, 200 * MS))}
@@ -121,15 +121,15 @@ def cut_power(scene: Scene) -> Iterator[Step]:
 
 
 def rush(scene: Scene) -> Iterator[Step]:
-    """Clients rush in at each election: two leaders, or none, is when an answer may be wrong."""
+    """Start a surge of client requests at each election: wrong answers are likeliest with two leaders, or none."""
     yield from crowd(scene, scene.elected())
 
 
 def reorganise(scene: Scene) -> Iterator[Step]:
-    """An operator changes the members, or hands over, again and again: also while nobody leads, or two do.
+    """Change the membership or transfer leadership repeatedly, even while there is no leader, or two.
 
-    Either always the same way, so that a change meets whatever else happens; or each time otherwise, now and then only
-    for a while: another change mends much of what the last one left broken.
+    Either the same command is repeated, so that it coincides with whatever else happens, or a command is drawn each
+    time. Drawn commands may stop early, because another change repairs much of the damage of the last one.
     """
     kinds = scene.kinds(OperatorStep)
     if kinds and scene.rng.random() < CHANGES_ITS_MIND:
@@ -144,7 +144,7 @@ def reorganise(scene: Scene) -> Iterator[Step]:
 
 
 def keep_behind(scene: Scene) -> Iterator[Step]:
-    """One server hears late, little or nothing up to the end: it knows less than a quorum may take for granted."""
+    """Delay or drop one server's messages until the calm, so that it knows less than a quorum may assume."""
     kinds = scene.aimable(Partition, Delay, Loss)
     if not kinds:
         return
@@ -155,7 +155,7 @@ def keep_behind(scene: Scene) -> Iterator[Step]:
 
 
 def hold_back(scene: Scene) -> Iterator[Step]:
-    """Many messages come when nobody waits for them any more, and later ones have overtaken them."""
+    """Delay many messages until later ones have overtaken them and their receivers no longer wait for them."""
     for kind in scene.kinds(Reorder)[:1]:
         late, share = duration_text(scene.time_ns(*TERM_NS)), f"{round(log_uniform(scene.rng, 5, 90))}%"
         settings = {**kind.step[kind.fault], "nodes": "all", "share": share, "time": late}
@@ -163,7 +163,7 @@ def hold_back(scene: Scene) -> Iterator[Step]:
 
 
 def part_clocks(scene: Scene) -> Iterator[Step]:
-    """A new leader's clock runs slow and all others run fast: it believes in its lead for longer than they do."""
+    """Slow a new leader's clock and speed up all others, so that it considers itself leader for longer than they do."""
     kinds = [kind for kind in scene.space.kinds if kind.fault in ADD_UP]
     if kinds and scene.space.elects:
         kind = max(kinds, key=lambda kind: abs(kind.step[kind.fault]["ppm"]))
@@ -174,7 +174,7 @@ def part_clocks(scene: Scene) -> Iterator[Step]:
 
 
 def betray(scene: Scene) -> Iterator[Step]:
-    """Whoever told something, such as a vote or a new log entry, crashes right then, or is cut off."""
+    """Crash or cut off a server right after it emits an event, such as a vote or a new log entry."""
     faults = scene.rng.choice(((Crash, Restart), (Crash, Restart), (Partition, HalfOpen)))
     if kinds := scene.aimable(*faults):
         lasts_ns = scene.rng.choice(((MS, 30 * MS), (30 * MS, 500 * MS)))
@@ -183,7 +183,7 @@ def betray(scene: Scene) -> Iterator[Step]:
 
 
 def react(scene: Scene) -> Iterator[Step]:
-    """Any fault of the file, each time that something happens."""
+    """Inject one of the file's faults each time that a chosen event occurs."""
     if kinds := [kind for kind in scene.space.safe if kind.weight and kind.fault not in ADD_UP]:
         step = drawn(scene.choice(kinds), TELLING if scene.space.elects else TELLING[:3], scene.rng)
         yield from answering(
@@ -192,7 +192,7 @@ def react(scene: Scene) -> Iterator[Step]:
 
 
 CHANGES_ITS_MIND = 0.5
-"""How often an operator asks for something else each time."""
+"""Probability that the operator draws a new command each time."""
 
 
 ADVERSARIES: dict[str, Adversary] = {
@@ -224,46 +224,48 @@ THEMES: dict[Theme, float] = {
     (outrun,): 0.12,
     (entrust,): 0.12,
 }
-"""What a run is about in which nothing else happens, and how often: an attack, and what makes it bite."""
+"""Theme -> its weight. A theme is an attack plus the adversaries that make it effective, in a run without noise."""
 
 LEADERLESS: dict[Theme, float] = {(outrun,): 1.0}
-"""The same for systems that elect nobody."""
+"""Themes for systems without elections."""
 
 COMMANDED: dict[Theme, float] = {(resettle,): 1.0}
-"""The same where it is judged of these whether operators are obeyed."""
+"""Themes for systems without elections if the checker `commands` is on."""
 
 RETIRING: dict[Theme, float] = {(retire,): 1.0}
-"""The same where there is nothing but outages, and an operator who removes servers."""
+"""Themes for a file that has only outages and the removal of servers."""
 
 FORCED: dict[Theme, float] = {(force, reorganise): 0.3, (force, topple): 0.2, (force, reorganise, betray): 0.5}
-"""The same where an operator may force a quorum."""
+"""Themes for a file in which an operator may force a quorum."""
 
 OF_ANSWERS = ("linearizable",)
-"""Checkers that see only what clients were told."""
+"""Checkers that see only the results that clients received."""
 ANSWERS_ALONE = 5.0
-"""How much more often a theme with a rush of clients is drawn where nothing but answers is judged."""
+"""Factor on the weight of the themes in ASKING if only the clients' results are checked."""
 
 HARDSHIPS: dict[Adversary, float] = {rush: 0.5, reorganise: 0.4, keep_behind: 0.3, part_clocks: 0.6, betray: 0.4}
-"""Each of these may come along with an attack that is a theme by itself."""
+"""Adversary -> probability that it is added to a theme that has a single adversary."""
 
 AMID_NOISE: dict[Adversary, float] = {unseat: 0.5, betray: 0.7, react: 0.6}
-"""How often a run with many other faults knows each of these."""
+"""Adversary -> probability that it is added to a run with many random faults."""
 
 
 ASKING = {rush, outrun}
-"""Adversaries that clients must ask for, since they put answers to the test."""
+"""Adversaries that add client load, which is useful only if the clients' results are checked."""
 
 
 def themes_for(checkers: Collection[str]) -> dict[Theme, float]:
-    """Themes and their shares: one that clients must ask for is drawn most where answers alone are judged, and never
-    where nobody judges any."""
+    """Theme -> its weight for these checkers.
+
+    Themes that add client load weigh most if only the clients' results are checked, and 0 if these are not checked.
+    """
     of_answers = {checker in OF_ANSWERS for checker in checkers}
     weight = {frozenset({True}): ANSWERS_ALONE, frozenset({False}): 0.0}.get(frozenset(of_answers), 1.0)
     return {theme: share * (weight if ASKING & {*theme} else 1.0) for theme, share in THEMES.items()}
 
 
 def is_of_outages(space: SearchSpace) -> bool:
-    """Whether there is nothing but outages and an operator who removes servers. Then each run lets the two meet."""
+    """Whether the file has only outages and the removal of servers. Each run then combines the two."""
     kinds = {FAULTS[kind.fault] for kind in space.kinds}
     return RemoveNode in kinds and not kinds.isdisjoint(OUTAGES) and kinds <= {RemoveNode, *OUTAGES}
 
@@ -281,13 +283,13 @@ def _themes_of(space: SearchSpace) -> dict[Theme, float]:
 def adversaries_of(
     space: SearchSpace, seed: int, safety_ns: int, servers: tuple[str, ...], *, is_quiet: bool
 ) -> Iterator[Step]:
-    """One theme, where nothing else happens; else some adversaries that leave room for other faults."""
+    """The adversaries' steps: one theme if `is_quiet`, else some adversaries that leave room for random faults."""
     rng = stream(seed, "hunt", "adversaries")
     shares = _themes_of(space)
     theme: Theme = rng.choices([*shares], [*shares.values()])[0] if is_quiet else ()
     chosen = [*theme]
     if len(theme) < 2 and not space.themes:
         beside = [one for one, chance in (HARDSHIPS if is_quiet else AMID_NOISE).items() if rng.random() < chance]
-        chosen += [one for one in beside if one is not rush or outrun not in theme]  # which brings its own clients
+        chosen += [one for one in beside if one is not rush or outrun not in theme]  # it adds its own load
     for adversary in chosen:
         yield from adversary(Scene(space, stream(seed, "hunt", adversary.__name__), safety_ns, servers))

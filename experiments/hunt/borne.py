@@ -1,7 +1,7 @@
-"""Drawn faults, made no stronger than the system claims to survive with the settings of the run.
+"""Limits drawn faults to the strength that the system claims to survive with the run's settings.
 
-A store that forgets deletes after half a second promises nothing where a message is a second on its way: a run that
-shows it would accuse the right code.
+For example, a store that forgets deletes after half a second guarantees nothing if a message takes a second. A failure
+in such a run would blame correct code.
 """
 
 from collections.abc import Mapping, Sequence
@@ -30,7 +30,7 @@ def bounds_of(system: Mapping[str, Any]) -> tuple[Bound, ...]:
 
 
 def borne(step: dict[str, Any], bounds: Sequence[Bound]) -> dict[str, Any]:
-    """A step, and those inside it, within these bounds."""
+    """The step, and the steps nested in it, clamped to these bounds."""
     found = {key: [borne(one, bounds) for one in step[key]] if key in BLOCKS else step[key] for key in step}
     for bound in bounds:
         settings, key = found.get(bound.fault), file_key(bound.field)
@@ -40,7 +40,7 @@ def borne(step: dict[str, Any], bounds: Sequence[Bound]) -> dict[str, Any]:
 
 
 def _within(value: Any, bound: Bound, key: str) -> Any:
-    """A setting of a fault as a file has it: a time is a text."""
+    """A fault's setting clamped to the bound, in the file's notation (durations are strings)."""
     if units(FAULTS[bound.fault])[key] is Unit.DURATION:
         return value if duration_ns(value) <= bound.most else duration_text(int(bound.most))
     return max(-int(bound.most), min(int(bound.most), value))

@@ -1,7 +1,7 @@
-"""A counterexample: a small experiment file that fails by itself, and says above what went wrong, and how.
+"""A counterexample: a small experiment file that fails, with header comments that explain the failure.
 
-It is an ordinary experiment: `splitbrain run` fails with it, too. What `splitbrain replay` holds a run against stands
-in three lines of its comments: `# violation:`, `# digest:` and `# written by:`.
+It is an ordinary experiment, so `splitbrain run` fails with it, too. `splitbrain replay` compares its run with three of
+the comment lines: `# violation:`, `# digest:` and `# written by:`.
 """
 
 import re
@@ -31,7 +31,7 @@ LISTS = ("chaos", "check", "expect")
 
 
 class Marks(msgspec.Struct, frozen=True):
-    """What a counterexample's comments say of the run that it was found by."""
+    """The facts about the original run that a counterexample's header records."""
 
     violation: str
     digest: str
@@ -47,10 +47,10 @@ def keep(
     budget_runs: int = 2_000,
     on_progress: Callable[[Progress], None] | None = None,
 ) -> Shrunk:
-    """Shrink a document that fails and write what is left of it, explained. An interrupt ends the shrinking alone.
+    """Shrink a failing document and write the result with an explanation. An interrupt ends only the shrinking.
 
     Args:
-        found: how it was found, in a sentence; stands in the file.
+        found: a sentence on how it was found, written into the file.
 
     Raises: OSError if the file can't be written; and as `shrink`.
     """
@@ -67,7 +67,7 @@ def keep(
 
 
 def _try_unless_interrupted(document: Document, *, with_digest: bool) -> Trial:
-    """See `try_document`. Whoever interrupts a search for something smaller wants what was found so far."""
+    """Like `try_document`, but an interrupt ends the shrinking and keeps the best result so far."""
     try:
         return try_document(document, with_digest=with_digest)
     except KeyboardInterrupt:
@@ -75,13 +75,13 @@ def _try_unless_interrupted(document: Document, *, with_digest: bool) -> Trial:
 
 
 def text_of(shrunk: Shrunk, path: Path, found: str = "") -> str:
-    """The file: comments, then the experiment, a key a line."""
+    """The file's text: the header comments, then the experiment with one key per line."""
     head = "".join(f"# {line}".rstrip() + "\n" for line in head_of(shrunk, path, found))
     return head + yaml_of(shrunk.document)
 
 
 def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
-    """What the comments say: what went wrong, how it came about, what it takes, how to see it again."""
+    """The header's lines: the violation, the events that led to it, the faults it needs, and how to replay it."""
     document = shrunk.document
     exact = f" ({shrunk.like[0]})" if shrunk.like else ""
     yield f"What goes wrong: {shrunk.violation}{exact} is violated."
@@ -99,7 +99,7 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield ""
     yield "See it again; exit code 1 says that it still fails, 0 that it no longer does:"
     is_wrong = any(is_own(_mutant(party) or "") for party in parties(document))
-    file = path if is_wrong else path.name  # the mutant's path, too, counts from where we are
+    file = path if is_wrong else path.name  # a mutant's path, too, is relative to the working directory
     yield f"  splitbrain replay {file}"
     if near is not None and near.document["seed"] == document["seed"]:
         yield f"  splitbrain replay {file} --around '#{near.shared}'      (where they part, step by step)"
@@ -119,18 +119,18 @@ def _mutant(party: Party) -> str | None:
 
 
 def _setting(document: Document) -> str:
-    """What runs, in a few words."""
-    said = []
+    """The servers, systems and seed, in a few words."""
+    parts = []
     for party in parties(document):
         mutant = _mutant(party)
         wrong = f" with the mutant {mutant}" if mutant else ""
         servers = "one server" if party.servers == 1 else f"{party.servers} servers"
-        said.append(f"{servers} of {short_name(system_name(party))}{wrong}")
-    return f"{', '.join(said)} and seed {document['seed']}"
+        parts.append(f"{servers} of {short_name(system_name(party))}{wrong}")
+    return f"{', '.join(parts)} and seed {document['seed']}"
 
 
 def _what_it_takes(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
-    """What can't be left out, and the nearest run that passes."""
+    """Lines on the faults that the failure needs, and on the nearest run that passes."""
     steps = shrunk.document.get("chaos") or []
     names = needed(shrunk.document)
     if not steps:
@@ -152,9 +152,9 @@ def _what_it_takes(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
         yield "Every run near it that was tried fails, too."
         return
     yield from textwrap.wrap(f"The nearest run that passes: {near.change}.", WIDTH)
-    for title, told in (("only here:", near.here), ("only there:", near.there)):
-        if told:
-            yield from textwrap.wrap(f"{title:12} {told}", WIDTH, initial_indent="  ", subsequent_indent=" " * 15)
+    for title, difference in (("only here:", near.here), ("only there:", near.there)):
+        if difference:
+            yield from textwrap.wrap(f"{title:12} {difference}", WIDTH, initial_indent="  ", subsequent_indent=" " * 15)
 
 
 def _made_smaller(shrunk: Shrunk) -> str:
@@ -171,7 +171,7 @@ def own_version() -> str:
 
 
 def marks_of(text: str) -> Marks | None:
-    """What a counterexample's comments say; None of any other file."""
+    """The marks in a counterexample's header; None for any other file."""
     found = dict(MARK.findall(text))
     if not {"violation", "digest"} <= set(found):
         return None
@@ -182,7 +182,7 @@ def marks_of(text: str) -> Marks | None:
 
 
 def yaml_of(document: Document) -> str:
-    """A document as YAML: a key a line, a step a line."""
+    """A document as YAML, with one line per key and per step."""
     return "".join(_key(key, value) for key, value in document.items())
 
 

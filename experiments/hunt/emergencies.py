@@ -1,4 +1,4 @@
-"""An operator in an emergency, as an adversary: a majority is gone for good, and the others must go on without it."""
+"""Adversaries in which a majority is lost for good, and an operator forces a quorum of the survivors."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -10,29 +10,29 @@ from splitbrain.experiments.spec.written import duration_text
 
 NOTICES_NS = (MS, 400 * MS)  # until the operator sees that a majority is gone
 RESTARTS_NS = (50 * MS, 600 * MS)
-DEAF_NS = (100 * MS, 1000 * MS)  # for how long some had heard nothing when the majority was lost
+DEAF_NS = (100 * MS, 1000 * MS)  # how long some survivors are cut off before the majority is lost
 COMES_NS = (20 * MS, 600 * MS)  # until a new server is there
-ONE_KNOWS = 0.75  # how often one of those that are left alone has heard of what came last
+ONE_KNOWS = 0.75  # probability that only one survivor is up to date
 AWAY_NS = (100 * MS, 800 * MS)
-GAPS_NS = (MS, 100 * MS)  # between one's return and the next one's end
-IN_TURN = 0.7  # how often they are away in turn
-RESTARTED = 0.4  # how often one of them restarts again and again: then it forgets what it had worked out
-PARTED = 0.6  # how often they fall into two halves later: neither may decide by an old list of members
-AGAIN = 0.5  # how often one or many of these are lost, too
+GAPS_NS = (MS, 100 * MS)  # between one server's return and the next one's crash
+IN_TURN = 0.7  # probability that the survivors are down in turn
+RESTARTED = 0.4  # probability that one survivor restarts repeatedly, and so loses its volatile state
+PARTED = 0.6  # probability of a later split into halves, in which neither may decide by an old membership
+AGAIN = 0.5  # probability that one or more of the remaining servers are lost, too
 
 
 class Cast(NamedTuple):
-    """Who is who when a majority is lost."""
+    """The servers' parts when a majority is lost."""
 
     lost: tuple[str, ...]  # for good
-    left: tuple[str, ...]  # the first one has heard most
-    new: tuple[str, ...]  # never ran before: they are to take the places of the lost
+    left: tuple[str, ...]  # the survivors; the first is the most up to date
+    new: tuple[str, ...]  # never ran before; they replace the lost servers
 
 
 def force(scene: Scene) -> Iterator[Step]:
-    """A majority is gone for good, an operator lets the others go on without it, and new servers take its place.
+    """Lose a majority for good, force a quorum of the survivors, and add new servers.
 
-    Mostly all that are left but one had heard nothing for a while: it alone knows what was decided last, and who led.
+    Usually all survivors but one were cut off before, so only that one knows the last decisions and the last leader.
     """
     if not any(kind.fault == "force_quorum" for kind in scene.space.kinds):
         return
@@ -58,7 +58,7 @@ def force(scene: Scene) -> Iterator[Step]:
 
 
 def force_twice(scene: Scene) -> Iterator[Step]:
-    """A forced quorum is lost too. The operator then forces one of a server that was down, and never heard of it."""
+    """Lose a forced quorum too, then force a second one from a server that was down and never learned of the first."""
     if len(scene.servers) < 3 or not any(kind.fault == "force_quorum" for kind in scene.space.kinds):
         return
     unaware, *others = scene.rng.sample(scene.servers, len(scene.servers))
@@ -74,7 +74,7 @@ def force_twice(scene: Scene) -> Iterator[Step]:
 
 
 def next_emergency(scene: Scene, cast: Cast, comes_ns: int) -> Iterator[Step]:
-    """Some of those that went on are lost, too, but never the one that may be restarting."""
+    """Lose some of the remaining servers too, but never the one that may be restarting."""
     first, *others = cast.left
     others = scene.rng.sample([*others, *cast.new], len(others) + len(cast.new))
     stay = scene.rng.choice((scene.rng.randrange(len(others) + 1), max(0, len(others) - 1)))
@@ -85,7 +85,7 @@ def next_emergency(scene: Scene, cast: Cast, comes_ns: int) -> Iterator[Step]:
 
 
 def halves(scene: Scene, living: Sequence[str], since_ns: int) -> Iterator[Step]:
-    """These fall into two halves once, for long enough that each elects a leader if it can."""
+    """Split these servers into two halves once, for long enough that each half elects a leader if it can."""
     shuffled = scene.rng.sample(living, len(living))
     middle = (len(shuffled) + 1) // 2
     sides = [sorted(side) for side in (shuffled[:middle], shuffled[middle:])]
@@ -95,23 +95,23 @@ def halves(scene: Scene, living: Sequence[str], since_ns: int) -> Iterator[Step]
 
 
 def cast_of(scene: Scene) -> Cast:
-    """New ones are the last by name, which need not be members at first, and are never a majority by themselves."""
+    """Draw the parts. New servers are the last by name, which need not be initial members, and are never a majority."""
     names = [*scene.servers]
     fresh = scene.rng.choice((0, scene.rng.randrange((len(names) + 1) // 2)))
     known = scene.rng.sample(names[: len(names) - fresh], len(names) - fresh)
-    gone = (len(names) + 1) // 2 - fresh  # with fewer the others still decide, and need no operator
+    gone = (len(names) + 1) // 2 - fresh  # with fewer, the rest would still be a quorum
     return Cast(tuple(known[:gone]), tuple(known[gone:]), tuple(names[len(names) - fresh :]))
 
 
 def emergency(at_ns: int, forced_ns: int, lost: Sequence[str], left: Sequence[str]) -> Iterator[Step]:
-    """Some servers are lost for good, and all others that know anything go on by themselves."""
+    """Crash the servers `lost` for good, then force a quorum of those `left`."""
     if lost:
         yield {"at": duration_text(at_ns), **down(lost)}
         yield {"at": duration_text(forced_ns), "force_quorum": {"nodes": sorted(left)}}
 
 
 def aftermath(scene: Scene, cast: Cast, forced_ns: int) -> Iterator[Step]:
-    """Each of them is away in turn, first the one that knows most; or that one restarts again and again."""
+    """Take the survivors down in turn, the most up-to-date one first, or restart that one repeatedly."""
     every_ns = scene.time_ns(*RESTARTS_NS)
     if len(cast.left) > 2 and scene.rng.random() < IN_TURN:
         yield from in_turn(scene, cast.left, forced_ns + MS)
@@ -123,7 +123,7 @@ def aftermath(scene: Scene, cast: Cast, forced_ns: int) -> Iterator[Step]:
 
 
 def in_turn(scene: Scene, names: Sequence[str], at_ns: int) -> Iterator[Step]:
-    """One of these is away at any time, and each time another one: what a majority knew, the next one must know too."""
+    """Take one server down at a time, another each time, so that each majority must pass its state on to the next."""
     lasts_ns, gap_ns = scene.time_ns(*AWAY_NS), scene.time_ns(*GAPS_NS)
     name = names[0]
     while at_ns + lasts_ns < scene.safety_ns:
@@ -133,5 +133,5 @@ def in_turn(scene: Scene, names: Sequence[str], at_ns: int) -> Iterator[Step]:
 
 
 def down(names: Sequence[str]) -> Step:
-    """These crash, however many are down already."""
+    """A step that crashes these servers, however many are down already."""
     return {"crash": {"nodes": sorted(names)}, "max_affected": "all"}

@@ -1,4 +1,4 @@
-"""A node's events in words, for a reader who looks for its mistake."""
+"""Describes nodes' events in words, for a reader who is looking for the bug."""
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
@@ -22,21 +22,21 @@ NAMED, FIRST, SECOND, LAST = range(4)
 
 
 class Teller:
-    """Puts events into words. It remembers what a change is a change of."""
+    """Describes events in words. It tracks each node's state, to say what an event changed."""
 
     def __init__(self, name: Callable[[NodeId], str], named: Mentions, heard: Sequence[Overheard]) -> None:
         self._name = name
         self._named = named
         self._heard = heard
-        self._leads: dict[NodeId, int] = {}  # in which term
-        self._fresh: set[NodeId] = set()  # started, and not yet said what their logs hold
+        self._leads: dict[NodeId, int] = {}  # leader -> its term
+        self._fresh: set[NodeId] = set()  # nodes that have started and not yet reported their logs
         self._length: dict[NodeId, int] = defaultdict(int)
         self._held: dict[tuple[NodeId, int], EntryName] = {}  # at the indices that the reason names
         self._committed: dict[NodeId, int] = defaultdict(int)
-        self._known_committed: set[tuple[int, EntryName | None]] = set()  # by index, by whomever
-        self._versions: dict[str, dict[int, int]] = defaultdict(dict)  # by key, or state: fingerprints
-        self._holding: dict[NodeId, dict[str, int]] = defaultdict(dict)  # which version of a key
-        self._members: dict[NodeId, set[tuple[int, Configuration]]] = defaultdict(set)  # told of
+        self._known_committed: set[tuple[int, EntryName | None]] = set()  # (index, entry), committed by any node
+        self._versions: dict[str, dict[int, int]] = defaultdict(dict)  # key or state -> fingerprint -> number
+        self._holding: dict[NodeId, dict[str, int]] = defaultdict(dict)  # node -> key -> version
+        self._members: dict[NodeId, set[tuple[int, Configuration]]] = defaultdict(set)  # already shown
 
     def tell(self, one: Observed) -> tuple[int, str] | None:
         """An event's weight and words; None if it is of no interest here."""
@@ -79,9 +79,9 @@ class Teller:
                 return None
 
     def standing(self, node: NodeId) -> str:
-        """A node's name and how it stands: "n1 (leader of term 5, commit index 2, log up to 9)".
+        """A node's name and state: "n1 (leader of term 5, commit index 2, log up to 9)".
 
-        Of a store's replica: which versions it holds of the keys that the reason names.
+        For a store's replica, the state is its versions of the keys that the reason names.
         """
         who = self._name(node)
         if node not in self._length:
@@ -91,7 +91,7 @@ class Teller:
         return f"{who} ({leads}commit index {self._committed[node]}, log up to {self._length[node]})"
 
     def _holds(self, node: NodeId, who: str, event: Held) -> tuple[int, str]:
-        """What a replica has of a key from now on: who holds the same version holds the same."""
+        """Describe a replica's new content for a key. Equal version numbers mean equal content."""
         if not event.fingerprint:
             self._holding[node].pop(event.key, None)
             return SECOND, f"{who} holds nothing of {event.key} any more"
@@ -105,7 +105,7 @@ class Teller:
         return versions.setdefault(fingerprint, len(versions) + 1)
 
     def _changed_members(self, node: NodeId, who: str, event: MembersChanged) -> tuple[int, str] | None:
-        """Told once: after a restart a node reads them in its log again."""
+        """Describe a membership change only once: after a restart a node reads it from its log again."""
         known, change = self._members[node], (event.index, event.configuration)
         if change in known:
             return None
@@ -166,7 +166,7 @@ class Teller:
         return None
 
     def _put(self, node: NodeId, event: LogChanged) -> str:
-        """What came into a log, and above all what now stands at the indices that the reason names."""
+        """Describe the appended entries, in detail those at the indices that the reason names."""
         new = [index for index in sorted(self._named.indices) if event.after < index <= self._length[node]]
         named = ", ".join(f"{entry_named(self._held[node, index])} at index {index}" for index in new)
         if len(new) == len(event.entries):
@@ -176,7 +176,8 @@ class Teller:
         return f"{entries}, among them {named}" if named else entries
 
     def _commit(self, node: NodeId, who: str, event: Committed) -> tuple[int, str] | None:
-        """Told with what it holds there; whoever commits first, or something else than others did, is to blame."""
+        """Describe a commit with its entries. The first node to commit an entry at an index is marked as the
+        suspect."""
         before, self._committed[node] = self._committed[node], event.index
         new = [
             (index, self._held.get((node, index)))

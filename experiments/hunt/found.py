@@ -1,4 +1,4 @@
-"""What a hunt leaves of a found run: a counterexample, made small where runs are left for that."""
+"""Stores a failing run as a counterexample file, shrunk if the budget allows."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -18,17 +18,17 @@ FOLDER = "found"
 
 
 class Found(msgspec.Struct, frozen=True, kw_only=True):
-    """A run that a judge condemned, kept as a file."""
+    """A failing run, kept as a file."""
 
     file: str
     seed: int
     violation: str
     reason: str
-    runs: int  # that the hunt had made when it was found, this one included
+    runs: int  # runs of the hunt up to and including this one
     faults_before: int
     faults_after: int
     shrink_runs: int = 0
-    note: str = ""  # why its steps stand as they were drawn, or it was not made smaller
+    note: str = ""  # why its steps were not made explicit, or why it was not shrunk
 
 
 def keep(
@@ -43,8 +43,8 @@ def keep(
     """Write the document of a found run, its faults as explicit steps, shrunk.
 
     Args:
-        runs: that the hunt had made.
-        shrink_runs: that making it smaller may take; 0 leaves it as it is.
+        runs: the number of runs that the hunt had made.
+        shrink_runs: the budget of runs for shrinking; 0 skips it.
 
     Raises: StoreError if the store can't be written to.
     """
@@ -54,7 +54,7 @@ def keep(
     resolved = resolve_document(drawn, violation=violation)
     document = {**resolved.document, "name": name_of(target, attempt.seed)}
     path = store / FOLDER / f"{document['name']}.yaml"
-    told_of = f"Found by a hunt over {target.swarm.name} in its run {runs:,}, with seed {attempt.seed}."
+    origin = f"Found by a hunt over {target.swarm.name} in its run {runs:,}, with seed {attempt.seed}."
     note, before = resolved.note, len(document["chaos"])
     found = Found(
         file=str(path),
@@ -70,7 +70,7 @@ def keep(
         if shrink_runs:
             try:
                 shrunk = counterexample.keep(
-                    document, path, violation=violation, found=told_of, budget_runs=shrink_runs, on_progress=told
+                    document, path, violation=violation, found=origin, budget_runs=shrink_runs, on_progress=told
                 )
                 return msgspec.structs.replace(
                     found, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs
@@ -80,7 +80,7 @@ def keep(
             except NotCondemned as reason:
                 found = msgspec.structs.replace(found, note=f"{note} {reason}".strip())
         path.parent.mkdir(parents=True, exist_ok=True)
-        head = f"# {told_of}\n# {violation} is violated: {found.reason}\n"
+        head = f"# {origin}\n# {violation} is violated: {found.reason}\n"
         write_atomically(path, (head + counterexample.yaml_of(document)).encode())
     except OSError as error:
         raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
@@ -88,5 +88,5 @@ def keep(
 
 
 def name_of(target: HuntTarget, seed: int) -> str:
-    """What a found run's experiment is called, and its file."""
+    """The name of a found run's experiment and of its file."""
     return f"{target.name}-{seed}"[:80]

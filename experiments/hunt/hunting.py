@@ -1,4 +1,4 @@
-"""A whole hunt: read the file, search, keep what is found, remember how far it came."""
+"""A whole hunt: read the file, search, store the failing runs, and save the progress."""
 
 import time
 from collections.abc import Callable, Mapping
@@ -30,21 +30,21 @@ LOOKED_AT = 40  # drawn documents, before a mutant is said to do nothing in any
 
 
 class Outcome(msgspec.Struct, frozen=True, kw_only=True):
-    """What a hunt came to."""
+    """The result of a hunt."""
 
     found: list[Found]
     runs: int  # of this hunt in all, those before an interruption included
     never_seen: list[str]  # lines of `sometimes` that no run satisfied
-    runs_s: float  # a second, of this call
+    runs_s: float  # runs per second, in this call
     faults: int  # injected in all runs
-    accused: list[Attempt]  # runs in which a judge condemns the right code too: a bug of splitbrain or of the system
+    accused: list[Attempt]  # runs that the correct code fails too: a bug of splitbrain or of the system
     lost: list[Attempt]  # seeds that could not be tried
-    cut_off: list[int]  # seeds of runs that took too many steps, so that nobody judged them
+    cut_off: list[int]  # seeds of runs that took too many steps and were not checked
     interrupted: bool = False
 
 
 def quarry_of(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str | None = None) -> HuntTarget:
-    """What a file's hunt is after.
+    """Read a file and return the target of its hunt.
 
     Raises: splitbrain.experiments.spec.InvalidFile; BadRequest for a mutant that the file's system does not have.
     """
@@ -52,14 +52,14 @@ def quarry_of(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str 
 
 
 def target_in(swarm: Swarm, mutant: str | None) -> HuntTarget:
-    """What a hunt over a file that was read is after. Raises BadRequest as `quarry_of`."""
+    """The target of a hunt over a file that is already read. Raises BadRequest as `quarry_of`."""
     system = swarm.spaces[0].system
     if mutant is None:
         return HuntTarget(swarm)
     if not system:
-        return _own_quarry(swarm, mutant, ("services", _service_of(swarm, mutant)))
+        return _own_target(swarm, mutant, ("services", _service_of(swarm, mutant)))
     if is_own(mutant):
-        return _own_quarry(swarm, mutant)
+        return _own_target(swarm, mutant)
     known = MUTANTS.get(system, {})
     if mutant not in known:
         there = did_you_mean(mutant, known) if known else "the zoo has none of it; write path/to/file.py:ClassName"
@@ -69,17 +69,19 @@ def target_in(swarm: Swarm, mutant: str | None) -> HuntTarget:
 
 
 def _where_it_shows(target: HuntTarget) -> HuntTarget:
-    """Without the variants in which the mutant has nothing to break; as it is if that is all of them."""
+    """Drop the variants in which the mutant has no effect, unless that is all of them."""
     alone = [target.swarm._replace(spaces=(space,)) for space in target.swarm.spaces]
     able = [one.spaces[0] for one in alone if idle_in(target._replace(swarm=one)) is None]
     return target._replace(swarm=target.swarm._replace(spaces=tuple(able) or target.swarm.spaces))
 
 
-def _own_quarry(swarm: Swarm, mutant: str, place: Place = ("system",)) -> HuntTarget:
-    """Nobody knows what a class of the user's own breaks, or a mutant of one service of several: all judges count.
+def _own_target(swarm: Swarm, mutant: str, place: Place = ("system",)) -> HuntTarget:
+    """The target for a user's class, or a mutant of one of several services. All checkers count.
+
+    The property that such a mutant breaks is not known.
 
     Args:
-        place: of the system or service that it takes the place of.
+        place: the path of the system or service that the mutant replaces.
     """
     mutated = with_mutant(swarm, mutant, place)
     try:
@@ -115,7 +117,7 @@ def _service_of(swarm: Swarm, mutant: str) -> str:
 
 
 def idle_in(target: HuntTarget) -> str | None:
-    """That the target's mutant can do nothing wrong in any run that is drawn, and what it needs; None if it can."""
+    """A message that the mutant has no effect in any drawn run, and what it needs; None if it has an effect."""
     reason = None
     for seed in range(LOOKED_AT if target.mutant is not None else 0):
         reason = idle_mutant(file_model().model_validate(draw_document(target.swarm, seed, calm=has_calm(target))))
@@ -140,9 +142,9 @@ def hunt(
     Args:
         first: the first seed.
         resume: go on where an earlier hunt of the same file, mutant and first seed stopped.
-        shrink_runs: what making a found run smaller may take; the first one that breaks a property is made smaller.
+        shrink_runs: the budget of runs for shrinking; only the first run that breaks each property is shrunk.
 
-    Raises: StoreError; splitbrain.cluster.fabric.FabricError if the Ray cluster can't be had.
+    Raises: StoreError; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
     path = memory.path_of(store, target, first)
     progress = memory.recall(path, first) if resume else Progress(first=first)

@@ -1,4 +1,4 @@
-"""Adversaries that restart servers while something is still under way to them."""
+"""Adversaries that restart servers while messages to them are in flight."""
 
 from collections.abc import Iterator
 
@@ -18,20 +18,20 @@ RETURNS_NS = (30 * MS, 500 * MS)
 """Between two restarts of a server."""
 
 SERVES_NS = (100 * MS, 400 * MS)
-"""The same where everything comes twice: an incarnation must live until some of what it was asked is done."""
+"""Between two restarts if messages are duplicated: an incarnation must live long enough to finish some requests."""
 
 DATA_LATE_NS = (40 * MS, 300 * MS)
-"""How late the data of a newcomer is: not so late that it asks again."""
+"""Delay of a joining server's data; short enough that it does not ask again."""
 
 DOUBLED = 0.5
-"""How often everything comes twice: then an incarnation gets what an earlier one has had, requests of clients too."""
+"""Probability that messages are duplicated, so that an incarnation gets those of an earlier one, also from clients."""
 
 
 def outrun(scene: Scene) -> Iterator[Step]:
-    """One server is back sooner than what others sent it: it gets answers to what an earlier incarnation asked.
+    """Restart a server while messages to it are in flight, so that it gets replies meant for an earlier incarnation.
 
-    It restarts at even times, while all that comes to it from others is late by about as long, and clients rush in. Or
-    all that is sent comes twice, now and then with a restart between.
+    It restarts at regular intervals, during surges of client requests. Either its incoming messages are delayed by
+    about one interval, or messages are duplicated, so that a restart sometimes falls between the two copies.
     """
     late, doubles = scene.kinds(Delay, Reorder), any(FAULTS[kind.fault] is Duplicate for kind in scene.space.safe)
     if not (late or doubles) or not scene.kinds(Restart, Crash):
@@ -50,7 +50,7 @@ def outrun(scene: Scene) -> Iterator[Step]:
 
 
 def restart_newcomer(scene: Scene) -> Iterator[Step]:
-    """The last server joins, and restarts while a part of its data is under way to it.
+    """Add the last server, and restart it while a part of its data is in flight.
 
     The file's `answers` name the event by which another server reports such a part.
     """
@@ -65,7 +65,7 @@ def restart_newcomer(scene: Scene) -> Iterator[Step]:
 
 
 def delayed(scene: Scene, kind: Kind, name: str, time_ns: int) -> Step:
-    """All that comes to a server from others is late."""
+    """A step that delays a server's incoming messages."""
     settings = {
         **kind.step[kind.fault],
         "nodes": name,

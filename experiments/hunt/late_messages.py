@@ -15,11 +15,11 @@ LEADS_NS = (60 * MS, 200 * MS)  # until the lead is handed on
 
 
 def overtake(scene: Scene) -> Iterator[Step]:
-    """A server stands for election while what a former leader sent it is still under way.
+    """Make a server stand for election while a former leader's messages to it are in flight.
 
-    The lead is handed from a first server to a second, which then loses its link to a third. Messages between the first
-    and the third overtake each other: answers to old ones may bring news of a term before the request for a vote does.
-    From then on the second one is cut off, and takes itself for the leader.
+    Leadership is transferred from a first server to a second, which then loses its link to a third. Messages between
+    the first and the third are reordered, so a reply to an old message may announce a new term before the vote request
+    does. From then on the second server is cut off, and still considers itself leader.
     """
     if len(scene.servers) < 3 or not (scene.kinds(Transfer) and scene.kinds(Reorder) and scene.kinds(Partition)):
         return
@@ -38,7 +38,7 @@ def overtake(scene: Scene) -> Iterator[Step]:
 
 
 def stall_commands(scene: Scene) -> Iterator[Step]:
-    """An operator asks for other members just when all that comes to the leader is late, so that it loses the lead."""
+    """Request a membership change just when all messages to the leader are delayed, so that it loses leadership."""
     kinds = scene.kinds(Members)
     if not kinds or not scene.kinds(Reorder) or not scene.kinds(Partition):
         return

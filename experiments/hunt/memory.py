@@ -1,4 +1,4 @@
-"""What a hunt remembers in the store, so that it can go on where it was interrupted."""
+"""Saves a hunt's progress in the store, so that it can resume after an interruption."""
 
 from hashlib import blake2b
 from pathlib import Path
@@ -13,14 +13,14 @@ FOLDER = "hunts"
 
 
 def path_of(store: Path, target: HuntTarget, first: int) -> Path:
-    """Where a hunt of this file, this mutant and this first seed is remembered; a file that was changed is another."""
-    told = msgspec.json.encode([target.swarm.spaces, target.mutant, sorted(target.properties or ()), first])
-    digest = blake2b(told, digest_size=6).hexdigest()
+    """The progress file for this experiment, mutant and first seed. A changed experiment gets another file."""
+    identity = msgspec.json.encode([target.swarm.spaces, target.mutant, sorted(target.properties or ()), first])
+    digest = blake2b(identity, digest_size=6).hexdigest()
     return store / FOLDER / f"{target.name}-{digest}.json"
 
 
 def recall(path: Path, first: int) -> Progress:
-    """How far the hunt had come; at its beginning if it never ran. Raises StoreError if the file can't be read."""
+    """Load a hunt's progress; empty if it never ran. Raises StoreError if the file can't be read."""
     try:
         return msgspec.json.decode(path.read_bytes(), type=Progress)
     except FileNotFoundError:
@@ -30,7 +30,7 @@ def recall(path: Path, first: int) -> Progress:
 
 
 def remember(path: Path, progress: Progress) -> None:
-    """Write it down. Raises StoreError if the store can't be written to."""
+    """Save a hunt's progress. Raises StoreError if the store can't be written to."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
         write_atomically(path, msgspec.json.encode(progress))

@@ -1,4 +1,4 @@
-"""What a judge's sentence speaks of: operations, keys, entries, terms. Checkers write these in a few forms only."""
+"""Parses the operations, keys, entries and terms that a checker's reason mentions. Checkers use only a few forms."""
 
 import re
 from typing import NamedTuple
@@ -14,17 +14,17 @@ SPAN = re.compile(r"\b(\d+\.\d+)(?:-|\.\.)[\d.]* (m?s)\b")  # of an operation, f
 
 
 class Mentions(NamedTuple):
-    """All that a sentence speaks of."""
+    """Everything that a reason mentions."""
 
     indices: frozenset[int]  # of entries
-    terms: frozenset[int]  # by their leaders
-    keys: frozenset[str]  # and words that may be none
+    terms: frozenset[int]  # terms whose leaders are mentioned
+    keys: frozenset[str]  # may include words that are not keys
     processes: frozenset[int]
     commands: frozenset[tuple[int, int]]  # (process, serial)
-    starts_ns: tuple[tuple[int, int], ...]  # of operations, each with the most by which it may be off: it was rounded
+    starts_ns: tuple[tuple[int, int], ...]  # (start of an operation, largest rounding error)
 
     def names(self, operation: Operation, serial: int) -> bool:
-        """Whether it speaks of this operation, the process's one of this number, counted from 1."""
+        """Whether the reason mentions this operation. `serial` is its number within its process, from 1."""
         if (operation.process, serial) in self.commands:
             return True
         began_then = any(abs(operation.invoke_ns - time_ns) <= off_ns for time_ns, off_ns in self.starts_ns)
@@ -32,7 +32,7 @@ class Mentions(NamedTuple):
 
 
 def mentions(reason: str) -> Mentions:
-    """What a judge's sentence speaks of."""
+    """Parse a checker's reason."""
     commands = frozenset((int(process), int(serial)) for process, serial in COMMAND.findall(reason))
     processes = {int(process or other) for process, other in PROCESS.findall(reason)}
     return Mentions(

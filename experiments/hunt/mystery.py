@@ -1,4 +1,4 @@
-"""A mystery: one of the zoo's mutants is at work, and only the evidence is shown."""
+"""A mystery: a run with one of the zoo's mutants, of which only the evidence is shown."""
 
 from collections.abc import Callable, Iterator
 
@@ -19,7 +19,7 @@ from splitbrain.experiments.spec.catalogue import CATALOG
 
 
 def _hunts() -> dict[str, str]:
-    """Experiments of one system. Where there are several services a hunt's file has to say which one is mutated."""
+    """The hunt files with a single system. With several services, a file would have to say which one is mutated."""
     files = {system: CATALOG / f"hunt-{system}.yaml" for system in sorted(MUTANTS) if huntable(system)}
     there = {system: file for system, file in files.items() if file.is_file()}
     return {system: file.name for system, file in there.items() if "\nsystem:" in file.read_text("utf-8")}
@@ -28,7 +28,7 @@ def _hunts() -> dict[str, str]:
 HUNTED = _hunts()
 """System -> the experiment that its mutants are hunted with."""
 
-RUNS = 120  # that a hunt for one mutant may take; then the turn of the next one comes
+RUNS = 120  # budget for hunting one mutant, before the next one is tried
 SHRINK_RUNS = 150
 LINES = 30  # of the story
 
@@ -40,7 +40,7 @@ HARD_TO_SEE = ("liveness", "availability", "operators are obeyed")  # something 
 
 
 def level_of(system: str, mutant: str) -> str:
-    """How hard a mutant is to tell from its evidence: by the part of the protocol that it breaks, and the property."""
+    """How hard a mutant is to identify, by the part of the protocol and the property that it breaks."""
     file = MUTANTS[system][mutant].__module__.rpartition(".")[2]
     if file in HARD_FILES or FACTS[system][mutant].breaks in HARD_TO_SEE:
         return "hard"
@@ -48,14 +48,14 @@ def level_of(system: str, mutant: str) -> str:
 
 
 class Mystery(msgspec.Struct, frozen=True, kw_only=True):
-    """The evidence, and what was behind it."""
+    """The evidence and the solution."""
 
     seed: int
     system: str
     mutant: str
     breaks: str  # the property
     what: str  # the mutant in a sentence
-    violation: str  # the judge's name
+    violation: str  # the checker's name
     reason: str
     story: list[str]
     document: dict[str, object]  # the run without the name of the mutant
@@ -86,7 +86,7 @@ def mystery(seed: int, progress: Callable[[str], None]) -> Mystery:
 
 
 def failing_run(seed: int, progress: Callable[[str], None], *, level: str | None = None) -> Document:
-    """An experiment that fails by a mutant, which the seed chooses; the same seed gives the same one.
+    """An experiment that fails because of a mutant chosen by the seed; the same seed gives the same experiment.
 
     Args:
         level: one of LEVELS; None: any.
@@ -107,10 +107,10 @@ def _shuffled(seed: int, level: str | None) -> Iterator[tuple[str, str]]:
     yield from mutants
 
 
-def _every(number: int, told: Callable[[str], None]) -> Callable[[Progress], None]:
+def _every(number: int, report: Callable[[str], None]) -> Callable[[Progress], None]:
     def now_and_then(progress: Progress) -> None:
         if progress.done % number == 1:
-            told(f"something is wrong; run {progress.done} of {RUNS} that may show it")
+            report(f"something is wrong; run {progress.done} of {RUNS} that may show it")
 
     return now_and_then
 
@@ -121,17 +121,17 @@ def _by_its_harm(target: HuntTarget) -> HuntTarget:
     return target._replace(swarm=judged_by(target.swarm, others), properties=others) if others else target
 
 
-def _caught(system: str, mutant: str, seed: int, told: Callable[[str], None]) -> Document | None:
+def _caught(system: str, mutant: str, seed: int, report: Callable[[str], None]) -> Document | None:
     target, progress = _by_its_harm(quarry_of(CATALOG / HUNTED[system], mutant=mutant)), Progress(first=seed * RUNS)
-    search(target, progress, Effort(runs=RUNS, until_found=True), _every(30, told))
+    search(target, progress, Effort(runs=RUNS, until_found=True), _every(30, report))
     if not progress.found:
-        told("well hidden; another mistake, then")
+        report("well hidden; another mistake, then")
         return None
-    told(f"run {progress.done} shows that something is wrong; making it smaller")
+    report(f"run {progress.done} shows that something is wrong; making it smaller")
     attempt = progress.found[0]
     violation = next(name for name in attempt.violated if name not in attempt.right_violated)
     document = resolve_document(drawn_for(target, attempt.seed), violation=violation).document
     try:
         return shrink(document, violation=violation, budget_runs=SHRINK_RUNS).document
     except NotCondemned:
-        return document  # the right code shows something else there; the evidence stands all the same
+        return document  # the correct code violates something else here; the evidence is still valid

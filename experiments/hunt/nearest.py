@@ -1,4 +1,4 @@
-"""The nearest run that passes: what a failing one would have had to be like, and where the two part."""
+"""Finds the passing run that is nearest to a failing one, and the point where the two diverge."""
 
 import contextlib
 import tempfile
@@ -34,8 +34,8 @@ class Nearest(msgspec.Struct, frozen=True, kw_only=True):
     change: str  # in words: with the crash of n1 at 2.1 s in place of 2 s
     document: dict[str, Any]
     shared: int  # steps that the two runs have in common
-    here: str  # the first thing of note that the failing run alone came to; "" if there is none
-    there: str  # and the passing run
+    here: str  # the first notable event that only the failing run has; "" if there is none
+    there: str  # the same for the passing run
 
 
 def nearest(document: Document, reason: str, *, try_document: TryDocument = try_document) -> Nearest | None:
@@ -55,7 +55,8 @@ def needed(document: Document, *, try_document: TryDocument = try_document) -> l
 
 
 def neighbours(document: Document) -> Iterator[tuple[str, Document]]:
-    """Changes in words, and what comes of them: times moved by ever more, then faults left out, then other seeds."""
+    """Yield (description, changed document): times shifted by growing amounts, then faults removed, then other
+    seeds."""
     steps = document.get("chaos") or []
     for nudge_ms in NUDGES_MS:
         for place, step in enumerate(steps):
@@ -64,9 +65,9 @@ def neighbours(document: Document) -> Iterator[tuple[str, Document]]:
                     for sign in (1, -1):
                         moved_ns = duration_ns(step[key]) + sign * nudge_ms * MS
                         if moved_ns >= (key == "for"):
-                            said = duration_text(moved_ns)
-                            change = f"with {named(steps, place)} {what} {said} in place of {step[key]}"
-                            yield change, replaced(document, ("chaos", place, key), said)
+                            moved = duration_text(moved_ns)
+                            change = f"with {named(steps, place)} {what} {moved} in place of {step[key]}"
+                            yield change, replaced(document, ("chaos", place, key), moved)
     for place in range(len(steps)):
         yield f"without {named(steps, place)}", without(document, ("chaos", place))
     for seed in range(1, OTHER_SEEDS + 1):
@@ -83,12 +84,12 @@ def named(steps: list[dict[str, Any]], place: int) -> str:
     nth = "" if len(alike) == 1 else f"{NTH[number]} " if number < len(NTH) else f"{number + 1}th "
     settings = steps[place].get("with" if "fault" in steps[place] else fault)
     nodes = settings.get("nodes") if isinstance(settings, dict) else None
-    whom = f" of {' and '.join(nodes)}" if isinstance(nodes, list) else ""
-    return f"the {nth}{fault.replace('_', ' ')}{whom}"
+    targets = f" of {' and '.join(nodes)}" if isinstance(nodes, list) else ""
+    return f"the {nth}{fault.replace('_', ' ')}{targets}"
 
 
 def _name(step: dict[str, Any]) -> str:
-    """What a step is called: by its fault, one of the user's own by its class."""
+    """A step's name: that of its fault, or the class name of a user's fault."""
     return short_name(step["fault"]) if "fault" in step else fault_of(step) or "block"
 
 
@@ -112,24 +113,24 @@ def _compared(document: Document, other: Document, change: str, reason: str) -> 
 
 
 def _events_of(plan: Plan, reason: str) -> list[Line]:
-    """What servers came to; what clients asked differs by some milliseconds in any two runs."""
+    """The servers' events. Operations are left out: their times differ by some milliseconds in any two runs."""
     return [line for line in everything_of(plan, reason) if line.kind == "event" and line.weight < LAST]
 
 
 def first_missing(told: list[Line], other: list[Line]) -> str:
-    """The first thing that a run came to and another never did; "" if there is none."""
+    """The first line of one run that the other run lacks; "" if there is none."""
     known = {line.text for line in other}
     return next((line.written()[1:].strip() for line in told if line.text not in known), "")
 
 
 def shared_steps(here: Plan, there: Plan) -> int:
-    """How many steps and calls of nodes two runs have in common before they part."""
+    """How many steps and calls of nodes two runs have in common before they diverge."""
     with tempfile.TemporaryDirectory(prefix="splitbrain-parting-") as name:
         paths = []
         for place, plan in enumerate((here, there)):
             folder = Path(name) / str(place)
             folder.mkdir()
-            with contextlib.suppress(Exception):  # a node's code that fails ends its run, and its trace, there
+            with contextlib.suppress(Exception):  # an exception in a node ends the run and its trace
                 runner.run_plan(plan, folder, watch=lambda _: None, trace=folder / "trace")
             paths.append(folder / "trace")
         found = first_parting(*paths)

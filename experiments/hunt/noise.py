@@ -1,4 +1,4 @@
-"""Faults at drawn times: how many there are, how close behind one another, how long; and what is bad for good."""
+"""Noise: faults at random times, with random number, spacing and length, and faults that last until the calm."""
 
 from collections.abc import Iterator
 from random import Random
@@ -15,30 +15,30 @@ from splitbrain.experiments.hunt.search_space import Kind, SearchSpace, drawn, l
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.written import duration_text
 
-FEWEST_KINDS, MOST_KINDS = 0.04, 0.9  # of the kinds of faults that a file has, those that a run knows
+FEWEST_KINDS, MOST_KINDS = 0.04, 0.9  # share of the file's kinds of faults that a run enables
 FEWEST, MOST = 2, 50  # faults in a run
-SHORTEST_SCALE, LONGEST_SCALE = 0.01, 0.6  # a fault lasts so much of what the file says; the file may be of minutes
-BURSTS = (0.0, 0.0, 0.4, 0.8)  # how many of the faults come close behind another
+SHORTEST_SCALE, LONGEST_SCALE = 0.01, 0.6  # factor on a fault's length in the file, which may be minutes
+BURSTS = (0.0, 0.0, 0.4, 0.8)  # share of the faults that closely follow another
 GAPS_NS = (MS, 300 * MS)
 
 ADD_UP = ("clock_drift",)
-"""Faults of which only one is at work at a time: a system's limit holds for their sum."""
+"""Faults of which only one may be active at a time, because a system's limit applies to their sum."""
 
 CHRONIC = (0, 0, 1, 1, 1, 2)
-"""How many of the faults of a run last as long as its safety phase: a disk, a clock or a link that is bad for good."""
+"""Choices for the number of faults that last the whole safety phase: a permanently bad disk, clock or link."""
 APART = 0.4
-"""How often clocks run apart all the time, where a run knows of drifts."""
+"""Probability that clocks drift apart throughout, if the run enables drifts."""
 AILMENTS = (LinkFault, NodeFault, SlowFsync)
-"""Faults that leave their nodes at work, more or less."""
+"""Faults that degrade their nodes but leave them running."""
 
 OWN = (0, 1, 1, 2, 3)
-"""How often a fault of the user's own comes in a run."""
+"""Choices for the number of times that a user's fault is injected in a run."""
 
 
 def noise_of(space: SearchSpace, rng: Random, safety_ns: int, servers: tuple[str, ...]) -> Iterator[dict[str, Any]]:
-    """Explicit steps: all along, then at their times."""
+    """Explicit steps: first the permanent faults, then the timed ones."""
     aims = strength.aims_of(rng, servers, elects=space.elects)
-    share = log_uniform(rng, FEWEST_KINDS, MOST_KINDS)  # of the kinds of faults that this run knows
+    share = log_uniform(rng, FEWEST_KINDS, MOST_KINDS)  # of the kinds of faults, enabled in this run
     known = [kind for kind in space.safe if rng.random() < share]
     if space.safe and not known:
         known = [rng.choice(space.safe)]
@@ -53,7 +53,7 @@ def noise_of(space: SearchSpace, rng: Random, safety_ns: int, servers: tuple[str
 
 
 def own_faults_of(space: SearchSpace, seed: int, safety_ns: int) -> Iterator[dict[str, Any]]:
-    """Faults of the user's own, at drawn times: what their settings may be else nobody knows here."""
+    """The user's own faults at random times. Their settings are kept, because their valid ranges are unknown."""
     for place, step in enumerate(space.own):
         rng = stream(seed, "hunt", "own", place)
         lasts_ns = duration_ns(step["for"]) if "for" in step else safety_ns
@@ -102,7 +102,7 @@ def chronic(
 
 
 def apart(kind: Kind, rng: Random, safety_ns: int, servers: tuple[str, ...]) -> Iterator[dict[str, Any]]:
-    """What adds up is at work all along: on some servers, and the other way on the others."""
+    """Drift the clocks of some servers one way and those of the others the opposite way, for the whole safety phase."""
     names = rng.sample(servers, len(servers))
     cut = rng.randrange(1, max(2, len(servers)))
     for side, sign in ((names[:cut], 1), (names[cut:], -1)):
@@ -112,10 +112,10 @@ def apart(kind: Kind, rng: Random, safety_ns: int, servers: tuple[str, ...]) -> 
 
 
 def is_had(kind: Kind, chronic: list[dict[str, Any]]) -> bool:
-    """Whether a kind that adds up is at work all the time already."""
+    """Whether this kind is in ADD_UP and is already active throughout."""
     return kind.fault in ADD_UP and any(kind.fault in step for step in chronic)
 
 
 def _meets(steps: list[tuple[int, int, dict[str, Any]]], fault: str, at_ns: int, end_ns: int) -> bool:
-    """Whether a fault of this kind is at work at that time already."""
+    """Whether a fault of this kind is already active in that interval."""
     return any(fault in step and begin < end_ns and at_ns < end for begin, end, step in steps)

@@ -1,4 +1,4 @@
-"""Adversaries that are operators: what they ask for is allowed, but not all at once, nor while servers fail."""
+"""Adversaries that act as operators. Each command is legal, but they overlap with each other or with failures."""
 
 from collections.abc import Iterator
 
@@ -17,19 +17,19 @@ from splitbrain.experiments.hunt.scene import SOON_NS, TERM_NS, Scene, Step, aim
 from splitbrain.experiments.spec.written import duration_text
 
 STEPS_NS = (100 * MS, 1500 * MS)  # between two steps
-FAILS_NS = (MS, 50 * MS)  # too short for anybody to miss it
+FAILS_NS = (MS, 50 * MS)  # too short for other servers to notice
 LATE_NS = (10 * MS, 300 * MS)
 ENTRUSTS_NS = (80 * MS, 400 * MS)
 AILS_NS = (50 * MS, 400 * MS)
-AGAIN = 0.6  # how often the next step is about who came by the last one
+AGAIN = 0.6  # probability that the next step removes the server that joined in the last one
 FEWEST = 3  # servers that stay
 OUTAGES = (Crash, Pause, Partition)
 
 
 def entrust(scene: Scene) -> Iterator[Step]:
-    """The lead is handed over to a server that has just failed, before its leader has noticed what that cost it.
+    """Transfer leadership to a server that has just failed, before the leader notices what that server lost.
 
-    Another server hears all others late, and so has little that speaks against this one.
+    Another server receives the others' messages late, so it has little reason to refuse its vote.
     """
     failures = scene.aimable(scene.rng.choice((BitRot, BitRot, Restart)))
     if not failures or not scene.kinds(Transfer) or len(scene.servers) < 3:
@@ -52,9 +52,9 @@ def handed_to(name: str) -> Step:
 
 
 def retire(scene: Scene) -> Iterator[Step]:
-    """Who is away for long is removed, and comes back when that is over: it knows nothing of what happened since.
+    """Remove a server during a long outage. It returns after the removal, unaware of all that happened since.
 
-    If the file has losses, it has missed some messages before it went.
+    If the file has message loss, the server also misses some messages before the outage.
     """
     outages = scene.aimable(*OUTAGES)
     if not outages or not scene.kinds(ClusterFault):
@@ -101,7 +101,7 @@ def recruit_dead(scene: Scene) -> Iterator[Step]:
 
 
 def resettle(scene: Scene) -> Iterator[Step]:
-    """Servers join, leave and take each other's places, one after another: often who came just now goes again."""
+    """Add, remove and replace servers one after another, often removing the one that has just joined."""
     if not scene.kinds(ClusterFault):
         return
     names = list(scene.servers)

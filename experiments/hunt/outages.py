@@ -1,4 +1,4 @@
-"""Adversaries of few and long outages: they outlast what a system remembers, and nothing else blurs what they cause."""
+"""Adversaries of few, long outages that outlast the system's retention times, with no other faults to mask them."""
 
 from collections.abc import Iterator
 
@@ -13,7 +13,7 @@ OVERLAPS_NS = (100 * MS, 800 * MS)
 
 
 def repeat_fault(scene: Scene) -> Iterator[Step]:
-    """One fault of the file comes again and again, alone, and to the same server if it can be aimed."""
+    """Repeat one fault of the file, alone, and on the same server if it takes a target."""
     if not (kinds := scene.kinds(*OUTAGES)):
         return
     kind = scene.choice(kinds)
@@ -26,7 +26,7 @@ def repeat_fault(scene: Scene) -> Iterator[Step]:
 
 
 def keep_away(scene: Scene) -> Iterator[Step]:
-    """One server is away until the calm begins: no later write brings it what it has missed."""
+    """Take one server away until the calm begins, so that no later write repairs what it has missed."""
     if kinds := scene.aimable(*OUTAGES):
         at_ns = strength.rounded(scene.rng.randrange(scene.safety_ns))
         step = aimed(scene.choice(kinds), scene.rng.choice(scene.servers))
@@ -34,7 +34,7 @@ def keep_away(scene: Scene) -> Iterator[Step]:
 
 
 def overlap_outages(scene: Scene) -> Iterator[Step]:
-    """A server goes away for long while it stands in for another one, which is soon back."""
+    """Take a server away for long while it substitutes for another one, which soon returns."""
     kinds = scene.aimable(*OUTAGES)
     if not kinds or len(scene.servers) < 2:
         return

@@ -1,4 +1,4 @@
-"""The messages of a run that is made again: who answered a client, and who voted for whom, stand in no event."""
+"""Reruns a plan to record its messages: no event says which server answered a client, or which servers voted."""
 
 import contextlib
 from collections.abc import Sequence
@@ -26,12 +26,12 @@ class Overheard(NamedTuple):
 
 
 class Eavesdropper(MessageRecorder):
-    """A recorder that remembers what was said."""
+    """A recorder that keeps the handled messages."""
 
     def __init__(self) -> None:
         super().__init__(Journal(None, host="sim", origin_ns=0))
         self.heard: list[Overheard] = []
-        self._left: dict[tuple[int, NodeId], tuple[int, Message]] = {}  # by identity, while it is on its way
+        self._left: dict[tuple[int, NodeId], tuple[int, Message]] = {}  # messages in flight, by identity
 
     def sent(self, source: NodeId, target: NodeId, message: Message, **when: Any) -> None:
         """See `MessageRecorder.sent`."""
@@ -50,13 +50,13 @@ def overhear(plan: Plan) -> list[Overheard]:
     controller, eavesdropper = runner.controller_of(plan), Eavesdropper()
     loop = SimLoop(runner.setup_of(plan, name="overheard"), Journal(None, host="sim", origin_ns=0), controller)
     loop.recorder = eavesdropper
-    with contextlib.suppress(Exception):  # a node's code that fails ends the run there
+    with contextlib.suppress(Exception):  # an exception in a node ends the run
         run_loop(loop, controller, lambda _: None)
     return eavesdropper.heard
 
 
 def answer_to(operation: Operation, heard: Sequence[Overheard]) -> Overheard | None:
-    """The message by which a client learned how its operation went; None if it learned nothing."""
+    """The reply that completed a client's operation; None if there was none."""
     if operation.return_ns is None:
         return None
     at = operation.return_ns, operation.node, operation.process
@@ -65,7 +65,7 @@ def answer_to(operation: Operation, heard: Sequence[Overheard]) -> Overheard | N
 
 
 def voters(candidate: NodeId, term: int, before_ns: int, heard: Sequence[Overheard]) -> list[NodeId]:
-    """Whose votes a Raft server had got in a term, its own left out."""
+    """The servers that had granted a Raft candidate their vote in a term, except itself."""
     granted = {
         one.sender
         for one in heard

@@ -1,4 +1,4 @@
-"""What a document says of its servers and systems, whether it has one system or several services."""
+"""Reads a document's servers and systems, whether it has one system or several services."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple

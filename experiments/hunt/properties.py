@@ -1,4 +1,4 @@
-"""Which judges can tell that a property is broken: the names that a mutant's facts use -> checkers."""
+"""Maps the property that a mutant breaks to the checkers that can detect it."""
 
 from splitbrain.chaos.zoo import FACTS
 from splitbrain.experiments.checkers import CHECKERS
@@ -6,9 +6,9 @@ from splitbrain.experiments.hunt.trial import CRASHED
 
 
 def judges_of(system: str, mutant: str) -> frozenset[str]:
-    """The checkers that count as having caught a mutant, for they judge the property that it is known to break.
+    """The checkers that count as catching a mutant: those that check the property that it is known to break.
 
-    Some judge more than one would think: who loses an acknowledged entry is condemned by linearizability as well.
+    Some cover more than one might expect: losing an acknowledged entry also violates linearizability.
     """
     broken = FACTS[system][mutant].breaks
     judges = {name for name, row in CHECKERS.items() if broken in row.properties}

@@ -1,8 +1,8 @@
-"""A run's faults as explicit steps: when each was injected, on whom, for how long, with all that was drawn written out.
+"""Rewrites a run's faults as explicit steps, with the time, targets, length and all drawn values written out.
 
-What comes of it is a document of one run that says what happened instead of what might: `{at: 1200ms, crash: {nodes:
-[n2, n4]}, for: 300ms}`. Whoever shrinks it can take a step out without shifting any other. It is run again to see that
-it is still condemned; where that loses the bug (a swizzle draws its order behind its targets) the steps stay as drawn.
+The result is a document of one run, with steps such as `{at: 1200ms, crash: {nodes: [n2, n4]}, for: 300ms}`. The
+shrinker can remove a step without shifting any other. The document is run again to confirm that it still fails. If it
+does not (a swizzle draws its order after its targets), the steps stay as they were drawn.
 """
 
 import copy
@@ -27,7 +27,7 @@ from splitbrain.experiments.spec.document import scalar
 from splitbrain.experiments.spec.written import duration_text, units, value_text
 
 Meant: TypeAlias = list[tuple[tuple[str, ...], tuple[int, ...]]]
-"""Words, and the servers that they meant, in the order in which a fault asked."""
+"""Target words, and the servers that they resolved to, in the order in which a fault asked for them."""
 
 PLAIN = (bool, int, float, str, type(None))
 
@@ -47,7 +47,7 @@ class Witnessed(NamedTuple):
     key: str  # of its step
     targets: Meant
     injected: Injected
-    rules: tuple[LinkRule, ...]  # that it laid
+    rules: tuple[LinkRule, ...]  # the link rules that it added
 
 
 class RecordingController(Controller):
@@ -67,7 +67,7 @@ class RecordingController(Controller):
 
 
 class _Watched:
-    """Stands before a fault and sees whom its words meant."""
+    """Wraps a fault and records the servers that its target words resolve to."""
 
     def __init__(self, fault: Fault) -> None:
         self._fault = fault
@@ -82,7 +82,7 @@ class _Watched:
 
 
 class _Noting:
-    """A `Resolve` that writes down what words meant."""
+    """A `Resolve` that records its results."""
 
     def __init__(self, resolve: Resolve, targets: Meant) -> None:
         self._resolve = resolve
@@ -96,7 +96,7 @@ class _Noting:
 
 
 def resolve_document(document: Mapping[str, Any], *, violation: str) -> Resolved:
-    """The document with explicit steps, still condemned for the same property.
+    """The document with explicit steps if it still violates the same property; else a copy of the original.
 
     Raises: as `trial.try_document`.
     """
@@ -123,7 +123,7 @@ def explicit_document(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _ordered(steps: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """A name stands for a step's draws; only the first one of a name can have it."""
+    """Remove repeated step names. A name selects a step's random stream, and only the first step may keep it."""
     named: set[str] = set()
     for step in steps:
         name = step.get("name")
@@ -142,9 +142,9 @@ def _step(record: FaultRecord, seen: Witnessed, plan: Plan, topology: Topology) 
     if not seen.fault.is_momentary and healed_ns is not None and record.injected_ns < healed_ns < plan.duration_ns:
         step["for"] = duration_text(healed_ns - record.injected_ns)
     if seen.fault.takes_down:
-        step["max_affected"] = "all"  # it did happen, whoever was down already
+        step["max_affected"] = "all"  # it was injected, however many servers were down already
     if seen.injected.moves is not None:
-        step["name"] = record.step or seen.key  # what it draws on its way goes by the step's name
+        step["name"] = record.step or seen.key  # its later draws depend on the step's name
     return step
 
 
@@ -182,7 +182,7 @@ def _written(fault: Fault, targets: Meant, topology: Topology) -> dict[str, Any]
 
 
 def _named(words: tuple[str, ...], targets: Meant, topology: Topology) -> list[str]:
-    """The names of those whom the words meant, each meaning used once; the words themselves where nobody asked."""
+    """The names that target words resolved to, each record used once; the words themselves if never resolved."""
     for place, (asked, nodes) in enumerate(targets):
         if asked == words:
             del targets[place]

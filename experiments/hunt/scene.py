@@ -1,4 +1,4 @@
-"""A run as its adversaries see it, and how a step that answers to what happens is written."""
+"""A run as its adversaries see it, and helpers that build steps that react to events."""
 
 from collections.abc import Callable, Iterator
 from random import Random
@@ -16,17 +16,17 @@ Step: TypeAlias = dict[str, Any]
 Adversary: TypeAlias = "Callable[[Scene], Iterator[Step]]"
 
 LEADS, VOTES, CHANGED = "node leads", "node follows", "each MembersChanged"
-OFTEN = 40  # times at most that an adversary answers
-LEADERS_DISK = 0.7  # how often it is the new leader's that is slow, where there are leaders
+OFTEN = 40  # most times that an adversary reacts in a run
+LEADERS_DISK = 0.7  # probability that the slow disk is the new leader's, if there are leaders
 TELLING = ("teller", "teller", "teller", "leader", "not teller", "random")
-"""Whom any other fault hits: most often the server at which it happened."""
+"""Targets for `react`: most often the server that emitted the event."""
 SOON_NS = (MS // 10, MS)  # no longer than a message takes
 JUST_ELECTED_NS = (MS // 2, 8 * MS)
 AT_WORK_NS = (8 * MS, 80 * MS)
 TIMEOUT_NS = (160 * MS, 500 * MS)  # about as long as it takes to give up on a leader
 TERM_NS = (200 * MS, 800 * MS)  # ... and to have another
 RETURNS_NS = (30 * MS, 500 * MS)  # between two restarts of a server
-RESTS_NS = (MS, 700 * MS)  # before it looks for the next time
+RESTS_NS = (MS, 700 * MS)  # pause before an adversary waits for the next event
 
 
 class Scene(NamedTuple):
@@ -34,7 +34,7 @@ class Scene(NamedTuple):
 
     space: SearchSpace
     rng: Random
-    safety_ns: int  # until then something may break
+    safety_ns: int  # end of the safety phase, in which faults are injected; the calm follows
     servers: tuple[str, ...]  # their names
 
     def kinds(self, *faults: type[Fault]) -> list[Kind]:
@@ -42,23 +42,23 @@ class Scene(NamedTuple):
         return [kind for kind in self.space.safe if kind.weight and issubclass(FAULTS[kind.fault], faults)]
 
     def aimable(self, *faults: type[Fault]) -> list[Kind]:
-        """Those of them that can be aimed at anybody."""
+        """The file's faults of these classes that can be aimed at any server."""
         return [kind for kind in self.kinds(*faults) if target_of(kind) is not None]
 
     def choice(self, kinds: list[Kind]) -> Kind:
         return self.rng.choices(kinds, [kind.weight for kind in kinds])[0]
 
     def time_ns(self, least_ns: int, most_ns: int) -> int:
-        """A time whose magnitude is drawn evenly; it fits into the run."""
+        """A log-uniform random time, at most the length of the safety phase."""
         drawn_ns = min(round(log_uniform(self.rng, least_ns, most_ns)), self.safety_ns)
         return max(MS // 10, strength.rounded(drawn_ns))
 
     def until(self, taken_ns: int) -> str:
-        """How long something may begin that takes so long."""
+        """The latest time at which a step of this length may begin."""
         return duration_text(max(MS, self.safety_ns - taken_ns))
 
     def told(self) -> str:
-        """An event to answer to."""
+        """Draw an event to react to."""
         return self.rng.choice(self.space.answers)
 
     def promised(self) -> str:
@@ -71,7 +71,7 @@ class Scene(NamedTuple):
 
 
 def crowd(scene: Scene, when: str, factors: tuple[int, int] = (80, 200)) -> Iterator[Step]:
-    """Clients rush in at each such event, for as long as it may matter."""
+    """A surge of client requests after each such event, for as long as it may matter."""
     for kind in scene.kinds(Surge)[:1]:
         step = {kind.fault: {"factor": round(log_uniform(scene.rng, *factors))}}
         yield from answering(scene, when, step, SOON_NS, (10 * MS, 20 * MS), rests_ns=SOON_NS)
@@ -86,7 +86,7 @@ def answering(
     *,
     rests_ns: tuple[int, int] = RESTS_NS,
 ) -> Iterator[Step]:
-    """A step that comes after each such event, as long as it is over within the time in which something may break."""
+    """A step that is injected after each such event, provided that it ends within the safety phase."""
     wait_ns, last_ns, rest_ns = (scene.time_ns(*span) for span in (waits_ns, lasts_ns, rests_ns))
     yield {
         "when": when,
@@ -97,7 +97,7 @@ def answering(
 
 
 def lasting(step: Step, lasts_ns: int) -> Step:
-    """A step of an answer: it may find nobody, or others that are down."""
+    """The step with this length. It may match no server, and ignores how many servers are down."""
     kind = next(FAULTS[key] for key in step if key in FAULTS)
     found = {**step, "allow_empty": True}
     if kind.takes_down:
@@ -106,13 +106,13 @@ def lasting(step: Step, lasts_ns: int) -> Step:
 
 
 def target_of(kind: Kind) -> str | None:
-    """The setting that says whom a fault hits, if it can be aimed at anybody."""
+    """The key of the fault's target setting; None if the fault can't be aimed at any chosen server."""
     settings = kind.step[kind.fault] or {}
     return next((key for key in ("nodes", "isolate") if settings.get(key) in strength.ROLES), None)
 
 
 def aimed(kind: Kind, target: str | list[str]) -> Step:
-    """A kind's step, aimed at this one, or at all of these."""
+    """The kind's step, aimed at this target or these targets."""
     key = target_of(kind)
     assert key is not None, "only such kinds are aimed"
     return {**kind.step, kind.fault: {**kind.step[kind.fault], key: target}}

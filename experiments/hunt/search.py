@@ -1,7 +1,7 @@
-"""The search: documents of one seed after another, over all cores or a cluster, until one is condemned.
+"""The search: tries the documents of consecutive seeds, on all cores or a cluster, until one fails.
 
-Seeds are tried in chunks and answered for in their order, so what a hunt finds does not depend on how many workers it
-has: the first seed that is condemned is the first one of all.
+Seeds are tried in chunks and their results are processed in seed order. So the number of workers does not
+change what a hunt finds: it always reports the lowest failing seed.
 """
 
 import time
@@ -24,20 +24,20 @@ from splitbrain.experiments.spec.oddities import idle_mutant
 
 LEVELS = ("read-committed", "repeatable-read", "snapshot-isolation", "serializable", "strict-serializable")
 AT_ONCE = frozenset(("raft-safety", "linearizable", "invariants", "cursor-stability", *LEVELS))
-"""Checkers that see what is broken when it breaks; all others may want the calm, in which it comes to light."""
+"""Checkers that detect a violation when it happens. All others may need the calm phase to detect it."""
 
-DRAWN_ANEW = 20  # times at most: some mutants need a value that is seldom drawn, such as a kind of reads
+DRAWN_ANEW = 20  # most redraws; some mutants need a value that is seldom drawn, such as a kind of reads
 CHUNK = 8  # seeds that a worker tries in one go
 CLUSTER_CHUNK = 64  # the same for a Ray task
 
 
 class Attempt(msgspec.Struct, frozen=True, kw_only=True):
-    """One seed, tried."""
+    """The result of one seed."""
 
     seed: int
-    violated: dict[str, str]  # property -> what broke, in a sentence; those that the hunt is for
-    beside: dict[str, str] = {}  # other properties, if there is a mutant that is known to break certain ones
-    right_violated: tuple[str, ...] = ()  # of those, what the right code breaks too by the same document: our own bug
+    violated: dict[str, str]  # property -> reason, for the properties that the hunt looks for
+    beside: dict[str, str] = {}  # the same for other properties, if the mutant is known to break certain ones
+    right_violated: tuple[str, ...] = ()  # those of `violated` that the correct code breaks too: our own bug
     faults: int = 0
     met: tuple[str, ...] = ()  # lines of `sometimes` that it satisfied
     wall_s: float = 0.0
@@ -46,25 +46,25 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def is_found(self) -> bool:
-        """Whether the hunt is over here: a property is broken that the right code keeps."""
+        """Whether a property is violated that the correct code keeps."""
         return bool(set(self.violated) - set(self.right_violated))
 
     @property
     def accuses_the_right(self) -> bool:
-        """Whether a judge condemns code that should be right."""
+        """Whether the correct code fails, too."""
         return bool(self.right_violated)
 
 
 class HuntTarget(NamedTuple):
-    """What a hunt is after, as its workers need it."""
+    """What a hunt looks for, in the form that is sent to its workers."""
 
     swarm: Swarm
     mutant: str | None = None
-    properties: frozenset[str] | None = None  # that count; None: all
+    properties: frozenset[str] | None = None  # the checkers that count; None: all
 
     @property
     def name(self) -> str:
-        """What this hunt's files are called: by its experiment and its mutant, one of the user's own by its class."""
+        """The name for this hunt's files: the experiment's name, plus that of the mutant or of the user's class."""
         return self.swarm.name if self.mutant is None else f"{self.swarm.name}-{self.mutant.rpartition(':')[2]}"
 
 
@@ -73,12 +73,12 @@ class SeedBatch(NamedTuple):
 
     target: HuntTarget
     seeds: range
-    unseen: tuple[str, ...]  # lines of `sometimes` that nobody has seen satisfied
+    unseen: tuple[str, ...]  # lines of `sometimes` that no run has satisfied yet
     until_found: bool
 
 
 def try_seeds(batch: SeedBatch) -> list[Attempt]:
-    """Try some seeds; no more than up to the first one that is found, if one is enough."""
+    """Try a batch of seeds. With `until_found`, stop at the first failing one."""
     attempts: list[Attempt] = []
     unseen = dict.fromkeys(batch.unseen)
     with seldom_collected():
@@ -97,12 +97,12 @@ def has_calm(target: HuntTarget) -> bool:
 
 
 def drawn_for(target: HuntTarget, seed: int) -> dict[str, Any]:
-    """The document of a seed, drawn anew as long as the target's mutant would do there what the right code does."""
+    """The document of a seed, redrawn while the target's mutant would behave like the correct code in it."""
     return read_for(target, seed)[0]
 
 
 def read_for(target: HuntTarget, seed: int) -> tuple[dict[str, Any], Any]:
-    """The same, and its model: reading it takes as long as drawing it."""
+    """Like `drawn_for`, but also returns the validated model, because validating takes as long as drawing."""
     document = draw_document(target.swarm, seed, calm=has_calm(target))
     file = file_model().model_validate(document)
     if target.mutant is None:
@@ -117,7 +117,7 @@ def read_for(target: HuntTarget, seed: int) -> tuple[dict[str, Any], Any]:
 
 
 def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Attempt:
-    """Draw the document of a seed, run it, and if it is condemned run it by the right code too."""
+    """Draw the document of a seed and run it. If it fails, run it with the correct code too."""
     document, file = read_for(target, seed)
     plan = plan_of_drawn(document, file)
     if target.properties is not None:  # only these are judged
@@ -140,12 +140,12 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
 
 
 class Progress(msgspec.Struct, kw_only=True):
-    """How far a hunt is; it can go on from here."""
+    """A hunt's progress, from which it can resume."""
 
     first: int  # its first seed
     done: int = 0  # seeds tried, counted from the first without a gap
     found: list[Attempt] = []
-    accused: list[Attempt] = []  # of the right code
+    accused: list[Attempt] = []  # attempts that the correct code fails
     lost: list[Attempt] = []
     cut_off: list[int] = []  # seeds of runs that took too many steps to be judged
     seen: list[str] = []  # lines of `sometimes`
@@ -181,9 +181,9 @@ def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callabl
 
     Args:
         progress: is brought up to date with each seed, in order, also when the hunt is interrupted.
-        told: called now and then.
+        told: progress callback, called after each seed.
 
-    Raises: KeyboardInterrupt; splitbrain.cluster.fabric.FabricError if the Ray cluster can't be had.
+    Raises: KeyboardInterrupt; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
     deadline_s = None if effort.budget_s is None else time.monotonic() + effort.budget_s
     last = progress.first + effort.runs
@@ -207,7 +207,7 @@ def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callabl
 
 
 def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, None, None]:
-    """The attempts by seed, whichever worker is ready first."""
+    """The attempts in seed order, whichever worker finishes first."""
     given: dict[int, SeedBatch] = {}
     waiting: dict[int, list[Attempt]] = {}
     following = 0

@@ -1,4 +1,4 @@
-"""What a hunt's documents are drawn from: a file's variant with its kinds of faults, and how one of them is drawn."""
+"""The search space of a hunt: one variant of a file with its kinds of faults, and how a fault is drawn."""
 
 import copy
 import math
@@ -18,7 +18,7 @@ class Kind(NamedTuple):
 
 
 UNSAFE = ("force_quorum",)
-"""Steps that are wrong at most times: only an adversary takes them, which sees to it that they are right."""
+"""Steps that are unsafe at most times. Only an adversary uses them, and it chooses a safe moment."""
 
 
 class SearchSpace(NamedTuple):
@@ -34,7 +34,7 @@ class SearchSpace(NamedTuple):
     sometimes: tuple[str, ...]
     elects: bool  # whether there are leaders to aim at
     checkers: tuple[str, ...] = ()
-    answers: tuple[str, ...] = ()  # conditions that faults may answer to
+    answers: tuple[str, ...] = ()  # conditions that adversaries may react to
     own: tuple[dict[str, Any], ...] = ()  # steps with faults of the user's own, without their times
     is_bounded: bool = True  # whether faults are no stronger than the system claims to survive
     themes: tuple[tuple[str, ...], ...] = ()  # names of adversaries, if the file chooses them
@@ -46,7 +46,7 @@ class SearchSpace(NamedTuple):
 
 
 def log_uniform(rng: Random, least: float, most: float) -> float:
-    """A number whose magnitude is drawn evenly."""
+    """A random number whose logarithm is uniformly distributed."""
     return math.exp(rng.uniform(math.log(least), math.log(most)))
 
 

@@ -1,7 +1,7 @@
-"""Run a plan on real sockets in the order that the simulator found: hosts hold what comes until its turn.
+"""Run a plan on real sockets in the order that the simulator found: hosts hold each input back until its turn.
 
-See `splitbrain.cluster.steering`. What it shows is that the violation needs nothing but that order: messages go through
-sockets, records through disks, each node in a process of its own.
+See `splitbrain.cluster.steering`. This shows that the violation depends only on that order: messages go through
+sockets, records go to disks, and each node has its own process.
 """
 
 import tempfile
@@ -23,14 +23,14 @@ from splitbrain.experiments.store.recorded import seal
 
 
 class Steering(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of a steered run."""
+    """The result of a steered run."""
 
-    violated: dict[str, str]  # what the judges say of it
+    violated: dict[str, str]  # checker or expectation -> reason
     turns: int  # of the script
-    kept: int  # of them that came about, in their order
+    kept: int  # turns that happened in their order
     messages: int  # that were handed to nodes
-    alike: int  # of them with the very content that the simulator's had
-    missed: tuple[str, ...]  # turns that could not be kept, in words, the first in time first
+    alike: int  # messages with the same content as on the simulator
+    missed: tuple[str, ...]  # descriptions of the turns that could not be kept, earliest first
     failed: str = ""  # what a node's code raised on the simulator; the order is kept up to there
     hosts: int  # processes
     wall_s: float
@@ -69,16 +69,16 @@ def run_steered(
 
 
 def _steering(plan: Plan, recording: Recording, result: FabricResult, failed: str) -> Steering:
-    told = [one.event for one in recording.events if isinstance(one.event, Steered)]
-    missed = sorted(missed for one in told for missed in one.missed)
+    reports = [one.event for one in recording.events if isinstance(one.event, Steered)]
+    missed = sorted(missed for one in reports for missed in one.missed)
     return Steering(
         violated=violations(plan, recording),
-        turns=sum(one.turns for one in told),
-        kept=sum(one.kept for one in told),
-        messages=sum(one.messages for one in told),
-        alike=sum(one.alike for one in told),
+        turns=sum(one.turns for one in reports),
+        kept=sum(one.kept for one in reports),
+        messages=sum(one.messages for one in reports),
+        alike=sum(one.alike for one in reports),
         missed=tuple(f"{time_ns / 1e6:.3f} ms, {what}" for time_ns, what in missed),
         failed=failed,
-        hosts=len(told),
+        hosts=len(reports),
         wall_s=result.wall_s,
     )

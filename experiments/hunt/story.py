@@ -1,4 +1,4 @@
-"""How a run went, in the few lines that somebody who looks for its mistake would ask for."""
+"""Summarises a run in the few lines that help most to find its bug."""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -31,19 +31,19 @@ class Line(NamedTuple):
 
     @property
     def is_named(self) -> bool:
-        """Whether the reason speaks of it."""
+        """Whether the reason mentions it."""
         return self.weight == NAMED
 
     def written(self) -> str:
-        """With its time, and a mark if the reason speaks of it."""
+        """The line with its time, and a mark if the reason mentions it."""
         return f"{'>' if self.is_named else ' '}{self.time_ns / 1e6:9.1f} ms  {self.text}"
 
 
 def story_of(plan: Plan, reason: str, *, most: int = MOST) -> list[Line]:
-    """Simulate a plan and tell what led to a violation.
+    """Simulate a plan and describe the events that led to a violation.
 
     Args:
-        reason: the judge's sentence; what it speaks of (an index, a key, an operation) is told before all else.
+        reason: the checker's reason; the indices, keys and operations that it mentions have priority.
         most: lines; see `shortened`.
     """
     return shortened(everything_of(plan, reason), most)
@@ -59,20 +59,20 @@ def everything_of(plan: Plan, reason: str) -> list[Line]:
 
 
 def everything(recording: Recording, reason: str, heard: Sequence[Overheard]) -> list[Line]:
-    """Faults, what servers came to, and operations, in order of time; what happens at one moment stays in its order.
+    """Faults, server events and operations in time order. Lines of the same moment keep their order.
 
     Args:
-        heard: the run's messages, which tell who answered and who voted.
+        heard: the run's messages, which show the servers that answered and voted.
     """
-    told = (*_faults(recording), *_happened(recording, mentions(reason), heard))
-    return sorted(told, key=lambda line: line.time_ns)
+    lines = (*_faults(recording), *_happened(recording, mentions(reason), heard))
+    return sorted(lines, key=lambda line: line.time_ns)
 
 
 def shortened(lines: list[Line], most: int = MOST) -> list[Line]:
-    """What matters, up to the last thing that the reason names; where little does there is room for the rest.
+    """The important lines up to the last one that the reason names; if these are few, less important ones too.
 
-    If even that is too much, what the reason names and the faults come first, and of all others what happened last. A
-    reason that names nothing speaks of what does not happen: then it is what happened first, and how it all ended.
+    If there are still too many, named lines and faults have priority, then the latest of the others. A reason that
+    names nothing is about something that did not happen. Then the earliest lines and the final state are kept.
     """
     named_ns = [line.time_ns for line in lines if line.is_named]
     end_ns = max(named_ns or [line.time_ns for line in lines if line.kind == "end"])
@@ -110,7 +110,7 @@ def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard])
     felled = {(fault.injected_ns, node) for fault in recording.faults for node in fault.nodes}
     asked = sorted(_asked(recording, named, heard), key=lambda one: one.time_ns)
     both: Iterable[Observed | Asked] = merge(recording.events, asked, key=attrgetter("time_ns"))
-    found: dict[str, object] = {}  # by key, what was read last
+    found: dict[str, object] = {}  # key -> last value read
     end_ns: int | None = recording.duration_ns
     for one in both:
         if end_ns is not None and one.time_ns >= end_ns:
@@ -124,17 +124,17 @@ def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard])
                 weight = weight if is_news or weight == NAMED else LAST
             yield Line(one.time_ns, weight, _operation(one, recording, teller), "operation")
             continue
-        told = teller.tell(one)
-        if told is None or (isinstance(one.event, NodeStopped) and (one.time_ns, one.node) in felled):
+        described = teller.tell(one)
+        if described is None or (isinstance(one.event, NodeStopped) and (one.time_ns, one.node) in felled):
             continue
-        weight, text = told
+        weight, text = described
         yield Line(one.time_ns, NAMED if _is_retry_of_named(one, asked) else weight, text)
     if end_ns is not None:
         yield _end(recording, teller)
 
 
 def _end(recording: Recording, teller: Teller) -> Line:
-    """How the servers stood when the workload ended."""
+    """The servers' states when the workload ended."""
     servers = ", ".join(map(teller.standing, recording.topology.servers))
     return Line(recording.duration_ns, FIRST, f"at the workload's end: {servers}", "end")
 
@@ -170,7 +170,7 @@ def _asked(recording: Recording, named: Mentions, heard: Sequence[Overheard]) ->
 
 
 def _operation(asked: Asked, recording: Recording, teller: Teller) -> str:
-    """Who answered whom, and what: "n1 answers c1's read 35 (process 6, asked at 977.9 ms) of k1: nothing"."""
+    """An operation in words: "n1 answers c1's read 35 (process 6, asked at 977.9 ms) of k1: nothing"."""
     one = asked.operation
     what = f"{recording.topology.name(one.node)}'s {one.function} {asked.place} (process {one.process}"
     if one.return_ns is None:
@@ -182,7 +182,7 @@ def _operation(asked: Asked, recording: Recording, teller: Teller) -> str:
 
 
 def _subject(one: Operation) -> str:
-    """The key, what was to be put there, and what the process had seen of it."""
+    """The key, the value to write, and the values that the process had seen."""
     if one.function in ("put", "delete") and isinstance(one.value, tuple):
         new, *seen = one.value
         return f"{one.key if new is None else f'{new} to {one.key}'}, having seen {_value(tuple(seen))}"

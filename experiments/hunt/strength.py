@@ -1,4 +1,4 @@
-"""How strong a drawn fault is and whom it hits: what the file says, scaled, and often aimed elsewhere.
+"""Draws a fault's strength and targets: the file's values are scaled, and its targets are often replaced.
 
 Times and shares are scaled, whole numbers are not, and drifts only get smaller: a file's drift may be a system's limit.
 """
@@ -22,15 +22,15 @@ MOST_SHARE = 0.9
 DIRECTIONS = ("both", "both", "in", "out")
 ANYBODY = ("random", "random minority")
 ROLES = (*ANYBODY, "leader", "leader", "follower")
-"""Targets that are drawn anew among each other; all others stay."""
+"""Targets that may be replaced by one another; all other targets are kept."""
 
 FOCUSED = 0.35
 ONE_LINK = 0.4
-"""How often a fault of links touches only those with one peer, or a few."""
+"""Probability that a link fault affects only the links to one peer, or a few."""
 
 
 def aims_of(rng: Random, servers: tuple[str, ...], *, elects: bool) -> tuple[str, ...]:
-    """Whom a run's faults may hit: anybody, or often the same one or two servers, which then have all the bad luck."""
+    """The targets for a run's faults: any server, or often the same one or two servers throughout."""
     if len(servers) < 3:  # they have no minority
         return ANYBODY[:1]
     if rng.random() < FOCUSED:
@@ -42,7 +42,7 @@ def drawn(fault: str, settings: Mapping[str, Any], rng: Random, *, aims: tuple[s
     """Settings of a fault, drawn around those that the file gives.
 
     Args:
-        aims: targets that may stand in place of the file's, if that is one of such a kind.
+        aims: targets that may replace the file's target, if that is in ROLES.
     """
     found = dict(settings)
     marks = units(FAULTS[fault])
@@ -68,7 +68,7 @@ def drawn(fault: str, settings: Mapping[str, Any], rng: Random, *, aims: tuple[s
 
 
 def _another(one: str, aims: tuple[str, ...], rng: Random) -> str:
-    """Somebody at the other end of a link: not the same, as far as the words tell."""
+    """A target for the other end of a link; not the same word as `one`, unless that word means random servers."""
     return rng.choice([aim for aim in (*aims, ANYBODY[0]) if aim in ANYBODY or aim != one])
 
 

@@ -1,10 +1,11 @@
-"""Swarm testing: for each seed most knobs are drawn anew, and the whole set stands in the document that comes of it.
+"""Swarm testing: each seed draws most settings anew, and the resulting document holds all of them.
 
-Drawn are a variant and a place in the matrix, each value under `hunt: vary`, which of the file's faults there are at
-all, how many, when, on whom, how long and how strong, and what still ails a minority in the calm. A run with few kinds
-of faults reaches states that one with all of them never does (Groce and others, "Swarm testing", ISSTA 2012).
+A seed draws a variant and a place in the matrix, each value under `hunt: vary`, and which of the file's faults are
+enabled. It draws their number, times, targets, lengths and strengths, and a fault that may affect a minority in the
+calm (the last phase, without new faults). A run with few kinds of faults reaches states that one with all of them never
+does (Groce and others, "Swarm testing", ISSTA 2012).
 
-All draws come from the seed by name, so the same seed gives the same document, whoever asks.
+All draws come from named streams of the seed, so the same seed gives the same document in any process.
 """
 
 import copy
@@ -42,27 +43,27 @@ OF_THE_HUNT = ("hunt", "variants", "matrix", "repeat", "extends", "claim")
 """Keys that a document for one run does not have."""
 
 QUIET = 0.75
-"""How often nothing happens to a system that elects leaders but what adversaries do: then they get further."""
+"""Probability that a run of a system with elections has only adversaries and no noise, which lets them get further."""
 
 SELDOM = 0.25
 """How often a variant is drawn in which a quorum may be forced, compared with any other."""
 
 QUIET_ANYWAY = 0.4
-"""The same of a system that elects nobody."""
+"""QUIET for a system without elections."""
 
 ANSWERS = ("node recovers", "leader changes", "leader changes")
-"""What adversaries answer to if a file names nothing."""
+"""The events that adversaries react to if the file names none."""
 
 TIMES = ("at", "every", "random", "jitter", "count", "for")
 """Keys of a step that say when it is."""
 ONCE = "10s"
-"""How often a fault comes that the file has at one time only."""
+"""The interval assumed for a fault that the file injects only once."""
 
 LOOKED_AT = 20
 """Seeds that are drawn before an adversary is said to do nothing in a file."""
 
 OUTSIDE = 0.8
-"""How often something ails a minority in the calm; half of these begin before it."""
+"""Probability that a fault affects a minority during the calm; half of these faults begin before it."""
 
 
 class Swarm(NamedTuple):
@@ -80,22 +81,22 @@ class Swarm(NamedTuple):
 def swarm_of(path: Path, sets: Mapping[str, str] | None = None, *, mutant: str | None = None) -> Swarm:
     """Read a file for hunting. Raises InvalidFile, also for a value under `vary` that its path does not take."""
     tree = read_extended(path)
-    spec_of(tree, path, sets or {})  # all that is wrong with the file as it stands
+    spec_of(tree, path, sets or {})  # reports all errors of the file as written
     return _swarm(tree, sets or {}, mutant)
 
 
 def swarm_of_mapping(document: Mapping[str, Any], *, mutant: str | None = None) -> Swarm:
-    """The same of a mapping."""
+    """`swarm_of` for a mapping."""
     tree = tree_of(document, "<mapping>")
     spec_of(tree, Path("<mapping>"), {})
     return _swarm(tree, {}, mutant)
 
 
 def with_mutant(swarm: Swarm, mutant: str, place: Place = ("system",)) -> Swarm:
-    """The same swarm of a wrong variant. Reading the file once more would check each of its values again.
+    """The same swarm with a mutant. This avoids reading the file again, which would validate each value again.
 
     Args:
-        place: of the system or service that it takes the place of.
+        place: the path of the system or service that the mutant replaces.
     """
     bases = [replaced(space.base, place, _mutated(at(space.base, place), mutant)) for space in swarm.spaces]
     spaces = zip(swarm.spaces, bases, strict=True)
@@ -103,7 +104,7 @@ def with_mutant(swarm: Swarm, mutant: str, place: Place = ("system",)) -> Swarm:
 
 
 def _mutated(system: dict[str, Any], mutant: str) -> dict[str, Any]:
-    """A file's system with a wrong variant in its place; one of the user's own has its settings beside its name."""
+    """A file's system with the mutant added. For a user's system the key goes beside `use`."""
     if "use" in system:
         return {**system, "mutant": mutant}
     (name,) = (name for name in system if name in SYSTEMS)
@@ -111,7 +112,7 @@ def _mutated(system: dict[str, Any], mutant: str) -> dict[str, Any]:
 
 
 def judged_by(swarm: Swarm, judges: Collection[str]) -> Swarm:
-    """The variants of which one of these checkers judges, with those alone; the swarm as it is if that is none."""
+    """Keep only the variants that use one of these checkers, and only these checkers; unchanged if no variant does."""
     counting = [(space, tuple(name for name in space.checkers if name in judges)) for space in swarm.spaces]
     spaces = tuple(space._replace(checkers=checkers) for space, checkers in counting if checkers)
     return swarm._replace(spaces=spaces or swarm.spaces)
@@ -125,13 +126,13 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
         file, problems = validate(place.tree, variant_names(tree))
         if file is None:
             raise InvalidFile(problems)
-        spaces.append(_ground(place.tree, file, mutant))
+        spaces.append(_search_space(place.tree, file, mutant))
         _check_values(place.tree, spaces[-1])
         _check_themes(place.tree, spaces[-1])
     return Swarm(spaces[0].base["name"], tuple(spaces))
 
 
-def _ground(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
+def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
     base = without(tree, (*OF_THE_HUNT, "chaos")).plain()
     if base.get("expect"):
         base["expect"] = [line for line in base["expect"] if _of_one_run(line)]
@@ -171,13 +172,13 @@ def _system_of(part: Any) -> dict[str, Any]:
 
 
 def _of_one_run(line: str) -> bool:
-    """Whether an expectation speaks of any run, and not of a variant by its name or of several runs."""
-    told = expect.parse(line)
-    return not (told.of_group or told.variants)
+    """Whether an expectation applies to any single run, and not to a named variant or to several runs."""
+    parsed = expect.parse(line)
+    return not (parsed.of_group or parsed.variants)
 
 
 def _check_values(tree: Tree, space: SearchSpace) -> None:
-    """Each value that may be drawn, alone, in the place of the file's own."""
+    """Validate each value under `vary` by putting it alone into the document."""
     problems = []
     for path, values in space.vary.items():
         for place, value in enumerate(values):
@@ -202,7 +203,7 @@ def _check_themes(tree: Tree, space: SearchSpace) -> None:
 
 
 def _kinds(tree: Tree, file: Any) -> Iterator[Kind]:
-    """The file's own steps and those of its mixes, but for what the system does not claim to survive."""
+    """The file's own steps and those of its mixes, except mix steps that the system does not claim to survive."""
     chaos = _chaos(tree)
     for step in chaos.get("steps", []):
         yield from _kind(step)
@@ -236,7 +237,7 @@ def _kind(step: dict[str, Any]) -> Iterator[Kind]:
     between = step.get("random", {}).get("between") or step.get("every")
     heal = step.get("random", {}).get("heal") or step.get("for")
     if between is None and heal is not None and duration_ns(step.get("at", "0s")):
-        between = ONCE  # a fault of its own time, not one that is there from the beginning
+        between = ONCE  # a one-time fault, not one that is active from the start
     weight = 1e9 / duration_ns(between) if between else 0.0
     yield Kind(what, fault, weight, None if heal is None else duration_ns(heal))
 
@@ -248,7 +249,7 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     """The document of a seed.
 
     Args:
-        calm: whether it goes on when nothing new breaks; where nobody judges that, it is as long as something may.
+        calm: whether the run includes the calm phase; if not, it ends with the safety phase.
     """
     rng = stream(seed, "hunt", "ground")  # a name that keeps the draws of earlier versions
     shares = [SELDOM if space.safe != space.kinds else 1.0 for space in swarm.spaces]
@@ -274,7 +275,7 @@ def _varied(space: SearchSpace, seed: int) -> dict[str, Any]:
 
 
 def draw_chaos(space: SearchSpace, seed: int, *, servers: tuple[str, ...]) -> Iterator[dict[str, Any]]:
-    """Faults at drawn times, or adversaries; then what ails in the calm."""
+    """Faults at random times, or adversaries; then the fault that lasts through the calm."""
     safety_ns = space.duration_ns - space.calm_ns
     rng = stream(seed, "hunt", "faults")
     is_quiet = rng.random() < (QUIET if space.elects else QUIET_ANYWAY)

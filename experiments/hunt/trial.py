@@ -1,7 +1,7 @@
 """A trial: one document run by one seed on the simulator, in this process and in memory, and judged.
 
-It is the same run as `splitbrain run` makes of the document, with the same digest. What a hunt does not need is left
-out: no folder, no Parquet, and of the metrics only those that an expectation speaks of.
+It is the same run as `splitbrain run` makes of the document, with the same digest. It writes no folder and no
+Parquet files, and computes only the metrics that an expectation names.
 """
 
 import time
@@ -34,7 +34,7 @@ from splitbrain.experiments.spec.models import file_model
 
 DOCUMENT = "<document>"
 CRASHED = "no handler fails"
-"""What a run breaks in which a node's code ended with an exception."""
+"""The violation reported when a node's code raises an exception."""
 
 
 MOST_BULKS = 800
@@ -42,15 +42,15 @@ MOST_BULKS = 800
 
 
 class CutOff(Exception):
-    """A run takes far more steps than a hunt has time for. It is not judged: half a run says nothing."""
+    """A run takes far more steps than a hunt has time for. It is not checked, because a partial run proves nothing."""
 
 
 class SeveralRuns(ValueError):
-    """The document stands for more than one run: it has variants, a matrix, repeats or several seeds."""
+    """The document describes more than one run: it has variants, a matrix, repeats or several seeds."""
 
 
 class Trial(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of one run."""
+    """The result of one run."""
 
     violated: frozenset[str]  # checkers that found it invalid, and lines of `expect:` that don't hold
     reasons: dict[str, str]  # for each of them what broke, in a sentence
@@ -59,10 +59,10 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
     faults: int  # injected
     messages: int  # delivered
     operations: int  # invoked
-    entries: int = 0  # of the heap: messages, timers, ends of syncs, ... ; what the run cost
-    met: tuple[str, ...] = ()  # of the lines that should hold sometimes, those that do
+    entries: int = 0  # heap entries (messages, timers, ends of syncs, ...): the cost of the run
+    met: tuple[str, ...] = ()  # the lines of `sometimes` that hold
     error: str | None = None  # the traceback, if some code failed
-    is_cut_off: bool = False  # it took too many steps, so that nobody judged it
+    is_cut_off: bool = False  # it took too many steps and was not checked
 
 
 class Ran(msgspec.Struct, frozen=True, kw_only=True):
@@ -94,7 +94,7 @@ def try_document(document: Mapping[str, Any], seed: int | None = None, *, with_d
 
 
 def plan_of(document: Mapping[str, Any], seed: int | None = None) -> Plan:
-    """The plan of a document that stands for one run. Raises as `try_document`."""
+    """The plan of a document of one run. Raises as `try_document`."""
     spec = spec_of(tree_of(document, DOCUMENT), Path(DOCUMENT), {})
     plans = unfold(spec, fabric="sim")
     if len(plans) != 1:
@@ -103,7 +103,7 @@ def plan_of(document: Mapping[str, Any], seed: int | None = None) -> Plan:
 
 
 def plan_of_drawn(document: Mapping[str, Any], file: Any = None) -> Plan:
-    """The same of a document that a swarm drew: what it is made of was checked when the file was read.
+    """`plan_of` for a document that a swarm drew. It skips the checks that were made when the file was read.
 
     Args:
         file: the document's model, if it was made before.
@@ -121,8 +121,8 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
     Args:
         sometimes: lines such as an expectation's; those that hold of this run are its `met`.
 
-    A node's code that fails ends the run there. It is a violation of `CRASHED`, beside what the judges say of the run
-    so far: a broken promise is often what makes code fail a little later.
+    An exception in a node's code ends the run and counts as a violation of `CRASHED`. The run so far is checked too,
+    because a violation often makes code fail a little later.
     """
     began_s = time.perf_counter()
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=with_digest)
@@ -146,7 +146,7 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
 
 
 class _NoDigest(Digest):
-    """Takes nothing in."""
+    """A digest that discards its input."""
 
     def add_events(self, encoded: bytes) -> None:
         """See `Digest.add_events`."""
@@ -159,7 +159,7 @@ class _NoDigest(Digest):
 def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = True) -> Ran:
     """Simulate a plan without leaving a trace on disk.
 
-    Raises: KeyboardInterrupt, when the simulator has come to rest.
+    Raises: KeyboardInterrupt, after the simulator has stopped.
     """
     journal = Journal(None, host="sim", origin_ns=0, record=plan.record)
     loop = loop_of(runner.setup_of(plan, name="trial"), journal, controller, watched=False)
@@ -208,7 +208,7 @@ def _limit(loop: SimLoop) -> None:
 
 
 def violations(plan: Plan, recording: Recording) -> dict[str, str]:
-    """What a run breaks: checker, or line of `expect:` -> a sentence. Unknown is no violation."""
+    """A run's violations: checker or line of `expect:` -> reason. An unknown verdict is not a violation."""
     named = named_checkers(plan)
     verdicts = verdicts_of(dict.fromkeys((*plan.check, *named)), recording)
     found = {name: verdict.reason for name, verdict in verdicts.items() if verdict.valid is False and name not in named}

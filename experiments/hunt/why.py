@@ -1,4 +1,4 @@
-"""Why a run went as it did: the same seed again without each fault, one at a time, told by what is different then.
+"""Finds the cause of a result: reruns the same seed without each fault in turn, and reports the differences.
 
 A block of the schedule is left out as a whole, and then each of its members by itself.
 
@@ -16,7 +16,7 @@ from splitbrain.experiments.report.words import figure
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.store.summary import Summary
 
-TOLD = {  # metric -> (which way is worse, by how much at least to be told: a difference, a factor)
+TOLD = {  # metric -> (sign of worse, smallest difference to report, smallest factor to report)
     "availability": (-1, 0.005, 1.0),
     "longest_outage_ms": (1, 50.0, 1.2),
     "recovery_max_ms": (1, 50.0, 1.2),
@@ -36,18 +36,18 @@ class Removed(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Why(msgspec.Struct, frozen=True, kw_only=True):
-    """Which fault caused what."""
+    """The effects of each fault."""
 
     failed: list[str]  # the checks and expectations that the run failed
     faults: list[Removed]
     without_any: list[str]  # those that fail without any fault at all
-    unexplained: list[str]  # those that no single fault's absence cures, and the absence of all does
+    unexplained: list[str]  # failures that remain without any single fault, but not without all faults
 
 
 def why(plan: Plan, watch: Callable[[str], None]) -> Why:
     """Run a plan on the simulator: as it is, without each step of its schedule, and without all.
 
-    Raises: KeyboardInterrupt; a run that was interrupted tells nothing beside the others.
+    Raises: KeyboardInterrupt; an interrupted run can't be compared with the others.
     """
     plan = msgspec.structs.replace(plan, fabric="sim")
     with tempfile.TemporaryDirectory(prefix="splitbrain-why-") as folder:
@@ -81,7 +81,7 @@ def why(plan: Plan, watch: Callable[[str], None]) -> Why:
 def steps_within(steps: Sequence[Step], above: tuple[int, ...] = ()) -> Iterator[tuple[tuple[int, ...], Step]]:
     """Each step with its place, a block ahead of its members; waits are left out, for they break nothing.
 
-    A place is that in the schedule, then that in the block, and so on down. A block of one is its member.
+    A place is the index in the schedule, then in the block, and so on. A block's only member is not listed separately.
     """
     for at, step in enumerate(steps):
         members = step.sequence or step.together
@@ -92,7 +92,7 @@ def steps_within(steps: Sequence[Step], above: tuple[int, ...] = ()) -> Iterator
 
 
 def without(steps: tuple[Step, ...], path: tuple[int, ...]) -> tuple[Step, ...]:
-    """The steps but the one at this place. In a sequence its time is waited, so that what follows comes when it did."""
+    """The steps without the one at this place. In a sequence a wait replaces it, so later steps keep their times."""
     at, below = path[0], path[1:]
     step = steps[at]
     kept: tuple[Step, ...] = ()
@@ -110,7 +110,7 @@ def without(steps: tuple[Step, ...], path: tuple[int, ...]) -> tuple[Step, ...]:
 
 
 def name_of(step: Step, *path: int) -> str:
-    """How a step is called: by its label, else by its fault and its place in the schedule, such as 2 or 2.1."""
+    """A step's name: its label, or else its fault and its place in the schedule, such as 2 or 2.1."""
     return step.label or f"{step.name} (step {'.'.join(str(at + 1) for at in path)})"
 
 

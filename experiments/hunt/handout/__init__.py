@@ -1,6 +1,9 @@
-"""A failing run as a folder for whoever is to find the mistake, and the answer beside it for whoever knows it.
+"""Turns a failing run into an exercise (a "mystery"): a folder for students, and an answer file for the teacher.
 
-sealed     the wrong code, in a form that nobody reads by accident      suspects  what may be wrong
-own_files  the user's own files that an experiment needs                hints     what helps, one at a time
-sheet      what the folder says                                         folder    writing and reading it
+Read `folder.py` first: it writes and reads the folder.
+
+evidence  finds the failing run                 mistake    describes its mutant
+suspects  the answers to choose from            hints      hints, from weak to strong
+sealed    hides the mutant's source             own_files  collects the user's files that the experiment needs
+sheet     the folder's README and its facts     answer     the answer file
 """

@@ -1,4 +1,4 @@
-"""What whoever hands a mystery out keeps: the mistake, its code, and the hints."""
+"""The teacher's answer file: the mistake, its code, and the hints."""
 
 import textwrap
 from pathlib import Path
@@ -14,7 +14,7 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
 
     answers: list[str]  # any of them is right
     mutant: str
-    breaks: str  # the property; "" of a class of the user's own
+    breaks: str  # the property; "" for a class of the user's own
     what: str  # the mutant in a sentence
     hints: list[str]
     code: str
@@ -29,13 +29,13 @@ def place_of_answer(folder: Path) -> Path:
 def text_of(answer: Answer) -> str:
     """The answer as YAML, its code as it was written."""
     facts = {key: value for key, value in msgspec.to_builtins(answer).items() if key != "code"}
-    told = yaml.safe_dump(facts, sort_keys=False, width=110, allow_unicode=True)
-    return f"{told}code: |\n{textwrap.indent(answer.code.rstrip(), '  ')}\n"
+    head = yaml.safe_dump(facts, sort_keys=False, width=110, allow_unicode=True)
+    return f"{head}code: |\n{textwrap.indent(answer.code.rstrip(), '  ')}\n"
 
 
 def read_answer(folder: Path) -> Answer:
     """The answer beside a mystery's folder. Raises BadRequest if it is not there."""
     path = place_of_answer(folder)
     if not path.is_file():
-        raise BadRequest(f"the answer is not here: {path} is with whoever made this mystery")
+        raise BadRequest(f"the answer is not here: {path} is kept by the author of this mystery")
     return msgspec.convert(yaml.safe_load(path.read_text("utf-8")), Answer)

@@ -1,4 +1,4 @@
-"""The failing run that a mystery is made of: a counterexample that was found, or one that is hunted for now."""
+"""Gets the failing run for a mystery, from an existing counterexample or from a new hunt."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -33,7 +33,7 @@ def failing_run_of(file: Path | None, mutant: str | None, store: Path, told: Cal
 
 
 def _found(file: Path, mutant: str, store: Path, told: Callable[[str], None]) -> Path:
-    """A counterexample that a hunt finds."""
+    """Hunt the mutant, and return the path of the counterexample."""
 
     def now_and_then(progress: Progress) -> None:
         if progress.done % 50 == 0:
@@ -51,7 +51,7 @@ def _found(file: Path, mutant: str, store: Path, told: Callable[[str], None]) ->
 
 
 def _experiment_for(mutant: str) -> Path:
-    """The experiment that serves all mutants of a system. Raises BadRequest if the mutant is of none such."""
+    """The hunt experiment of the mutant's system. Raises BadRequest if there is none."""
     try:
         kind = load_class(mutant) if is_own(mutant) else None
     except NoSuchClass as error:

@@ -21,11 +21,11 @@ from splitbrain.experiments.spec.systems import short_name
 
 FACTS, README = "mystery.json", "README.md"
 LINES = 30  # of the story
-LEFT_OUT = ("description", "name")  # of the experiment: texts that may tell what is wrong
+LEFT_OUT = ("description", "name")  # keys of the experiment that could reveal the answer
 
 
 def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
-    """Write a failing run into a new folder, and what is wrong in it beside that.
+    """Write a failing run into a new folder, and the answer into a file beside it.
 
     Args:
         document: an experiment of one run that fails.
@@ -49,13 +49,13 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
 
 
 def refuse_taken(folder: Path) -> None:
-    """Raises BadRequest if there is something in the place of a new folder."""
+    """Raises BadRequest if the folder's path exists already."""
     if folder.exists():
         raise BadRequest(f"{folder} is there already; name another folder, or delete it")
 
 
 def _one_run(document: Document) -> tuple[Document, Trial]:
-    """A failing run with its seed and a list of faults, and what comes of it. Raises BadRequest if it does not fail."""
+    """The document with a fixed seed and a list of faults, and its trial. Raises BadRequest if it does not fail."""
     try:
         document = {**document, "seed": plan_of(document).seed}
     except SeveralRuns as error:
@@ -128,5 +128,5 @@ def _files(document: Document, trial: Trial, mistake: Mistake | None) -> dict[st
 
 
 def written_by() -> str:
-    """This splitbrain, by which the digest is the same."""
+    """The name and version of this splitbrain; the digest is valid for that version."""
     return f"splitbrain {counterexample.own_version()}"

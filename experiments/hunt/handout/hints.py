@@ -1,4 +1,4 @@
-"""What helps to find a mistake, from what everybody may know to what is almost the answer."""
+"""Hints for finding a mistake, from the most general to almost the answer."""
 
 from collections.abc import Iterator
 
@@ -16,8 +16,8 @@ def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[s
     """Hints, each of more help than the one before it.
 
     Args:
-        document: the failing run; runs like it show what it takes.
-        trial: what came of it.
+        document: the failing run; variations of it are run to see which faults it needs.
+        trial: its result.
     """
     violation = min(trial.violated)
     for term in glossary.find(violation):

@@ -1,4 +1,4 @@
-"""What is wrong in a failing run, as whoever hands it out knows it."""
+"""The mistake in a failing run, as the teacher knows it."""
 
 import inspect
 from pathlib import Path
@@ -24,12 +24,12 @@ class Mistake(NamedTuple):
     what: str  # its docstring's first sentence
     breaks: str  # the property, if it is known
     source: str  # its code
-    sealed: str  # the same, and what it needs, for whoever must not read it
+    sealed: str  # a module that runs the mutant and hides its source
     suspects: Suspects
     file: Path | None  # the user's own; None: it is one of the zoo's
 
     def answer(self, hints: list[str]) -> Answer:
-        """What whoever hands the run out keeps."""
+        """The answer that the teacher keeps."""
         return Answer(
             answers=list(self.suspects.guilty),
             mutant=self.name,
@@ -41,10 +41,10 @@ class Mistake(NamedTuple):
 
 
 def mistake_in(document: Document, *, count: int) -> Mistake | None:
-    """The mistake of a document that names a mutant; None if it names none: then nobody knows.
+    """The mistake of a document that names a mutant; None if it names none.
 
     Args:
-        count: of suspects.
+        count: the number of suspects.
     """
     if (place := place_of_mutant(document)) is None:
         return None

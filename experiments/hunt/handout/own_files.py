@@ -1,4 +1,4 @@
-"""Files of the user's own that an experiment needs, and the same experiment with them beside it."""
+"""Collects the user's files that an experiment needs, and rewrites the experiment to find them in its own folder."""
 
 import ast
 from collections.abc import Iterator
@@ -10,7 +10,7 @@ from splitbrain.experiments.hunt.shrink.paths import Document, leaves, replaced
 
 
 class Packed(NamedTuple):
-    """An experiment that works wherever its files lie beside it."""
+    """An experiment that works in any folder that also holds its files."""
 
     document: Document
     files: dict[str, Path]  # name beside it -> where the file is now
@@ -39,7 +39,7 @@ def _path_part(value: str) -> str:
 
 
 def _file_in(value: str) -> Path | None:
-    """The file that a value names; a bare word is none, whatever lies in the current folder."""
+    """The file that a value names, or None. A bare word never counts, even if a file of that name exists."""
     text = _path_part(value)
     if text == value and not Path(value).is_absolute():
         return None

@@ -1,6 +1,6 @@
 """Code that runs and that nobody reads by accident.
 
-It hides a mistake from those who want to find it by what it does. Whoever wants to cheat can unpack it.
+It hides the mistake from students, who should find it from the behaviour. It does not prevent cheating.
 """
 
 import base64
@@ -26,13 +26,13 @@ WIDTH = 110
 
 
 def sealed(text: str, name: str) -> str:
-    """A module's text that holds another one's, and calls its class of this name `Server`."""
+    """The source of a module that holds `text` compressed, and exports its class `name` as `Server`."""
     whole = f'{text}\n\nclass {CLASS}({name}):\n    """A server."""\n'
     code = base64.b64encode(zlib.compress(whole.encode())).decode()
     return MODULE.format(code="\n".join(textwrap.wrap(code, WIDTH)))
 
 
 def sealed_mutant(system: str, mutant: str) -> str:
-    """The same of one of the zoo's mutants."""
+    """`sealed` for one of the zoo's mutants."""
     text = f"from splitbrain.chaos.zoo import MUTANTS\n\nwrong = MUTANTS[{system!r}][{mutant!r}]\n"
     return sealed(text, "wrong")

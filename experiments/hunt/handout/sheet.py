@@ -1,4 +1,4 @@
-"""What is handed out of a failing run: the evidence, whom to suspect, and how to look closer."""
+"""The exercise sheet of a failing run: the evidence, the suspects, and commands to look closer."""
 
 import base64
 import hashlib
@@ -15,12 +15,12 @@ class Sheet(msgspec.Struct, frozen=True, kw_only=True):
     """The evidence of a mistake, without the mistake."""
 
     system: str
-    violation: str  # the judge's name
+    violation: str  # the checker's name
     reason: str
     story: list[str]
-    last_ms: float  # when the last thing happened that the story tells
-    suspects: dict[str, str] = {}  # name -> in a sentence; none if nobody knows what is wrong
-    hints: list[str] = []  # folded
+    last_ms: float  # time of the story's last line
+    suspects: dict[str, str] = {}  # name -> description; empty if the mistake is unknown
+    hints: list[str] = []  # encoded by `fold`
     answers: list[str] = []  # fingerprints of the right ones
     written_by: str
 
@@ -34,17 +34,17 @@ class Sheet(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def fold(text: str) -> str:
-    """A text that nobody reads by accident."""
+    """Encode a text so that nobody reads it by accident."""
     return base64.b64encode(zlib.compress(text.encode())).decode()
 
 
 def unfold(text: str) -> str:
-    """What `fold` was given."""
+    """The inverse of `fold`."""
     return zlib.decompress(base64.b64decode(text)).decode()
 
 
 def fingerprint(answer: str) -> str:
-    """What a sheet keeps of an answer, to know it again."""
+    """The hash of an answer, by which a sheet recognises it."""
     return hashlib.sha256(f"answer: {answer}".encode()).hexdigest()
 
 
@@ -69,7 +69,7 @@ def _lines(sheet: Sheet) -> Iterator[str]:
     if sheet.suspects:
         yield "One of these is the mistake:"
         yield ""
-        yield from (f"- `{name}`: {told}" if told else f"- `{name}`" for name, told in sheet.suspects.items())
+        yield from (f"- `{name}`: {about}" if about else f"- `{name}`" for name, about in sheet.suspects.items())
         yield ""
     yield f"To look closer, in this folder, with {sheet.written_by}:"
     yield ""

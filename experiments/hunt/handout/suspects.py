@@ -1,7 +1,7 @@
-"""What may be wrong: the mistake among others like it, so that the evidence has to decide.
+"""The suspects: the real mistake among similar ones, so that only the evidence can decide.
 
-One of the zoo's mutants stands among others that break the same kind of promise. A class of the user's own has no
-company; there the question is which method of the right code it replaces.
+A mutant of the zoo is listed with others that break the same kind of property. For a class of the user's own, the
+question is which method of the correct code it overrides.
 """
 
 import inspect
@@ -17,14 +17,14 @@ from splitbrain.experiments.hunt.properties import judges_of
 
 
 class Suspects(NamedTuple):
-    """Name -> what it would be, in a sentence; and which of them it is."""
+    """The suspects (name -> one-sentence description), and which of them are guilty."""
 
     named: dict[str, str]
     guilty: tuple[str, ...]  # any of them is a right answer
 
 
 def mutants_like(system: str, mutant: str, *, count: int, seed: int) -> Suspects:
-    """A mutant of the zoo and others, first of all such as the same judges condemn."""
+    """A mutant of the zoo and other mutants, preferably those that the same checkers catch."""
     judges = judges_of(system, mutant)
     others = [name for name in FACTS[system] if name != mutant]
     stream(seed, "suspects").shuffle(others)
@@ -34,12 +34,12 @@ def mutants_like(system: str, mutant: str, *, count: int, seed: int) -> Suspects
 
 
 def _mistake(kind: type) -> str:
-    """What a mutant does, without what comes of it: that stands behind a colon or in brackets."""
+    """The first sentence of a mutant's docstring, without the consequence that follows a colon or is in brackets."""
     return re.split(r": | \(", sentence(kind.__doc__ or ""))[0].rstrip(".") + "."
 
 
 def methods_like(wrong: type[Actor], right: type[Actor], *, count: int, seed: int) -> Suspects:
-    """The methods that a wrong class replaces, and others of the right one's own."""
+    """The methods that the wrong class overrides, and other methods of the correct class."""
     ours, known = _methods(right), {written_at(kind) for kind in right.__mro__}
     replaced = {name for kind in wrong.__mro__ if written_at(kind) not in known for name in vars(kind)}
     guilty = tuple(name for name in ours if name in replaced)
@@ -50,7 +50,7 @@ def methods_like(wrong: type[Actor], right: type[Actor], *, count: int, seed: in
 
 
 def _methods(kind: type[Actor]) -> dict[str, str]:
-    """Method -> its first sentence, of a class and those that it is made of, but for what every service has."""
+    """Method -> first sentence of its docstring, for a class and its bases, except `Service` and its bases."""
     made_of = [one for one in kind.__mro__ if one not in Service.__mro__]
     found: dict[str, str] = {}
     for one in reversed(made_of):

@@ -1,8 +1,11 @@
 """Make a failing experiment small: the fewest faults, nodes, clients and settings, and the roundest numbers.
 
-ddmin      the fewest items of a list                     condemned  whether a document still fails alike
-numbers    simpler numbers in the place of one            best       the smallest document so far
-schedule   simpler schedules                              passes     what is tried, in which order
+Read `shrinking.py` first: it is the main loop.
+
+passes    the reductions, in their order        condemned  tests whether a document still fails in the same way
+ddmin     delta debugging of a list             best       the smallest failing document so far
+numbers   simpler values for a number           schedule   simpler fault schedules
+paths     reads and replaces values by path
 """
 
 from splitbrain.experiments.hunt.shrink.shrinking import NotCondemned, Progress, Shrunk, shrink

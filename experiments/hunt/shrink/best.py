@@ -9,10 +9,10 @@ FIRST_SEED = 1
 
 
 class Best:
-    """A document that shows the violation. Whoever has a smaller one offers it.
+    """The smallest document so far that shows the violation. The passes offer it smaller candidates.
 
-    A change shifts messages and elections, and may take away by chance what the violation needs: so one is tried with
-    a few more seeds besides its own. The seed is a part of the document, and small ones are as good as any.
+    A change shifts messages and elections, and may remove the violation by chance. So each candidate is tried with a
+    few more seeds besides its own. The seed is a part of the document, and small seeds are as good as any.
     """
 
     def __init__(self, document: Document, shows: Condemned) -> None:

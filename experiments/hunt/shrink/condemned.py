@@ -1,4 +1,4 @@
-"""What a smaller document must still do: violate the same property, where the right code, if there is one, passes."""
+"""The test for a smaller document: it must violate the same property, and the correct code, if any, must pass it."""
 
 from collections.abc import Callable
 from typing import Any, Protocol
@@ -10,12 +10,15 @@ from splitbrain.experiments.spec import InvalidFile
 
 RAFT_SAFETY = "raft-safety"
 LIKE: dict[str, tuple[str, ...]] = {RAFT_SAFETY: PROPERTIES}
-"""Checkers of several properties -> these, as their reasons name them."""
+"""Checker of several properties -> the names of these properties in its reasons."""
 
 
 GROWS_AT_MOST = 3
-"""How many times the entries of the found run a simpler one may take: a fault that is left out lets more through, but a
-rush of clients that lasts to the end, since that is shorter to write, would make all further runs slow."""
+"""Limit on a candidate's heap entries, as a multiple of the found run's.
+
+Removing a fault lets more traffic through. But a surge that lasts to the end, which is shorter to write, would make all
+further runs slow.
+"""
 
 
 class TryDocument(Protocol):
@@ -25,13 +28,13 @@ class TryDocument(Protocol):
 
 
 class OutOfBudget(Exception):
-    """No run is left."""
+    """The budget of runs is used up."""
 
 
 def properties(trial: Trial, violation: str) -> tuple[str, ...]:
-    """What exactly of a violation a run shows: of Raft's safety which property, of a failed handler which error.
+    """The exact kind of a violation: the broken properties for Raft's safety, or the error type for a failed handler.
 
-    Where a checker judges one property alone there is nothing more exact to say, and this is ().
+    Returns () for a checker of a single property.
     """
     reason = trial.reasons.get(violation, "")
     if violation == CRASHED:
@@ -58,7 +61,7 @@ def right_twin(document: Document) -> Document | None:
 
 
 class Condemned:
-    """Whether documents still show a violation. Counts the runs that this takes, and asks nothing twice."""
+    """Tests whether documents still show a violation. Counts the runs, and caches the results."""
 
     def __init__(
         self,
@@ -75,7 +78,7 @@ class Condemned:
         self._violation = violation
         self._like = like
         self._most_entries = GROWS_AT_MOST * entries
-        self._may_fail = may_fail  # a node's code, beside: a broken promise is often what makes code fail later on
+        self._may_fail = may_fail  # a node may raise as well: a violation often makes code fail later
         self._budget_runs = budget_runs
         self._try = try_document
         self._watch = watch
@@ -112,7 +115,7 @@ class Condemned:
         return not self._like or bool(set(self._like) & set(properties(trial, self._violation)))
 
     def _run(self, document: Document) -> Trial | None:
-        """One run; None if the document stands for none."""
+        """Run a document; None if it is invalid or describes several runs."""
         if self.left <= 0:
             raise OutOfBudget
         try:
@@ -125,5 +128,5 @@ class Condemned:
 
 
 def has_mutant(document: Any) -> bool:
-    """Whether there is a right code to hold the document's against."""
+    """Whether the document names a mutant, so that there is correct code to compare with."""
     return right_twin(document) is not None

@@ -14,9 +14,9 @@ def fewest(items: Sequence[T], holds: Callable[[list[T]], bool]) -> list[T]:
     """Leave out blocks of a half of the items, then of a quarter, ... then single ones, as long as `holds` allows.
 
     Args:
-        holds: is asked about a part of the items, in their order; must be true of all of them.
+        holds: is called with a subsequence of the items; must be true for the whole list.
 
-    Returns: items none of which can be left out by itself, if `holds` gives one answer to one question.
+    Returns: a list from which no single item can be removed, provided that `holds` is deterministic.
     """
     kept = list(items)
     size = max(1, len(kept) // 2)

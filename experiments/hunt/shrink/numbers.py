@@ -1,4 +1,4 @@
-"""Numbers with their units as a file writes them, and the smaller and rounder ones that could stand in their place."""
+"""Numbers with units as a file writes them, and smaller or rounder replacements for them."""
 
 import math
 import re
@@ -17,7 +17,7 @@ MS = 1_000_000
 
 
 class Quantity(NamedTuple):
-    """A number and its unit; a time in ns and without one."""
+    """A number and its unit. Times are in ns and have the unit ""."""
 
     number: Fraction
     unit: str
@@ -33,12 +33,12 @@ class Quantity(NamedTuple):
 
     @property
     def least(self) -> int:
-        """Nothing smaller is simpler, but nothing."""
+        """The smallest value to try, apart from zero."""
         return MS if self.is_time else 1
 
     @property
     def cost(self) -> tuple[bool, int, Fraction]:
-        """How hard it is to read: parts of a millisecond most, then by its digits, then by its size."""
+        """Sort key for how hard it is to read: fractions of a millisecond first, then digits, then size."""
         fine = self.is_time and self.number % MS != 0
         return fine, digits(self.number), abs(self.number)
 
@@ -57,10 +57,10 @@ def quantity(value: object) -> Quantity | None:
 
 
 def simpler(value: object, *, zero: bool = False) -> Iterator[str | int | float]:
-    """What could stand in place of a number or a range of times: first much smaller ones, then rounder ones near it.
+    """Replacements for a number or a range of times: first much smaller ones, then rounder ones near it.
 
     Args:
-        zero: whether nothing at all may stand there.
+        zero: whether to offer zero.
     """
     if isinstance(value, str) and ".." in value:
         yield from _simpler_ranges(*value.split("..", 1))

@@ -18,17 +18,17 @@ from splitbrain.experiments.spec.quantities import duration_ns
 
 MS = 1_000_000
 NEEDED = ("name", "seed", "duration", "cluster", "system", "services", "workload", "chaos", "check", "expect")
-"""What is no setting of the file as a whole, or is made smaller by a pass of its own."""
+"""Keys that `drop_ornaments` keeps: they are required, or have a pass of their own."""
 FEW: dict[str, tuple[int | str, ...]] = {
     "clients": (1, 2, 3, 4, 5),
     "keys": (1, 2, 3),
     "rate": ("5/s", "10/s", "20/s", "50/s", "100/s", "200/s"),
 }
-"""How much of a workload is tried, the least first; without a rate there is no end to its operations."""
+"""Workload sizes to try, smallest first. Without a rate, a workload's operations are unlimited."""
 
 
 def drop_ornaments(best: Best) -> None:
-    """Leave out what says or asks more than the violation needs: descriptions, other checks, other expectations."""
+    """Remove keys that the violation does not need: descriptions, other checks, other expectations."""
     for key in [key for key in best.document if key not in NEEDED]:
         best.offer(without(best.document, (key,)))
     for key in ("expect", "check"):
@@ -125,9 +125,9 @@ def few_operations(best: Best) -> None:
 
 
 def simpler_numbers(best: Best) -> None:
-    """Halve and round each number of the file, as long as that does.
+    """Halve and round each number of the file, as long as the violation remains.
 
-    A client's patience stays: whoever waits for nothing is answered by nobody, and any liveness is lost.
+    Client timeouts are kept: with a tiny timeout no request is answered, which would violate liveness trivially.
     """
     for path, _ in list(leaves(best.document)):
         if path[0] in ("name", "seed", "check", "expect") or (path[0], path[-1]) == ("workload", "timeout"):
@@ -166,17 +166,17 @@ PASSES: dict[str, Callable[[Best], None]] = {
     "seed": small_seed,
 }
 COARSE = ("ornaments", "kinds of faults", "length", "steps")
-"""What takes whole faults away."""
+"""The passes that remove whole faults."""
 
 
 def _while_any(best: Best, parts: Callable[[Document], Iterator[Any]], path: Path) -> None:
-    """Offer what could stand at a path, again and again, until nothing of it is taken."""
+    """Offer replacements for the value at a path until none is accepted."""
     while best.offer_any(replaced(best.document, path, part) for part in parts(best.document)):
         pass
 
 
 def _drop_keys(best: Best, path: Path, *, kept: tuple[str, ...]) -> None:
-    """Leave out the keys of a mapping as far as the violation allows; those without a default stay by themselves."""
+    """Remove keys of a mapping as far as the violation allows. Required keys stay, since removing them is invalid."""
     settings = at(best.document, path)
     if not isinstance(settings, dict):
         return
@@ -207,7 +207,7 @@ def _even(names: list[str]) -> dict[str, str]:
 
 
 def _workload_paths(document: Document) -> list[Path]:
-    """Where the settings of workloads stand."""
+    """The paths of the workloads' settings."""
     workload = document.get("workload")
     if isinstance(workload, dict):
         return [("workload", name) for name in workload if name != "service"]

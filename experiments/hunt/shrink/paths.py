@@ -1,4 +1,4 @@
-"""Documents as plain values: what stands at a path, and the same document with something else there."""
+"""Documents as plain values: read, replace or remove the value at a path."""
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
@@ -19,7 +19,7 @@ def plain(value: Any) -> Any:
 
 
 def at(document: Any, path: Path, default: Any = None) -> Any:
-    """What stands at a path; the default if it leads nowhere."""
+    """The value at a path; the default if there is none."""
     for part in path:
         there = isinstance(document, dict) and part in document
         if not there and not (isinstance(document, list) and isinstance(part, int) and part < len(document)):
@@ -29,7 +29,7 @@ def at(document: Any, path: Path, default: Any = None) -> Any:
 
 
 def replaced(document: Any, path: Path, value: Any) -> Any:
-    """The same document with a value at a path; what is not on the way is shared."""
+    """A copy of the document with a new value at a path. Parts outside the path are shared."""
     if not path:
         return value
     if isinstance(document, list):
@@ -42,7 +42,7 @@ def replaced(document: Any, path: Path, value: Any) -> Any:
 
 
 def without(document: Any, path: Path) -> Any:
-    """The same document without what stands at a path."""
+    """A copy of the document without the value at a path."""
     holder = at(document, path[:-1])
     if isinstance(holder, list):
         rest: Any = [item for place, item in enumerate(holder) if place != path[-1]]

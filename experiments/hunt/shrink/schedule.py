@@ -1,4 +1,4 @@
-"""The steps of a document, made fewer and simpler: for whoever says whether a smaller schedule still does."""
+"""Builds candidates with fewer and simpler steps. The caller tests whether they still fail."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -65,8 +65,7 @@ def node_count(document: Document) -> int:
 
 
 def with_nodes(document: Document, count: int) -> Iterator[Document]:
-    """The document with so many servers, all in one region if they were in several: the first ones of those that
-    faults name, under new names; or simply the first ones."""
+    """Candidates with `count` servers: the first of those that faults name, renumbered; then simply the first ones."""
     named = sorted({int(name[1]) for name in _servers(document.get("chaos") or [])})
     others = [number for number in range(1, node_count(document) + 1) if number not in named]
     for order in ([*named, *others], sorted([*named, *others])):
@@ -76,7 +75,7 @@ def with_nodes(document: Document, count: int) -> Iterator[Document]:
 
 
 def with_servers(document: Document, party: Party, count: int) -> Document:
-    """The document with the first servers of a service alone, and without faults that hit no other ones."""
+    """The document with only the first `count` servers of a service, and without faults that hit only removed ones."""
     smaller: Document = replaced(document, (*party.path, "nodes"), count)
     if at(smaller, (*party.path, "regions")) is not None:
         smaller = without(smaller, (*party.path, "regions"))

@@ -14,17 +14,17 @@ from splitbrain.experiments.hunt.trial import try_document
 
 BUDGET_RUNS = 2_000
 MORE_SEEDS = (0, 4, 16)
-"""How many seeds are tried with each change besides its own: none, until nothing more comes of it; then more."""
+"""Extra seeds per candidate in each round. The next round starts when a round makes no more progress."""
 FIRST_MORE_SEEDS = (0, 4)
-"""The same for the coarse passes that come first: all that follows tries something with each fault that is left."""
+"""The same for the coarse passes, which come first because every remaining fault costs runs in all later passes."""
 
 
 class NotCondemned(ValueError):
-    """The document does not show the violation to begin with, or the right code shows something, too."""
+    """The document does not show the violation to begin with, or the correct code fails it too."""
 
 
 class Progress(msgspec.Struct, frozen=True):
-    """How far a shrinking is."""
+    """The progress of a shrinking."""
 
     runs: int
     faults: int  # of the best document
@@ -37,15 +37,15 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
     document: dict[str, Any]
     seed: int
     violation: str
-    like: tuple[str, ...]  # what exactly of it; see `condemned.properties`
-    reason: str  # what went wrong, in the judge's words
+    like: tuple[str, ...]  # the exact kind of violation; see `condemned.properties`
+    reason: str  # the checker's reason
     digest: str
     runs: int  # that it took
     wall_s: float
     faults_before: int
     faults_after: int
-    fixed: bool  # nothing that is tried makes it smaller; else the budget came to its end before
-    held_against_right_code: bool  # which passes where this fails
+    fixed: bool  # True: no pass makes it smaller; False: the budget ran out first
+    held_against_right_code: bool  # the correct code was run too, and passes
 
 
 def shrink(
@@ -56,10 +56,10 @@ def shrink(
     try_document: TryDocument = try_document,
     on_progress: Callable[[Progress], None] | None = None,
 ) -> Shrunk:
-    """Make a document that stands for one failing run as small as it gets; the same document gives the same result.
+    """Make the document of one failing run as small as possible; the same document gives the same result.
 
-    Each change is kept only if the run still shows the violation, of a checker with several properties the same one,
-    and if the right code, where the system is a mutant of it, passes the same document.
+    A change is kept only if the run still shows the violation (the same property, if the checker has several). If the
+    system is a mutant, the correct code must also pass the changed document.
 
     Args:
         document: an experiment as YAML reads it; one run, whose `chaos` is a list of steps.
@@ -99,7 +99,7 @@ def shrink(
         for names, best.more_seeds in rounds:
             before = ""
             while before != (before := text(best.document)):
-                for doing in names:  # `watch` tells it
+                for doing in names:  # `watch` reads `doing`
                     PASSES[doing](best)
     except OutOfBudget:
         fixed = False
