@@ -1,9 +1,9 @@
-# Claim C14. Users in three regions fill the same carts, each by the nearest region, which tells the others later. Two that
-# change a cart within the time of one trip don't know of each other. What then becomes of their items is up to the store.
-# Meanwhile the store in Europe is gone for 12 s. The directory asks every second how it is, and gives it up after 3 failures.
-# Its answers live for 6 s. These times are a tenth of what AWS advises for Route 53: checks every 10 s, a lifetime of 60 s.
+# Claim C14. Users in three regions fill the same carts. Each uses the nearest region, which replicates to the others later. Two
+# changes to a cart within one network trip are concurrent, and the store's conflict handling decides which items survive. Meanwhile
+# the store in Europe is down for 12 s. The directory checks its health every second and drops it after 3 failures. The directory's
+# answers are cached for 6 s. These times are a tenth of what AWS advises for Route 53: checks every 10 s, a lifetime of 60 s.
 name: active-active
-description: Carts that are changed in three regions at once, of which one fails; six ways to settle conflicts, and what waiting costs.
+description: Carts are changed in three regions at once, and one region fails; six ways to resolve conflicts, and what waiting costs.
 cluster: {latency: aws-2025, density: 14}
 services:
   browser: {regions: &users {us-east-1: 4, eu-west-1: 4, ap-southeast-1: 4}, browser: {}}
@@ -13,20 +13,20 @@ services:
 workload: {carts: {clients: 60, rate: 60/s, removes: 20%, settle: 4s}}
 duration: 22s
 seed: 1
-record: messages # for what is sent between regions
+record: messages # to count the bytes sent between regions
 chaos:
   - {at: 0s, clock_jump: {nodes: store1, by: 300ms}}
   - {at: 4s, crash: {nodes: store2}, for: 12s}
 check: [{replicas-agree: {of: store, within: 3s}}, caught-up of store]
 variants:
   last-writer: {}
-  last-writer-hybrid: {services.store.carts.clock: hybrid} # its clocks are never behind what they have heard of
-  last-of-concurrent: {services.store.carts.conflicts: last-of-concurrent} # version vectors tell which writes are
+  last-writer-hybrid: {services.store.carts.clock: hybrid} # a hybrid clock is never behind a stamp that it has seen
+  last-of-concurrent: {services.store.carts.conflicts: last-of-concurrent} # version vectors detect concurrent writes
   siblings: {services.store.carts.conflicts: siblings}
-  merge: {services.store.carts.conflicts: merge} # a function of one's own: all that is in any sibling
+  merge: {services.store.carts.conflicts: merge} # a custom merge function: the union of all siblings
   add-wins-set: {services.store.carts.conflicts: add-wins-set} # a replicated data type
   batched: {services.store.carts: {conflicts: add-wins-set, push_every: 500ms}}
-  waits-for-one: {services.store.carts: {conflicts: add-wins-set, waits_for: 1}} # more server, before a change is acknowledged
+  waits-for-one: {services.store.carts: {conflicts: add-wins-set, waits_for: 1}} # one more server must have a change before it is acknowledged
   stubborn-resolvers: {services.store.carts.conflicts: add-wins-set, services.resolver.resolver.keeps: 30s}
 claim:
   - {id: C14, says: "last-writer-wins drops one of two concurrent writes", shown_by: "last-writer: items_lost >= 1"}
@@ -37,10 +37,10 @@ claim:
     shown_by: add-wins-set.rto_ms <= add-wins-set.detection_ms + 6300ms
 expect:
   - "last-writer: items_lost >= 1"
-  - last-of-concurrent.items_lost < last-writer.items_lost # the rest was lost to a clock that is 300 ms ahead
+  - last-of-concurrent.items_lost < last-writer.items_lost # the other items were lost to a clock that is 300 ms ahead
   - last-writer-hybrid.items_lost < last-writer.items_lost
   - "siblings: cart_versions_max >= 2"
-  - "merge: items_returned >= 1" # who took an item out of one sibling finds it in another
+  - "merge: items_returned >= 1" # an item removed from one sibling comes back from another
   - "add-wins-set: carts-kept is valid"
   - "add-wins-set: stale_carts_share >= 0.1%"
   - waits-for-one.stale_carts_share < add-wins-set.stale_carts_share
@@ -48,11 +48,11 @@ expect:
   - "waits-for-one: latency_p50_ms[op=add] >= 60ms"
   - "waits-for-one: rpo_ms[service=store] <= 0ms"
   - "batched: rpo_ms[service=store] <= 510ms"
-  # How long the last user is without the store: until the region is found out, and the last answer is over that named it.
-  - add-wins-set.rto_ms <= add-wins-set.detection_ms + 6300ms # 300 ms are the way of that answer
+  # The longest outage of a user: until the failure is detected and the last cached answer naming the region has expired.
+  - add-wins-set.rto_ms <= add-wins-set.detection_ms + 6300ms # 300 ms for that answer's trip
   - add-wins-set.rto_ms >= 0.8 * add-wins-set.detection_ms
-  - stubborn-resolvers.rto_ms >= 11s # who is behind them gets no other region before the old one is back
-size: # three such regions, with 10,000 changes a second in all; `--set changes=500/s` has your figures
+  - stubborn-resolvers.rto_ms >= 11s # their users get no other region before the old one is back
+size: # three such regions, with 10,000 changes a second in all; `--set changes=500/s` uses your own figure
   prices: aws-2026
   given: {changes: 10000/s, change: 127 B, regions: 3, carts: 500 GB} # each region has a server, and all carts
   sums:

@@ -1,7 +1,7 @@
-# After a partition replicas differ, and only anti-entropy mends them here. Merkle trees find the differing keys by few
-# hashes; comparing every key finds the same at many times the bytes.
+# After a partition the replicas differ, and here only anti-entropy repairs them. Merkle trees find the differing keys
+# with a few hashes. Comparing every key finds the same keys, but sends many times as many bytes.
 name: anti-entropy
-description: Divergence after a partition, time and bytes until all replicas agree, Merkle trees against every key.
+description: Divergence after a partition; time and bytes until all replicas agree, with Merkle trees and by comparing every key.
 cluster: {nodes: 5, latency: lan}
 system:
   dynamo: {quorum: strict, read_repair: none, hinted_handoff: false, anti_entropy_every: 500ms, timeout: 500ms}

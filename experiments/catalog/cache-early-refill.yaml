@@ -1,6 +1,7 @@
-# Claim C10, the figure of XFetch: readers refill a value before it runs out, each by its own draw, and about 3 of them
-# do. What counts is how many read a key while it is refilled once: 10 with 100 reads/s and queries of 100 ms, 100 with
-# 1,000 reads/s. The sum says e = 2.7 for many readers: after the first one more come at e times its rate until it is back.
+# Claim C10, the figure of XFetch: each reader decides at random whether to refill a value before it expires, and about 3 of them
+# do. What counts is the number of reads of a key during one refill: with queries of 100 ms, 10 at 100 reads/s and 100 at 1,000
+# reads/s. For many readers the formula gives e = 2.7: after the first refill starts, more start at e times its rate until it
+# finishes.
 name: cache-early-refill
 description: Probabilistic early expiry; how many readers refill a popular value at once, with 100 and 1,000 reads/s of each key.
 cluster: {density: 50} # on Ray, servers that share a process
@@ -11,7 +12,7 @@ services:
 workload:
   register:
     clients: 400
-    phases: [{for: 3s, rate: 100/s}, {for: 12s, rate: 2000/s}] # calm at first, or the empty cache makes a herd
+    phases: [{for: 3s, rate: 100/s}, {for: 12s, rate: 2000/s}] # low load at first, or the empty cache causes a stampede
     keys: 20
     mix: {read: 100%}
     timeout: 1s

@@ -1,16 +1,16 @@
-# Claim C10, the other side of jitter. It can't help one key, but many that were filled at the same time: after a deploy
-# or a restart all pages are read anew within a moment, and run out together a lifetime later, again and again. The cache
-# starts empty here, which is such a moment. A shared lock lets one query a key through, so that no key has a herd of its
-# own; what remains is the wave.
+# Claim C10, the other side of jitter. Jitter can't help one key, but it helps many keys that were cached at the same time.
+# After a deploy or a restart all pages are loaded within a moment, and they expire together after every lifetime. The cache
+# starts empty here, which has the same effect. A shared lock allows one query per key, so no single key has a stampede. Only
+# the wave of expiries remains.
 name: cache-jitter
-description: Hundreds of pages were cached at the same time, and run out together; lifetimes with jitter spread their queries.
+description: Hundreds of pages were cached at the same time and expire together; lifetimes with jitter spread their queries.
 services:
   web: {nodes: 10, web: {cure: shared-lock}}
   cache: {cache: {lifetime: 4s}}
   db: {database: {query: 50ms, cores: 16}}
 workload: {register: {clients: 1000, rate: 1000/s, keys: 200, mix: {read: 100%}, timeout: 1s}}
 duration: 15s
-warm_up: 3s # the first wave is that of the empty cache, which no lifetime can spread
+warm_up: 3s # the first wave comes from the empty cache, and jitter can't spread it
 seed: 1
 variants:
   none: {}

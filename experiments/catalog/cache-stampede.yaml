@@ -1,15 +1,15 @@
-# Claim C10. A popular page runs out of the cache, and every request until it is back asks the database for it. These
-# queries share its cores: the more there are, the later the first one ends that would help the others. Here that takes
-# longer than anybody waits, so the herd never ends. Nothing but the load, the query and the cores decides that; a query
-# of 100 ms of CPU time stands for a page's joins and sums, 16 cores for a mid-sized server.
+# Claim C10. A popular page expires from the cache, and every request queries the database until the page is cached again. These
+# queries share the database's cores, so the more there are, the later the first one finishes and refills the cache. Here that takes
+# longer than the clients' timeout, so the stampede never ends. This depends only on the load, the query and the cores. A query of
+# 100 ms of CPU time models a page's joins and sums, and 16 cores model a mid-sized server.
 name: cache-stampede
-description: A popular page runs out of the cache, and hundreds of web servers ask the database at once; six cures beside one another.
+description: A popular page expires from the cache, and hundreds of web servers query the database at once; six cures compared.
 cluster: {density: 50} # on Ray, servers that share a process
 services:
   web: {nodes: 200, web: {cure: none}}
   cache: {cache: {lifetime: 4s}}
   db: {database: {query: 100ms, cores: 16}}
-workload: # calm at first, so that the first page gets into the cache
+workload: # low load at first, so that the page gets into the cache
   register:
     clients: 1200
     phases: [{for: 2s, rate: 50/s}, {for: 10s, rate: 1000/s}]
@@ -27,7 +27,7 @@ variants:
   lease: {services.web.web.cure: lease}
   early: {services.web.web.cure: early}
   stale: {services.web.web.cure: stale}
-  # The cache starts anew and is empty: there is nothing to refill early, and nothing old to give.
+  # The cache restarts empty, so there is no value to refill early and no stale value to serve.
   early-restart: {services.web.web.cure: early, chaos: [{at: 5s, crash: {nodes: cache}, for: 100ms}]}
   lease-restart: {services.web.web.cure: lease, chaos: [{at: 5s, crash: {nodes: cache}, for: 100ms}]}
 claim:
@@ -37,21 +37,21 @@ claim:
   - {id: C10, says: "a local lock lets 1 a server through", metric: "local-lock.queries_per_expiry_server_max", figure: 1, verdict: holds}
   - {id: C10, says: "with local locks it is one for each of the 200 servers", metric: "local-lock.queries_per_expiry", figure: 200, within: 15%, verdict: holds}
 expect:
-  - "none: availability <= 60%" # from the first expiry on nobody is served
+  - "none: availability <= 60%" # no request is served after the first expiry
   - "none: queries_per_expiry >= 1000"
-  - "jitter: availability <= 60%" # one key has one lifetime, however it was drawn
-  # One query a server is still a herd: 200 of them take the cores 1.25 s, and a request waits for 1 s. The first one that
-  # ends helps all, so that it ends each time, but in one of ten seeds not before some had given up (98.3%).
+  - "jitter: availability <= 60%" # a single key expires at one moment, with or without jitter
+  # One query per server is still a stampede: 200 queries take the cores 1.25 s, and a request waits for 1 s. The first query to
+  # finish refills the cache, so the stampede always ends. With one seed in ten some requests time out first (98.3%).
   - "local-lock: availability >= 95%"
   - "shared-lock: availability >= 99%"
   - "lease: availability >= 99%"
   - "early: availability >= 99%"
   - "stale: availability >= 99%"
   - "early: queries_per_expiry_max <= 30"
-  - "stale.latency_p99_ms <= 0.5 * lease.latency_p99_ms" # nobody waits, but for the network and the processors ...
-  - "stale: stale_answers_share >= 0.1%" # ... for what is a little old
-  # While there is no cache nobody is served: for 0.1 s, and on Ray until its new process runs. Then one herd stays, and
-  # the other one never forms.
+  - "stale.latency_p99_ms <= 0.5 * lease.latency_p99_ms" # no request waits for a refill ...
+  - "stale: stale_answers_share >= 0.1%" # ... but some get a slightly old value
+  # No request is served while the cache is down: for 0.1 s, and on Ray until its new process runs. After that, early refill ends in
+  # a lasting stampede, and leases prevent one.
   - "early-restart: availability <= 70%"
   - "lease-restart: availability >= 70%"
   - "lease-restart: queries_per_expiry_max <= 2"

@@ -1,5 +1,6 @@
-# Claim C05, second half. A queue leases each message to one handler for 2 s, and knows the ids of messages for 5 minutes, so that
-# one which is sent again is not added again. Both times are over at once if they end by a wall clock, and somebody sets it.
+# Claim C05, second half. A queue leases each message to one handler for 2 s. It also remembers message ids for 5 minutes, so that
+# a resent message is not added twice. If these periods are measured by a wall clock, setting that clock forward ends them at
+# once.
 name: clock-leases
 description: A wall clock that is set forward ends leases and de-duplication windows early, and work is done twice.
 cluster: {density: 6} # on Ray, servers share processes
@@ -7,7 +8,7 @@ services:
   shop: {forwarder: {timeout: 300ms}}
   queue: {queue: {visibility: 2s}}
   handler: {nodes: 5, handler: {work: 30ms}}
-  inbox: {inbox: {knows_copies: false}} # an effect outside, such as a mail: it can't know what was done
+  inbox: {inbox: {knows_copies: false}} # an external effect, such as a mail, which can't be de-duplicated
 workload: {messages: {clients: 100, rate: 100/s, timeout: 3s, settle: 4s}}
 duration: 20s
 chaos:
@@ -17,7 +18,7 @@ check: [delivered]
 variants:
   lease: {services.queue.queue.by_wall_clock: leases}
   window: {services.queue.queue.by_wall_clock: ids}
-  monotonic: {} # by the time since the start, which nobody sets
+  monotonic: {} # uses the time since the start, which can't be set
 claim:
   - {id: C05, says: "a lease on the wall clock lets work be done twice", shown_by: "lease: doubled_messages >= 1"}
   - {id: C05, says: "a de-duplication window on the wall clock does so, too", shown_by: "window: doubled_messages >= 1"}

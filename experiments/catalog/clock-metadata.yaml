@@ -1,5 +1,5 @@
-# Claim C06, second half: what clocks cost that are sent along with each value. Each client reads a page, writes it, and never
-# comes back: about 400 of them in all. Some servers hear late of some writes.
+# Claim C06, second half: the cost of the clocks that are sent with each value. Each of about 400 clients reads a page, writes it,
+# and never comes back. Some writes reach some servers late.
 name: clock-metadata
 description: The size of version vectors after many writers, and what smaller clocks hide or get wrong.
 cluster: {nodes: 5, latency: lan}
@@ -25,9 +25,9 @@ expect:
   - "vv-client: writes_lost <= 0"
   - "vv-client: false_conflicts <= 0"
   - "vv-pruned: writes_lost <= 0"
-  - "vv-pruned: false_conflicts >= 1" # what was cut off is missed
+  - "vv-pruned: false_conflicts >= 1" # pruned entries make ordered writes look concurrent
   - "vv-server: writes_lost >= 1"
   - "dvv: writes_lost <= 0"
   - "dvv: false_conflicts <= 0"
   - "hybrid: clock_bytes_mean <= 100B"
-  - "hybrid: writes_lost >= 1" # concurrent ones, of which it shows the last alone
+  - "hybrid: writes_lost >= 1" # of concurrent writes it keeps only the last

@@ -1,6 +1,6 @@
-# Claim C05. The write with the latest stamp wins, and stamps come from clocks. One server's clock runs 1% too fast and one
-# 1% too slow: in 20 s they are off by what quartz (50 ppm) gathers in an hour. Nothing else is wrong, and no operation fails.
-# Where a time server sets the clocks, the way back from it to store5 takes 400 ms longer, half of which becomes an error.
+# Claim C05. The write with the latest timestamp wins, and timestamps come from clocks. One server's clock runs 1% fast and one 1%
+# slow: in 20 s they drift as far as quartz (50 ppm) does in an hour. Nothing else is wrong, and no operation fails. Where a time
+# server sets the clocks, its replies to store5 take 400 ms longer, and half of that becomes a clock error.
 name: clock-skew
 description: Writes lost to older ones by wrong clocks, set clocks and hybrid clocks, and what commit wait costs.
 cluster: {density: 6, latency: {us: {eu: 70ms, ap: 210ms}, eu: {ap: 160ms}}} # on Ray, servers share processes
@@ -9,7 +9,7 @@ services:
   time: {regions: {us: 1}, time-server: {}}
 workload: {register: {clients: 90, rate: 100/s, keys: 5, mix: {read: 60%, write: 40%}, timeout: 3s}}
 duration: 20s
-warm_up: 1s # no time is known yet
+warm_up: 1s # the servers don't know the time yet
 chaos:
   - {at: 0s, clock_drift: {nodes: store1, ppm: 10000}, for: 20s}
   - {at: 0s, clock_drift: {nodes: store5, ppm: -10000}, for: 20s}
@@ -31,13 +31,13 @@ claim:
 expect:
   - "wall: writes_lost_to_older >= 1"
   - "wall: availability >= 99%"
-  - "set: writes_lost_to_older >= 1" # fewer, if the ways to the time server are alike
+  - "set: writes_lost_to_older >= 1" # fewer, if the delays to and from the time server are equal
   - "hybrid: causal is valid"
-  # A hybrid clock may lose a write to one that its writer did not know of; in about half of the runs a reader notices.
+  # A hybrid clock may lose a write to one that its writer had not seen; in about half of the runs a reader notices.
   - "hybrid.writes_lost_to_older <= wall.writes_lost_to_older"
   - "commit-wait: linearizable is valid"
   - "near-time: linearizable is valid"
-  # The price: store5 knows the time but for half of its way to the time server and back (305 ms), and waits for twice that.
+  # The price: store5's uncertainty is half its round trip to the time server (305 ms), and it waits for twice that.
   - "hybrid: latency_p99_ms[region=ap,op=write] <= 300ms"
   - "commit-wait: latency_p99_ms[region=ap,op=write] >= 600ms"
-  - "near-time: latency_p99_ms[region=ap,op=write] <= 300ms" # shorter than the copies to other regions take anyway
+  - "near-time: latency_p99_ms[region=ap,op=write] <= 300ms" # the wait is shorter than replication to other regions

@@ -1,18 +1,18 @@
-# Claim C06, first half: vector clocks detect concurrent writes, and grow with whoever ever wrote; dotted version
-# vectors cap that. The same clients make the same concurrent edits, under five ways to handle conflicts.
+# Claim C06, first half: vector clocks detect concurrent writes, and grow with every client that ever wrote. Dotted version vectors
+# cap that growth. The same clients make the same concurrent edits, under five ways to handle conflicts.
 name: conflict-detection
 description: Concurrent edits under last-writer-wins, vectors by client and by server, and dotted version vectors.
 cluster: {nodes: 5, latency: lan}
 system:
-  # Clocks are off by what an NTP-synced LAN may be. Links get slow and nothing is lost, with time-outs far above that: an
-  # unknown outcome makes a new client, and what is measured is how vectors grow with those that there are.
+  # Clock errors are those of a LAN with NTP. Links get slow but lose nothing, and timeouts are far above the delays. An unknown
+  # outcome would create a new client, and the aim is to measure how vectors grow with a fixed set of clients.
   dynamo: {quorum: strict, clock_error: 5ms, timeout: 4s}
 workload:
   siblings: {clients: 40, keys: 3, mix: {get: 70%, put: 30%}, settle: 4s, timeout: 6s}
 duration: 20s
 seed: 1
 chaos:
-  - {at: 0s, slow_client: {time: 260ms}} # each of them thinks, so that all take part, however fast the store is
+  - {at: 0s, slow_client: {time: 260ms}} # think time, so that all clients take part, however fast the store is
   - {at: 5s, delay: {nodes: random, time: 250ms}, for: 2s}
   - {at: 9s, delay: {nodes: random, time: 100ms}, for: 2s}
 variants:
@@ -27,7 +27,7 @@ claim:
   - {id: C06, says: "dotted version vectors cap it at the replicas (3)", metric: "dvvset.clock_entries_mean", figure: 3, within: 10%, verdict: holds}
 expect:
   - "lww: writes-kept is invalid" # of two concurrent writes one vanishes
-  - "vv-server: writes-kept is invalid" # a counter by server can't name a write that its client had not seen
+  - "vv-server: writes-kept is invalid" # a counter per server can't express that a client had not seen a write
   - "vv-client: writes-kept is valid"
   - "dvv: writes-kept is valid"
   - "dvvset: writes-kept is valid"
@@ -36,8 +36,8 @@ expect:
   - "dvvset: no-false-siblings is valid"
   - "vv-client.vector_entries_mean >= 3 * dvv.vector_entries_mean" # it holds every client that wrote
   - "dvv: vector_entries_mean <= 10"
-  - "dvvset: clock_entries_mean <= 3" # an entry a replica that coordinated
+  - "dvvset: clock_entries_mean <= 3" # one entry per replica that coordinated a write
   - "vv-pruned: writes-kept is valid"
   - "vv-pruned: vector_entries_mean <= 10"
-  - "vv-pruned: false_conflicts >= 1" # what was cut off is missed
+  - "vv-pruned: false_conflicts >= 1" # pruned entries make ordered writes look concurrent
   - "dvv: false_conflicts <= 0"

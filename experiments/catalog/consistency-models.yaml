@@ -1,6 +1,6 @@
-# Claim C01. Linearizability speaks of single operations on single objects, in real time; serializability of transactions on
-# many objects, in some order; strict serializability of both at once. Three systems run the same transactions, and every
-# checker judges each of their histories. Whether a history is linearizable is asked of each key by itself.
+# Claim C01. Linearizability orders single operations on single objects, in real time. Serializability orders transactions on many
+# objects, in any order. Strict serializability requires both. Three systems run the same transactions, and every checker checks
+# each history. Linearizability is checked for each key separately.
 name: consistency-models
 description: A history that is serializable but not linearizable, one that is linearizable but not serializable, and one that is both.
 services:
@@ -11,9 +11,9 @@ seed: 1
 variants:
   # Every transaction goes through the log of three servers.
   strict: {}
-  # Transactions that only read ask any server, which answers from what it has: a moment of the past.
+  # Read-only transactions go to any server, which answers from its own, possibly stale, state.
   stale-reads: {services.db.transactions.raft.reads: stale, workload.list-append.read_at: near}
-  # Each step sees the latest commit, and nothing holds the steps of a transaction together.
+  # Each step sees the latest commit, and the steps of a transaction are not isolated as a whole.
   separate-steps: {services.db.transactions.level: read-committed}
 claim:
   - {id: C01, says: "a history can be serializable and not linearizable", shown_by: "stale-reads: linearizable is invalid"}

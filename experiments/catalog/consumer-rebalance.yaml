@@ -1,16 +1,16 @@
-# Claim C20. After an outage the consumers find a backlog of 800 records in each partition, so that every poll is a full one. One
-# consumer is slow. Kafka's defaults are 500 records a poll and 300 s between two polls: over 0.6 s a record puts a consumer out of its
-# group. Here all times of the group are divided by 100, so the limit is 6 ms a record, and the slow consumer takes twice that. The
-# others get its partitions and begin at its last commit, while it is only half way through the same records.
+# Claim C20. After an outage the consumers find a backlog of 800 records in each partition, so every poll is full. One consumer is
+# slow. Kafka's defaults are 500 records per poll and at most 300 s between polls, so a consumer that needs over 0.6 s per record is
+# evicted from its group. Here all the group's times are divided by 100, so the limit is 6 ms per record, and the slow consumer
+# takes twice that. The others get its partitions and start at its last commit, while it is only half way through the same records.
 name: consumer-rebalance
-description: A slow consumer is put out of its group, and its messages are done again; what helps, and what does not.
+description: A slow consumer is evicted from its group, and its messages are processed again; what helps, and what does not.
 services:
   shop: {sender: {timeout: 500ms}}
   log: {nodes: 3, broker: {partitions: 3, timeout: 500ms}}
   keeper: {keeper: {}}
   slow: {worker: {work: 12ms, group: {faster: 100}}}
   consumer: {nodes: 2, worker: {work: 1ms, group: {faster: 100}}}
-  inbox: {inbox: {knows_copies: false}} # an effect outside, such as a mail: it can't know what was done
+  inbox: {inbox: {knows_copies: false}} # an external effect, such as a mail, which can't be de-duplicated
 workload:
   messages: {clients: 100, phases: [{for: 6s, rate: 400/s}, {for: 16s, rate: 5/s}], keys: 1000, timeout: 3s, settle: 3s}
 duration: 22s
@@ -19,7 +19,7 @@ chaos:
 check: [messages of log]
 variants:
   defaults: {}
-  backwards: # more records a poll, and less time for them: what the text advises
+  backwards: # more records per poll, and less time for them, as the text advises
     services.slow.worker.group: {faster: 100, poll_records: 1000, poll_interval: 150s}
     services.consumer.worker.group: {faster: 100, poll_records: 1000, poll_interval: 150s}
   forwards: # fewer records, and more time
@@ -46,6 +46,6 @@ expect:
   - "backwards: doubled_messages >= 1"
   - "forwards: doubled_messages <= 0"
   - "batches: doubled_messages <= 0"
-  - "look-first: doubled_messages >= 1" # both look, then both do it
+  - "look-first: doubled_messages >= 1" # both consumers check first, then both process it
   - "look-first.doubled_messages < defaults.doubled_messages"
   - "unique-key: evictions >= 1"

@@ -1,13 +1,14 @@
-# Claim C12. A read model spares each read a join, and costs work for each write. So there is no one ratio of reads to writes from which on
-# it pays off: that is what a write costs there, divided by what a read saves. Joins take from 3 ms (some rows by their keys) to 100 ms (a
-# page's joins and sums, as in cache-stampede); a row of the read model takes as much to make. `splitbrain report` draws the surface.
+# Claim C12. A read model saves each read a join, and adds work to each write. So there is no single ratio of reads to writes above
+# which it pays off: the ratio is the cost per write divided by the saving per read. Joins take from 3 ms (some rows by their keys)
+# to 100 ms (a page's joins and sums, as in cache-stampede). Making a row of the read model has the same range. `splitbrain report`
+# draws the surface.
 name: cqrs-ratio
-description: From how many reads a write on a read model pays off, over the cost of joins and of its rows, and how late it is.
+description: The ratio of reads to writes above which a read model pays off, by the cost of joins and of its rows; and its lag.
 services:
   ledger: {ledger: {}} # the write model
   events: {event-store: {}}
   balances: {balances: {look: 1ms, workers: 1000}} # the read model
-  db: {database: {workers: 1000}} # without one each read joins
+  db: {database: {workers: 1000}} # without a read model each read does a join
 workload:
   - {name: tellers, service: ledger, ledger: {clients: 20, rate: 20/s, accounts: 20, deposits: 90%, mix: {move: 100%}}}
   - {name: screens, service: balances, ledger: {clients: 20, rate: 20/s, accounts: 20, mix: {look: 100%}}}
@@ -22,4 +23,4 @@ claim:
   - {id: C12, says: "it pays off from about 10 reads a write on", metric: break_even_reads, figure: 10, verdict: disagrees, because: "from 0.03 to 40, by what joins and rows cost"}
   - {id: C12, says: "it pays off from about 100 reads a write on", metric: break_even_reads, figure: 100, verdict: disagrees, because: "the same"}
 expect:
-  - model_lag_p50_ms >= 1ms # so old are the balances that it shows
+  - model_lag_p50_ms >= 1ms # the age of the balances that it shows

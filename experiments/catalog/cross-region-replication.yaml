@@ -1,8 +1,8 @@
-# Claim C22. A database in one region ships its log to another, 80 ms away and back. `splitbrain size cross-region-replication`
-# has the text's sums for 20,000 writes a second; this run has 200, and confirms those that it can measure. Every client is
-# a connection, half of them in each region.
+# Claim C22. A database in one region ships its log to another, with a round trip of 80 ms. `splitbrain size
+# cross-region-replication` shows the text's sums for 20,000 writes a second. This run has 200, and confirms the sums that it can
+# measure. Every client is a connection, and half of them are in each region.
 name: cross-region-replication
-description: A standby in another region - what it lacks, what waiting for it costs, and what is lost with the primary.
+description: A standby in another region; its lag, the cost of waiting for it, and the writes lost with the primary.
 cluster: {latency: {us: {eu: 80ms}}}
 services:
   db: {regions: {us: 1, eu: 1}, log-shipping: {confirm: none}}
@@ -38,15 +38,15 @@ claim:
     verdict: disagrees
     because: as soon as the monitor takes the primary for dead, here after 1 s; minutes go by where people decide
 expect:
-  - "asynchronous: standby_lag_p50_ms >= 40ms" # nothing is faster than one way ...
-  - "asynchronous: standby_lag_p50_ms <= 80ms" # ... and the way back plays no part
+  - "asynchronous: standby_lag_p50_ms >= 40ms" # the lag is at least the one-way delay ...
+  - "asynchronous: standby_lag_p50_ms <= 80ms" # ... and does not include the way back
   - synchronous.latency_p50_ms[region=us,op=write] >= asynchronous.latency_p50_ms[region=us,op=write] + 80ms
   - quorum.latency_p50_ms[region=us,op=write] <= asynchronous.latency_p50_ms[region=us,op=write] + 10ms
-  - "near-reads: linearizable is invalid" # a standby shows what was there a moment ago
-  - "near-reads: staleness is valid" # but never for 200 ms
+  - "near-reads: linearizable is invalid" # a standby returns slightly old values
+  - "near-reads: staleness is valid" # but never older than 200 ms
   - "few-connections: availability[region=us] >= 99%"
   - "few-connections-synchronous: availability[region=us] <= 90%" # each write holds its connection for 80 ms more
-  - "region-lost: linearizable is invalid" # the primary goes on alone until its lease ends, and nobody has that afterwards
+  - "region-lost: linearizable is invalid" # the primary goes on alone until its lease ends, and those writes are lost
   - "region-lost: staleness is invalid"
   - "region-lost: confirmed_lost >= 1"
   - "region-lost-synchronous: confirmed_lost <= 0"

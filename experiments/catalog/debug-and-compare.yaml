@@ -1,17 +1,17 @@
-# Claim C23: runs of one experiment, one setting apart; the comparison names what changed, by how much, and whether it is
-# more than noise. The leader is busy, so that its queue, and with it the 99th percentile, is not the same twice.
+# Claim C23: runs of one experiment that differ in one setting. The comparison shows what changed, by how much, and whether it
+# is more than noise. The leader is busy, so its queue, and with it the 99th percentile, varies from run to run.
 #
 #   splitbrain run experiments/catalog/debug-and-compare.yaml
 #   splitbrain compare @last-group
 name: debug-and-compare
-description: A busy Raft; one setting that does not matter to it, one that costs a tenth more CPU; compare tells which is which.
+description: A busy Raft; one setting that does not matter, and one that costs a tenth more CPU; compare shows which is which.
 cluster: {nodes: 3, latency: lan, cpu: {message: 1700us}}
 system:
   raft: {election_timeout: 300ms..600ms}
 workload:
   register: {clients: 50, rate: 200/s, keys: 16, mix: {read: 50%, write: 50%}, timeout: 1s}
 duration: 4s
-warm_up: 1s # the election, which is all that the time-out matters to
+warm_up: 1s # the election, the only part that the timeout affects
 seed: 1
 repeat: 8
 variants:

@@ -1,7 +1,8 @@
-# A tombstone that is forgotten while a replica still holds what it deleted lets the value come back. A grace period does
-# that to whoever is away for longer; forgetting only what all owners confirm does not.
+# If a tombstone is collected while a replica still holds the deleted value, the value comes back. With a grace period
+# this happens when a replica is away for longer than that. It does not happen if tombstones are collected only after all
+# owners confirm them.
 name: deletes
-description: Resurrection when tombstones are collected too early, by a short grace period, and not when all confirm.
+description: Deleted values return when a short grace period collects tombstones too early, but not when all owners confirm first.
 cluster: {nodes: 5, latency: lan}
 system:
   dynamo:
@@ -10,7 +11,7 @@ system:
     anti_entropy_every: 500ms
     hint_lifetime: 250ms
     tombstone_grace: 500ms
-workload: # a delete takes away what its client has seen, so few clients read often
+workload: # a delete removes only the values that its client has seen, so there are few clients and they read often
   siblings: {clients: 4, rate: 300/s, keys: 150, mix: {get: 72%, put: 10%, delete: 18%}, timeout: 1s, settle: 14s}
 duration: 26s
 warm_up: 1s

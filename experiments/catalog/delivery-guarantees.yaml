@@ -1,6 +1,6 @@
-# Claim C09. The same messages go through the same log to the same consumers, which crash at the same times. Only what they do
-# differs: when they commit, and whether what is done again has an effect again. It takes them 20 ms to do what a message asks for.
-# The times of the group are Kafka's divided by 100, and so are the 5 s between two commits.
+# Claim C09. The same messages go through the same log to the same consumers, which crash at the same times. The variants differ in
+# when the consumers commit, and in whether processing a message again repeats its effect. Processing a message takes 20 ms. The
+# group's times are Kafka's divided by 100, and so are the 5 s between two commits.
 name: delivery-guarantees
 description: Messages at most once, at least once, and with one effect each, under the same crashes.
 services:
@@ -19,12 +19,12 @@ variants:
   at-most-once: {services.consumer.worker.commit: before}
   at-least-once: {}
   idempotency-keys: {services.inbox.inbox.knows_copies: true}
-  transactions: # records and commits go to another log together; who reads that one can't see any twice
+  transactions: # records and commits are written to another log atomically, so its readers see no duplicates
     services.consumer.worker.commit: together
     services.consumer.worker.to: out
     services.out: {nodes: 3, broker: {timeout: 500ms}}
     services.reader: {worker: {log: out, named_by: place, timeout: 500ms, at_once: 20, group: {faster: 100}}}
-    services.inbox.inbox.knows_copies: true # by their place in that log: a record written twice counts twice, one read twice does not
+    services.inbox.inbox.knows_copies: true # by offset in that log: a record written twice counts twice, one read twice does not
 claim:
   - {id: C09, says: "at most once loses messages in a crash", shown_by: "at-most-once: lost_messages >= 1"}
   - {id: C09, says: "at least once repeats messages after a crash", shown_by: "at-least-once: doubled_messages >= 1"}

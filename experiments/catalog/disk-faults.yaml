@@ -1,6 +1,6 @@
-# What disks do to a Raft that trusts no more than its checksums and a sync that said it was done.
+# Disk faults against a Raft that trusts only its checksums and completed syncs.
 name: disk-faults
-description: A failed fsync stops a node, a torn write is cut at its checksum, bit rot is found and not voted over.
+description: A failed fsync stops a node, a torn write is cut at its checksum, and bit rot is detected before the node votes.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms, parallel_write: true}
@@ -27,5 +27,5 @@ variants:
 check: [linearizable, raft-safety]
 expect:
   - availability >= 80%
-  - logs_rotten >= 2 # the rotten logs were found when their nodes came back
-  - "right.latency_p50_ms <= 0.8 * serial-write.latency_p50_ms" # two disks in a row become two at once
+  - logs_rotten >= 2 # the corrupt logs were detected when their nodes restarted
+  - "right.latency_p50_ms <= 0.8 * serial-write.latency_p50_ms" # the leader's and the followers' disk writes overlap

@@ -1,7 +1,7 @@
 # Claim C16. Customers have money at three places, and move it from two of them to the third. Two-phase commit is atomic, but it
-# blocks: accounts stay locked for as long as the coordinator is gone, unless that is a Raft group. A saga blocks nobody; it shows half
-# transfers until it is through, or has taken back what it had done. If all accounts lie at one place none of this is needed.
-# Clients ask again as soon as they are answered, so that something is under way when the coordinator crashes.
+# blocks: accounts stay locked while the coordinator is down, unless the coordinator is a Raft group. A saga does not block, but
+# readers see partial transfers until it has finished or compensated. If all accounts are at one place, neither is needed. Clients
+# send their next request as soon as they get a reply, so that transfers are in progress when the coordinator crashes.
 name: distributed-transactions
 description: Transfers over several services by two-phase commit, by sagas, and at one place, where neither is needed.
 services:
@@ -48,5 +48,5 @@ expect:
   - "saga: partial_reads >= 1"
   - "saga: compensations >= 1" # the second account had too little money
   - "saga-group: partial_reads >= 1"
-  # Steps come one after another, so that a saga takes longer than a commit, which asks all places at once.
+  # A saga's steps run one after another, so it takes longer than a commit, which asks all places at once.
   - "saga.latency_p50_ms[op=transfer] >= two-phase-commit.latency_p50_ms[op=transfer]"

@@ -1,13 +1,13 @@
-# Claim C03, the storms: lost messages, crashes and one-way cuts, each with the plain election and with pre-vote,
-# leader stickiness and CheckQuorum. Never two leaders in one term; with the additions fewer needless elections.
+# Claim C03, the storms: lost messages, crashes and one-way cuts, with the plain election and with pre-vote, leader stickiness
+# and CheckQuorum. There are never two leaders in one term, and the additions avoid needless elections.
 name: election-storms
-description: Loss up to 30%, crash storms and one-way cuts; pre-vote and CheckQuorum spare needless elections.
+description: Loss up to 30%, crash storms and one-way cuts; pre-vote and CheckQuorum avoid needless elections.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms}
 workload:
   register:
-    clients: 60 # a lost message keeps one busy for its time-out
+    clients: 60 # a lost message blocks a client until its timeout
     rate: 100/s
     keys: 16
     mix: {read: 50%, write: 50%}
@@ -17,9 +17,9 @@ duration: 30s
 warm_up: 2s # the first election
 seed: 1
 chaos:
-  - {at: 3s, partition: {isolate: follower, direction: in}, for: 4s} # it hears nobody, and stands again and again
-  - {at: 9s, partition: {isolate: leader, direction: in}, for: 4s} # nobody's answers reach it
-  - {every: 7s, crash: {nodes: leader}, for: 1s, allow_empty: true} # in a storm nobody may lead just then
+  - {at: 3s, partition: {isolate: follower, direction: in}, for: 4s} # it receives nothing, and keeps starting elections
+  - {at: 9s, partition: {isolate: leader, direction: in}, for: 4s} # no replies reach it
+  - {every: 7s, crash: {nodes: leader}, for: 1s, allow_empty: true} # in a storm there may be no leader just then
 variants:
   plain: {}
   lossy-10: {chaos: [{at: 0s, loss: {nodes: all, share: 10%}}, {every: 7s, crash: {nodes: leader}, for: 1s, allow_empty: true}]}

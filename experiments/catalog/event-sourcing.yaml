@@ -1,8 +1,9 @@
-# Claim C13. Of an account only its movements are kept, as events, and what it holds is what they come to. Tellers of three generations
-# write events of three forms, and all read all of them. At 2 s a new read model is made from all old events, while the old one answers.
+# Claim C13. An account is stored only as its movements, which are events, and its balance is their sum. Tellers of three software
+# generations write events in three forms, and each reads all forms. At 2 s a new read model is built from all past events, while
+# the old one keeps answering.
 name: event-sourcing
-description: Accounts as streams of events, with snapshots, expected versions, moments of the past, three forms of events, and a new read model.
-cluster: {cpu: {message: 50us, byte: 20ns}} # 50 MB/s of copies and checksums: so long answers take time
+description: Accounts as streams of events, with snapshots, expected versions, reads of past states, three forms of events, and a new read model.
+cluster: {cpu: {message: 50us, byte: 20ns}} # 50 MB/s for copies and checksums, so that long replies take time
 services:
   ledger: {nodes: 2, ledger: {}}
   older: {ledger: {form: 2}}
@@ -20,7 +21,7 @@ chaos:
   - {at: 2s, upgrade: {nodes: balances, to: 2, down: 10ms}}
 check: [streams of events]
 variants:
-  unchecked: # who appends does not say which events he has seen
+  unchecked: # appends carry no expected version
     services.ledger.ledger.expects_version: false
     services.older.ledger.expects_version: false
     services.oldest.ledger.expects_version: false
@@ -48,4 +49,4 @@ size:
   sums:
     writes_done: {sum: writes, measured: "snapshots.operations[op=move] / 3s", within: 20%}
     kept_a_day: {sum: writes * event * 1 day, says: 864 GB}
-  run: {writes: 192/s} # 80% of what three tellers are asked for
+  run: {writes: 192/s} # 80% of the requests to the three tellers

@@ -1,7 +1,8 @@
-# Thirty servers of which one after the other crashes. SWIM probes one other a period, whoever has no answer asks others
-# to probe, and a suspect may deny; phi-accrual hears heartbeats of all and judges the silence of each by its habits.
+# Thirty servers crash one after another. With SWIM each server probes one other per period and asks others to probe if it
+# gets no reply, and a suspect can refute the suspicion. With phi-accrual each server receives heartbeats from all others,
+# and compares each one's silence with its past intervals.
 name: failure-detectors
-description: SWIM and phi-accrual; time until a crash is suspected and known to all, messages, and the living called dead.
+description: SWIM and phi-accrual; time until a crash is suspected and known to all, messages, and live servers declared dead.
 cluster: {nodes: 30, latency: lan}
 system:
   dynamo: {quorum: strict, probe_every: 300ms, probe_timeout: 100ms, suspicion_periods: 1, anti_entropy: none}
@@ -21,7 +22,7 @@ variants:
       - {at: 0s, loss: {nodes: all, share: 30%}}
   phi-lossy: {system.dynamo.detector: phi, chaos: *lossy}
 claim:
-  - id: SWIM # which counts e/(e-1) periods, for servers whose periods begin together
+  - id: SWIM # the paper gives e/(e-1) periods, for servers whose periods begin together
     says: "a dead server is suspected after about two protocol periods: until somebody probes it, and until that fails"
     metric: swim.death_suspected_mean_ms
     figure: 600ms

@@ -1,7 +1,7 @@
-# Claim C21. A thousand buyers come within half a second, and there are 50 items. Each reads how many were sold, and if
-# there is one left he writes one more, and his order for the item of that number: two orders for one item are one too
-# many. Beside them somebody reports, and compares the orders with the number sold. Everybody waits as long as it takes.
-# In the last variants there are items enough, so that only the row that all of them write holds buyers up.
+# Claim C21. A thousand buyers arrive within half a second, and there are 50 items. Each buyer reads the number sold. If an item is
+# left, the buyer increments that number and writes an order for the item with that number. Two orders for one item mean that it was
+# oversold. Meanwhile reports compare the orders with the number sold. Clients wait as long as it takes. The last variants have
+# enough items, so that buyers are slowed only by the row that all of them write.
 name: flash-sale
 description: A thousand buyers and 50 items, by isolation level, by lock, by conditional update and by a counter in memory.
 services:
@@ -19,12 +19,12 @@ variants:
   serializable: {services.db.transactions.level: serializable}
   for-update: {workload.0.flash-sale.take: for-update}
   conditional: {workload.0.flash-sale.take: conditional}
-  # The counter sells from memory and tells the store every half second.
+  # The counter sells from memory and updates the store every half second.
   counter:
     workload: &counter
       - {name: buyers, service: counter, calls: {clients: 1000, phases: *rush, keys: 1, mix: {buy: 100%}, timeout: 20s}}
       - *reports
-  # It dies before it has told the store what it has sold.
+  # The counter crashes before it has written its sales to the store.
   counter-dies:
     workload: *counter
     services.counter.counter.reconcile: 10s
@@ -35,8 +35,8 @@ variants:
     chaos: *death
   one-row: {workload.0.flash-sale: {stock: 1000000, take: for-update}}
   ten-rows: {workload.0.flash-sale: {stock: 1000000, take: for-update, products: 10}}
-  # The same orders, and reports that read from one snapshot. Locks on the rows that they find would not be enough: a
-  # product's first sale makes a new row.
+  # The same orders, and reports that read from one snapshot. Locking the rows that a report finds would not be enough, because a
+  # product's first sale inserts a new row.
   steady-reports:
     workload.0.flash-sale: {stock: 1000000, take: for-update, products: 10}
     workload.1.report.level: snapshot
@@ -52,9 +52,9 @@ expect:
   - "for-update: oversold <= 0"
   - "conditional: oversold <= 0"
   - "counter: oversold <= 0"
-  - "counter-dies: oversold >= 1" # nobody knows any more what it had sold
+  - "counter-dies: oversold >= 1" # its sales before the crash are forgotten
   - "durable-dies: oversold <= 0"
-  - "ten-rows: wrong_totals >= 1" # each of the two reads of a report sees another moment
+  - "ten-rows: wrong_totals >= 1" # the two reads of a report see different moments
   - "steady-reports: wrong_totals <= 0"
   - "ten-rows.latency_p50_ms[workload=buyers] <= 0.5 * one-row.latency_p50_ms[workload=buyers]"
   - "counter.latency_p50_ms[workload=buyers] <= 0.5 * for-update.latency_p50_ms[workload=buyers]"

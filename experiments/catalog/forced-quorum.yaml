@@ -1,7 +1,7 @@
-# Three of five servers are gone for good. An operator lets the two that are left decide: the cluster answers again, and
-# what only the lost ones held is lost. The file shows what that costs, not that it is safe.
+# Three of five servers are lost for good. An operator forces a quorum of the other two. The cluster answers again, but
+# entries that only the lost servers held are gone. The file shows that cost; it does not show that forcing is safe.
 name: forced-quorum
-description: A cluster that lost its majority for good goes on with a forced quorum, at the price of what was lost.
+description: A cluster that lost its majority for good continues with a forced quorum, and loses acknowledged writes.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms}
@@ -12,7 +12,7 @@ warm_up: 2s
 seed: 1
 chaos:
   - {at: 4s, partition: {isolate: [n4, n5]}, for: 4s} # they miss what the others commit ...
-  - {at: 7900ms, crash: {nodes: [n1, n2, n3]}} # ... who never come back
+  - {at: 7900ms, crash: {nodes: [n1, n2, n3]}} # ... and the others never come back
   - {at: 11s, force_quorum: {nodes: [n4, n5]}}
 variants:
   forced: {}

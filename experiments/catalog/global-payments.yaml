@@ -1,8 +1,9 @@
-# Claim C19. Payments around the world, with strong consistency. One Raft group over three continents commits as fast as the leader
-# reaches the nearest of the others, and clients elsewhere pay their own way to the leader on top. No placement does that in 100 ms for
-# all: `splitbrain place --clients us-east-1,eu-west-1,ap-southeast-1` tries each one over 33 regions, and `best-placement` is what it
-# finds. With a group for each region a payment inside a region is quick; only the rare one to another continent is slow.
-# A merchant abroad reads what an outbox tells him. The round trips are measured ones; global-payments-textbook has those of the text.
+# Claim C19. Payments around the world, with strong consistency. One Raft group over three continents commits in one round trip from
+# the leader to its nearest follower, and remote clients add their own round trip to the leader. No placement gives all clients 100
+# ms: `splitbrain place --clients us-east-1,eu-west-1,ap-southeast-1` tries every placement over 33 regions, and `best-placement` is
+# its result. With one group per region, payments inside a region are fast and only the rare ones to another continent are slow. A
+# merchant abroad reads the events that an outbox publishes. The round trips are measured; global-payments-textbook has those of the
+# text.
 name: global-payments
 description: Payments by one Raft group around the world, by one in each region, and between regions by a saga.
 cluster: {latency: aws-2025}
@@ -71,7 +72,7 @@ claim:
     verdict: disagrees
     because: "a relay that follows the log is a round trip behind; 2 s is the age that one has who looks every few seconds"
 expect:
-  # A commit waits for the nearest of the others, and a client elsewhere for its own way to the leader, too.
+  # A commit waits for the nearest follower, and a remote client also waits for its own round trip to the leader.
   - "one-group: latency_p50_ms[region=us-east-1,op=transfer] >= 60ms"
   - "one-group: latency_p50_ms[region=ap-southeast-1,op=transfer] >= 250ms"
   - "best-placement: latency_p50_ms[region=ap-southeast-1,op=transfer] >= 150ms" # `splitbrain place` says 159 ms

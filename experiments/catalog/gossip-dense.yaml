@@ -1,6 +1,6 @@
 # A thousand servers gossip, cut in two for a while; on Ray they live in eight processes.
 name: gossip-dense
-description: News goes round 1,000 servers, through a partition; in the end all readers know the last of it.
+description: Updates spread among 1,000 servers, despite a partition; in the end all readers see the last one.
 cluster: {nodes: 1000, latency: lan, density: 125}
 system:
   gossip: {interval: 500ms}

@@ -1,12 +1,12 @@
-# Three servers have the same data. Every 4 s one of them is slow for 200 ms: what it is sent, and what it sends, comes 200 ms
-# later. Who has waited longer than for 95% of the calls before asks another one too. In an overload all servers are slow, and
-# get more to do by that.
+# Three servers have the same data. Every 4 s one of them is slow for 200 ms: its incoming and outgoing messages are delayed by
+# 200 ms. A caller that has waited longer than 95% of its earlier calls took sends the request to a second server too. In an
+# overload all servers are slow, and hedging adds to their load.
 name: hedged-requests
-description: A second server is asked when the first one is slower than usual; what that wins, and what it costs in an overload.
+description: A second server is asked when the first one is slower than usual; the gain, and the cost in an overload.
 cluster: {density: 6} # on Ray, servers that share a process
 services:
   web: {nodes: 2, web: {}}
-  cache: {cache: {lifetime: 1ms}} # so short that it helps nobody
+  cache: {cache: {lifetime: 1ms}} # so short that the cache has no effect
   db: {nodes: 3, database: {query: 40ms, cores: 4}}
 workload: {register: {clients: 400, rate: 100/s, keys: 100, mix: {read: 100%}, timeout: 1s}}
 duration: 18s
@@ -20,6 +20,6 @@ variants:
   busy-hedged: {workload.register.rate: 280/s, chaos: [], services.web.web.hedged: [read]}
 expect:
   - "hedged.latency_p99_ms <= 0.7 * none.latency_p99_ms"
-  - "hedged.operations[service=db] <= 1.1 * none.operations[service=db]" # for 5% more queries, and what chance adds
-  - "busy: availability >= 99%" # 93% of what the servers can do
+  - "hedged.operations[service=db] <= 1.1 * none.operations[service=db]" # 5% more queries, plus a margin for chance
+  - "busy: availability >= 99%" # the load is 93% of the servers' capacity
   - "busy-hedged: availability <= 50%"

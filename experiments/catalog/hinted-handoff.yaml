@@ -1,5 +1,5 @@
-# An owner is down for a while: others keep its writes as hints and hand them over when it is back. Without hints it stays
-# behind until something else mends it, here nothing.
+# An owner is down for a while. Other servers keep its writes as hints and hand them over when it is back. Without hints it stays
+# behind, because this file turns off all other repair.
 name: hinted-handoff
 description: A crashed owner gets what it missed from hints; without them it stays behind.
 cluster: {nodes: 5, latency: lan}

@@ -1,6 +1,6 @@
-# Claim C08. Likes are counted on four shards, each of which takes 100 requests/s. 200/s come, evenly spread at first. Then
-# 45% of them are for one celebrity: 90/s, and the neighbours' 28/s, are too many for that shard. Each server in front finds
-# the key by itself, with 20 counters (Space-Saving). A fifth shard is spare, and has no keys until one is moved to it.
+# Claim C08. Likes are counted on four shards, each of which can serve 100 requests/s. The load is 200/s, evenly spread at first.
+# Then 45% of it goes to one celebrity. These 90/s, plus 28/s for the shard's other keys, overload that shard. Each front server
+# detects the hot key by itself, with 20 counters (Space-Saving). A fifth shard is spare, and has no keys until one is moved to it.
 name: hot-partition
 description: One celebrity's key saturates a shard while others idle; salting, splitting, caching and coalescing, and what each costs.
 cluster: {density: 5} # on Ray, servers that share a process
@@ -9,7 +9,7 @@ services:
   shard: {nodes: 5, cpu: {request: 10ms}, shard: {}}
 workload: {calls: {clients: 400, rate: 200/s, keys: 1000, mix: {like: 90%, read: 10%}, timeout: 1s}}
 duration: 14s
-warm_up: 7s # until the queue of that shard is longer than anybody waits
+warm_up: 7s # until that shard's queueing delay exceeds the timeout
 seed: 1
 chaos: [{at: 1s, hot_key: {share: 45%}}]
 variants:
@@ -20,7 +20,7 @@ variants:
   # Too hot for any one server.
   hotter-salt: {services.likes.likes.cure: salt, chaos.0.hot_key.share: 80%}
   hotter-split: {services.likes.likes.cure: split, chaos.0.hot_key.share: 80%}
-  # The celebrity is looked at, not liked.
+  # The celebrity's count is mostly read, not written.
   reads: {workload.calls.mix: &reads {like: 10%, read: 90%}}
   reads-salt: {workload.calls.mix: *reads, services.likes.likes.cure: salt}
   reads-split: {workload.calls.mix: *reads, services.likes.likes.cure: split}
@@ -37,15 +37,15 @@ expect:
   - "salt: utilisation_max[service=shard] <= 90%"
   - "cache: availability <= 85%" # likes must be written
   - "hotter-salt: availability >= 99%"
-  - "hotter-split: availability <= 85%" # moved as a whole, the key saturates the next one
+  - "hotter-split: availability <= 85%" # moved as a whole, the key saturates its new shard
   - "reads: availability <= 85%"
-  - "reads-salt: availability <= 85%" # each read asks all shards, so that every one of them is as busy as one was
+  - "reads-salt: availability <= 85%" # each read asks all shards, so each is as busy as the hot one was
   - "reads-split: availability >= 99%"
   - "reads-cache: availability >= 99%"
   - "reads-coalesce: availability >= 99%"
   # What that costs.
   - "salt.operations[service=shard] >= 1.05 * split.operations[service=shard]" # a read of a salted key asks all shards
   - "reads-cache: old_counts_share >= 1%" # a cached number is a little old
-  - "reads-coalesce: old_counts_share <= 1%" # and one that others have just asked for hardly ever
+  - "reads-coalesce: old_counts_share <= 1%" # a coalesced read hardly ever is
   - "salt: missing_likes_max <= 0"
   - "split: missing_likes_max <= 0"

@@ -1,7 +1,7 @@
-# Claim C02. What each isolation level lets transactions see is measured: ten clients read, write and create a few keys at
-# once, and each anomaly is counted where the history shows it. A level at which its anomaly never shows would prove
-# nothing, so each cell of the table is an expectation, both ways. One transaction in twenty is rolled back by its client,
-# as applications do; without that nobody could read what never came to be.
+# Claim C02. Measures the anomalies that each isolation level allows. Ten clients concurrently read, write and create a few keys,
+# and each anomaly in the history is counted. Each cell of the table is an expectation: forbidden anomalies must not occur, and
+# allowed ones must, or the run would prove nothing. Clients roll back one transaction in twenty, as applications do. Without that
+# there would be no aborted writes to read.
 name: isolation-levels
 description: The table of isolation levels and their anomalies, measured on a transactional store at six levels.
 services:
@@ -29,7 +29,7 @@ claim:
   - {id: C02, says: "serializable has no phantoms", metric: "serializable.phantom_reads", figure: 0, verdict: holds}
   - {id: C02, says: "serializable has no write skew", metric: "serializable.write_skews", figure: 0, verdict: holds}
 expect:
-  # What a level allows, it shows.
+  # Anomalies that a level allows do occur.
   - "read-uncommitted: dirty_reads >= 1"
   - "read-uncommitted: nonrepeatable_reads >= 1"
   - "read-uncommitted: phantom_reads >= 1"
@@ -41,7 +41,7 @@ expect:
   - "read-committed: write_skews >= 1"
   - "repeatable-read: phantom_reads >= 1"
   - "snapshot: write_skews >= 1"
-  # What it forbids, nobody sees.
+  # Anomalies that a level forbids never occur.
   - "read-committed: dirty_reads <= 0"
   - "repeatable-read: dirty_reads <= 0"
   - "repeatable-read: nonrepeatable_reads <= 0"
@@ -61,7 +61,7 @@ expect:
   - "two-phase-locking: phantom_reads <= 0"
   - "two-phase-locking: lost_updates <= 0"
   - "two-phase-locking: write_skews <= 0"
-  # The dependencies between transactions say the same.
+  # The dependency graph of the transactions agrees.
   - "read-uncommitted: predicate is invalid"
   - "read-committed: predicate is invalid"
   - "repeatable-read: predicate is invalid"

@@ -1,7 +1,7 @@
-# Claim C21. A shop's service has six methods, and each says what it needs: a charge must not be lost, so that is
-# serializable; items are taken by one conditional update, which is safe at any level; receipts and pages may read what was
-# committed a moment ago; a report must add up, so it reads one snapshot; a dashboard takes what it finds. Beside it all of
-# them run at one level. Every method has its own callers, who call again as soon as they are answered.
+# Claim C21. A shop's service has six methods, and each declares the isolation level that it needs. A charge must not be lost, so it
+# is serializable. Items are reserved by one conditional update, which is safe at any level. Receipts and pages may read any
+# committed data. A report must add up, so it reads one snapshot. A dashboard accepts uncommitted data. For comparison, other
+# variants run all methods at one level. Every method has its own callers, which call again as soon as they get a reply.
 name: isolation-strategy
 description: A shop whose methods each declare their level of isolation, against one level for all of them.
 services:
@@ -39,10 +39,10 @@ expect:
   - "declared: oversold <= 0"
   - "all-serializable: lost_updates <= 0"
   - "all-serializable: wrong_totals <= 0"
-  - "all-read-committed: lost_updates >= 1" # a charge that nobody pays
+  - "all-read-committed: lost_updates >= 1" # a charge is lost
   - "all-read-committed: wrong_totals >= 1"
   - "all-read-committed: oversold <= 0" # a conditional update is one step at any level
-  # What is serializable without need is begun anew, above all where many take items of a few products.
+  # Needlessly serializable transactions abort and retry, above all when many reserve items of a few products.
   - "declared.aborts <= 0.7 * all-serializable.aborts"
   - "declared.throughput_ops_s[workload=reserve] >= 1.1 * all-serializable.throughput_ops_s[workload=reserve]"
   # Is read committed only marginally slower than read uncommitted?

@@ -1,12 +1,12 @@
-# Claim C17. In the middle of the run something makes operations slow, and the seed draws what. `splitbrain trace RUN --why p99`
-# finds it from what an operator has: traces, and what servers tell of themselves. `splitbrain bench why` counts how often.
-# The name of each cause below is the answer that is right; the diagnosis never reads this schedule.
+# Claim C17. In the middle of the run one cause, drawn by the seed, makes operations slow. `splitbrain trace RUN --why p99`
+# finds it from the data that an operator has: traces, and the servers' own reports. `splitbrain bench why` counts how often it
+# is right. The name of each cause below is the correct answer; the diagnosis never reads this schedule.
 name: latency-spike
 description: A shop whose p99 rises during the run, for a reason that the seed draws; traces lead back to it.
 services:
   web: {nodes: 2, shop-front: {workers: 10, mail_timeout: 1s}, cpu: {request: 4ms}} # a page takes 4 ms to put together
   cache: {cache: {lifetime: 1s}}
-  db: {relational: {rows_in_memory: 100}} # twice as many as are asked for
+  db: {relational: {rows_in_memory: 100}} # twice as many rows as are requested
 workload: {register: {clients: 400, rate: 100/s, keys: 50, mix: {read: 80%, write: 20%}}}
 duration: 10s
 warm_up: 2s
@@ -23,7 +23,7 @@ variants:
           - {name: slow-disk, slow_fsync: {nodes: db, time: 30ms}}
           - {name: slow-queries, buggify: {nodes: db, point: no-index, share: 50%}} # the planner has lost its statistics
           - {name: saturated-workers, buggify: {nodes: web, point: mail-hangs, share: 100%}} # the mail server hangs
-          - name: lock-contention # everybody wants the same product, and now and then somebody does not commit
+          - name: lock-contention # one product is hot, and some transactions are left open
             together: [{hot_key: {share: 60%}}, {buggify: {nodes: db, point: left-open, share: 10%}}]
           - {name: pause, repeat: 6, sequence: [{pause: {nodes: db}, for: 150ms}, {wait: 350ms}]} # garbage collection
           - {name: memory-pressure, less_memory: {nodes: db, share: 90%}}

@@ -1,6 +1,6 @@
-# A lease holds as long as clocks do what its bound says of them. Here the leader's clock runs at 55% of its rate while its
-# region is cut off: by its own clock the lease is good for 1.8 s, and after 1 to 1.2 s the others have another leader.
-# Clients of its region read from it what is no longer true.
+# A lease is safe only while clock drift stays within its assumed bound. Here the leader's clock runs at 55% of its rate while
+# its region is cut off. Its lease therefore lasts 1.8 s, but the others elect a new leader after 1 to 1.2 s. Clients in its
+# region then read stale values from it.
 name: lease-drift
 description: Lease reads under a clock that drifts beyond the assumed bound are stale; within the bound, or by ReadIndex, never.
 cluster:
@@ -14,14 +14,14 @@ duration: 32s
 warm_up: 3s # the first election
 seed: 1
 chaos:
-  beyond_fault_model: true # so much drift is what the first variant does not survive
+  beyond_fault_model: true # the first variant does not survive this much drift
   steps:
     - {every: 5s, clock_drift: {nodes: leader, ppm: -450000}, for: 3s}
     - {every: 5s, region_cut: {region: leader}, for: 3s}
 variants:
   naive: {system.raft.clock_drift: 0%} # what a lease of one election time-out assumes
   bounded: {system.raft.clock_drift: 46%}
-  read-index: {system.raft.reads: read-index} # asks no clock
+  read-index: {system.raft.reads: read-index} # uses no clock
 check: [raft-safety]
 expect:
   - "naive: linearizable is invalid"

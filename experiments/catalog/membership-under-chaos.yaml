@@ -1,5 +1,6 @@
-# Members change while messages are lost, leaders crash and links are cut: by one voter, by joint consensus, back again,
-# with leadership handed over in between. No acknowledged write is lost, and no two configurations decide apart.
+# The membership changes while messages are lost, leaders crash and links are cut: by one voter, by joint consensus, and
+# back again, with a leadership transfer in between. No acknowledged write is lost, and no two configurations decide
+# independently.
 name: membership-under-chaos
 description: A Raft grows from three to five servers, moves to others by joint consensus and shrinks again, under faults.
 cluster: {nodes: 6, latency: lan}
@@ -25,7 +26,7 @@ chaos:
   - {at: 16s, members: {voters: [n4, n5, n6]}} # three at once: joint consensus
   - {at: 18s, partition: {isolate: leader}, for: 2s}
   - {at: 22s, members: {voters: [n4, n5, n6]}} # again, in case the leader that was asked is gone
-  - {at: 25s, crash: {nodes: [n1, n2, n3]}} # they left: nobody needs them
+  - {at: 25s, crash: {nodes: [n1, n2, n3]}} # they are no longer members
 check: [linearizable, raft-safety]
 expect:
   - availability >= 80%

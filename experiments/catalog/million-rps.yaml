@@ -1,8 +1,8 @@
-# Claim C18. A million requests a second, for 10 kB each. `splitbrain size million-rps` has the sums, and this run is a thousandth of
-# that; pages and network cards are a tenth of their size again. A core makes 100 pages a second, and answers 50
-# queries. All pages are asked for alike, so that the cache's hits follow from its lifetime alone: 30 pages are read anew every 5 s.
+# Claim C18. A million requests a second, of 10 kB each. `splitbrain size million-rps` shows the sums. This run has a thousandth of
+# that load, and pages and network cards are scaled down by a further factor of ten. A core makes 100 pages or answers 50 queries a
+# second. All pages are equally popular, so the cache's hit rate depends only on its lifetime: 30 pages are reloaded every 5 s.
 name: million-rps
-description: Edge, balancers, stateless servers, cache, shards and a queue for what can wait; and what happens with less of each.
+description: Edge, balancers, stateless servers, cache, shards and a queue for deferred work; and what happens with less of each.
 cluster: {latency: lan, bandwidth: 1Mbit/s, density: 20}
 services:
   edge: {nodes: 6, edge: {to: balancer}}
@@ -17,7 +17,7 @@ workload:
   - {name: pages, service: balancer, calls: {clients: 1200, rate: 600/s, keys: 30, mix: {page: 95%, view: 5%}, timeout: 1s}}
   - {name: files, service: edge, calls: {clients: 800, rate: 400/s, keys: 30, mix: {file: 100%}, timeout: 1s}}
 duration: 9s
-warm_up: 4s # until queues are longer than anybody waits
+warm_up: 4s # until queueing delays exceed the timeout
 seed: 1
 variants:
   whole: {}
@@ -42,9 +42,9 @@ size:
     page: 10 kB
     card: 10 Gbit/s
     dynamic: 60% # the others are for files, which the edge has
-    pages: 50000 # that are asked for
+    pages: 50000 # distinct pages that are requested
     lifetime: 5 s
-    making: 0.1 ms # of a core, for a page
+    making: 0.1 ms # CPU time per page
     slow_server: 16/s # a text's two figures for what one server answers
     fast_server: 10000/s
   sums:
@@ -53,7 +53,7 @@ size:
     cards: {sum: answers / card, says: 8}
     slow_servers: {sum: requests / slow_server, says: 62500}
     fast_servers: {sum: requests / fast_server, says: 100}
-    cores: # decides between these two: how long a page takes to make
+    cores: # the CPU time per page decides between these two figures
       sum: requests * dynamic * making
       measured: 9 * (whole.utilisation_max[service=site] + whole.utilisation_min[service=site]) / 2
     misses: {sum: pages / lifetime, says: 10000/s, measured: "whole.throughput_ops_s[service=db]"}

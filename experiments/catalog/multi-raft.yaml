@@ -1,5 +1,5 @@
-# Claim C04, second half: what a larger cluster can't do, many groups can. The machines are those of raft-scaling, and the
-# work is the same; only the number of Raft groups changes, each with three replicas and a leader of its own.
+# Claim C04, second half: a larger cluster does not scale, but many groups do. The machines and the work are those of
+# raft-scaling. Only the number of Raft groups changes; each has three replicas and its own leader.
 name: multi-raft
 description: The same work over 1 to 32 Raft groups on nine servers; each group has its own leader, so that all machines lead.
 cluster: {nodes: 9, latency: lan, cpu: {message: 1ms, byte: 2us}, bandwidth: 10MB/s}
@@ -24,5 +24,5 @@ expect:
   - "groups-2.throughput_ops_s >= 1.2 * groups-1.throughput_ops_s"
   - "groups-4.throughput_ops_s >= 1.2 * groups-2.throughput_ops_s"
   - "groups-8.throughput_ops_s >= 1.2 * groups-4.throughput_ops_s"
-  # From here on each server leads a group, and there is no machine left that does less than the others.
+  # From here on every server leads a group, so no machine has spare capacity.
   - "groups-32.throughput_ops_s >= 0.8 * groups-8.throughput_ops_s"

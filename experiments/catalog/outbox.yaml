@@ -1,6 +1,6 @@
-# Claim C16, last part. A service takes orders, and another one must hear of each: of none twice, and of no order that is not there.
-# Both of them crash again and again. With an outbox the order and its event are one record, which a relay publishes later, perhaps
-# twice; the inbox knows copies by their keys.
+# Claim C16, last part. A service takes orders, and another service must get exactly one event per order, and none without an order.
+# Both crash repeatedly. With an outbox the order and its event are one record, which a relay publishes later, perhaps twice. The
+# inbox detects duplicates by their keys.
 name: outbox
 description: Events of orders with an outbox, by two relays, and with a plain call before or after the order is written.
 services:

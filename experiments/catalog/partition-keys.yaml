@@ -1,12 +1,12 @@
-# Claim C07: keys cut by first letter overload one shard and leave another near empty; by hash they are even, but a
-# range of keys is on every shard. A sixth node joins at 10 s: dealing hash slots out by modulo moves most keys, in
-# equal blocks of hashes about half, consistent hashing about a sixth. One copy of each key: a shard is a server.
+# Claim C07: partitioning keys by first letter overloads one shard and leaves another nearly empty. Hashing spreads them evenly, but
+# a range of keys is then on every shard. A sixth node joins at 10 s. Assigning hash slots by modulo moves most keys, equal blocks
+# of hashes move about half, and consistent hashing about a sixth. Each key has one copy, so a shard is a server.
 name: partition-keys
 description: Keys by first letter, by hash in blocks and modulo, on a ring; how even, how scans spread, what moves when a node joins.
 cluster:
   nodes: 6
   latency: lan
-  cpu: {message: 100us, byte: 20ns} # a request through a managed runtime, 50 MB/s of copies and checksums: so moves cost
+  cpu: {message: 100us, byte: 20ns} # a request through a managed runtime, 50 MB/s for copies and checksums, so that moves have a cost
 system:
   dynamo:
     n: 1
@@ -20,7 +20,7 @@ system:
     join_after: 10s
     ring_delay: 1s
     batch: 16
-    transfer_bytes_s: 2000000 # of each node that gains keys, a small part of its link, so that others hardly notice
+    transfer_bytes_s: 2000000 # per node that gains keys; a small part of its link, so that other traffic hardly suffers
 workload:
   words: {clients: 40, rate: 300/s, keys: 1200, value_bytes: 10000, timeout: 1s, mix: {get: 38%, put: 60%, scan: 2%}}
 duration: 22s
@@ -31,7 +31,7 @@ variants:
   hash: {system.dynamo.partitioner: hash}
   modulo: {system.dynamo.partitioner: modulo}
   ring: {system.dynamo.partitioner: ring}
-  ring-still: {system.dynamo.partitioner: ring, system.dynamo.join_after: 0s} # nobody joins: what moving costs others
+  ring-still: {system.dynamo.partitioner: ring, system.dynamo.join_after: 0s} # no join: the baseline for the cost of moving
 claim:
   - {id: C07, says: "adding a node moves about 1/n of the keys with consistent hashing", metric: "ring.keys_moved_share", figure: 17%, within: 50%, verdict: holds}
   - {id: C07, says: "adding a node moves most of the keys with modulo", metric: "modulo.keys_moved_share", figure: 83%, within: 15%, verdict: holds}
@@ -49,4 +49,4 @@ expect:
   - "modulo.bytes_moved >= 3 * ring.bytes_moved"
   - "hash.keys_moved >= 2 * ring.keys_moved"
   - "modulo.rebalancing_ms >= ring.rebalancing_ms" # all servers fetch as much as the one that joins, not all at once
-  - "ring: latency_p99_rebalancing_ms <= 20ms" # while keys move; ring-still has the p99 where none do
+  - "ring: latency_p99_rebalancing_ms <= 20ms" # while keys move; ring-still has the p99 without moves

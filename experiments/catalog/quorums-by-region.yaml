@@ -1,8 +1,8 @@
-# Three replicas in each of three regions. A quorum of all nine waits for another region; a local one does not, and a
-# read elsewhere may miss what was written; one in each region pays the longest way, for which reads need only their
-# own. A write goes to each replica, or to each region once, where a replica passes it on.
+# Three replicas in each of three regions. A quorum of all nine waits for another region. A local quorum does not, but a
+# read in another region may miss the write. A write quorum in each region waits for the farthest one, and reads then
+# need only their own region. A write is sent to each replica, or once to each region, where a replica relays it.
 name: quorums-by-region
-description: Quorums of all, of the own region, of each region; latency, reads that miss writes, bytes between regions.
+description: Quorums of all replicas, of the local region, and of each region; latency, reads that miss writes, bytes between regions.
 cluster: {regions: {us-east-1: 3, us-west-2: 3, eu-west-1: 3}, latency: aws-2025}
 system:
   dynamo: {n: 9, spread: regions, quorum: strict, ask: needed}

@@ -1,6 +1,6 @@
-# R + W > N promises that a read sees every write acknowledged before it. It is often taken for linearizability, which it
-# is not: a write that failed half-way stays on some replicas, so that one read sees it and a later one does not. Wall
-# clocks are right here, so that nothing else is to blame. Reads that first write back what they found cure this one.
+# R + W > N guarantees that a read sees every write acknowledged before it. This is often mistaken for linearizability.
+# But a write that failed half-way stays on some replicas, so one read may see it and a later one not. Wall clocks are
+# exact here, to rule out other causes. Reads that first write back the value that they found fix this anomaly.
 name: quorums-linearizable
 description: Overlapping quorums are not linearizable; reads that repair before they answer are, in this run.
 cluster: {nodes: 3, latency: lan}

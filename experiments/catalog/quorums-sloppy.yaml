@@ -1,5 +1,5 @@
-# A sloppy quorum takes a stand-in's answer for that of an owner that is down: writes go on in a partition, on both sides,
-# and a read may miss what was acknowledged. A strict one refuses instead. Neither loses a write in the end.
+# A sloppy quorum accepts a substitute's reply in place of an unreachable owner's. Writes continue on both sides of a
+# partition, and a read may miss an acknowledged write. A strict quorum refuses instead. Neither loses a write in the end.
 name: quorums-sloppy
 description: Strict and sloppy quorums in a partition; availability is bought with reads that miss acknowledged writes.
 cluster: {nodes: 6, latency: lan}

@@ -1,5 +1,6 @@
-# R + W > N makes reads and writes meet; with less, how stale a read is depends on how soon after a write it comes. The
-# measured shares stand beside what PBS (VLDB 2012) predicts from the same run's round trips, by age of the write.
+# R + W > N makes read and write quorums overlap. With less, the chance of a stale read depends on how soon it follows a
+# write. The measured shares are shown, by age of the write, beside what PBS (VLDB 2012) predicts from the same run's
+# round trips.
 name: quorums
 description: Strict and sloppy quorums with R+W above N and below; staleness measured beside PBS; not linearizable either.
 cluster: {regions: {us-east-1: 1, us-west-2: 1, eu-west-1: 1}, latency: aws-2025, fsync: 0ms}

@@ -1,5 +1,5 @@
 name: raft-broken-quorum
-description: A Raft that commits what its leader alone holds loses acknowledged writes; the linearizability checker sees it.
+description: A Raft that commits entries held only by its leader loses acknowledged writes; the linearizability checker detects it.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms, mutant: commit-without-majority}
@@ -9,7 +9,7 @@ duration: 10s
 warm_up: 1s
 seed: 1
 chaos:
-  - {at: 3s, partition: {isolate: leader}, for: 2s} # it goes on acknowledging writes, which its return undoes
+  - {at: 3s, partition: {isolate: leader}, for: 2s} # it keeps acknowledging writes, which are discarded when it returns
   - {at: 7s, partition: {isolate: leader}, for: 2s}
 expect:
   - linearizable is invalid

@@ -24,11 +24,12 @@ variants:
 claim:
   - {id: C04, says: "beyond 5 to 7 servers the leader is the bottleneck", shown_by: "nodes-15.throughput_ops_s <= 0.8 * nodes-3.throughput_ops_s"}
 expect:
-  # Batching hides a part: the busier the leader, the more commands share a message and its answer. How many do is partly up to chance,
-  # so that in some runs 9 servers are faster than 5.
+  # Batching hides part of the effect: the busier the leader, the more commands share a message and its reply. The batch size is
+  # partly up to chance, so in some runs 9 servers are faster than 5.
   - "nodes-3.throughput_ops_s <= 1 * nodes-1.throughput_ops_s"
   - "nodes-15.throughput_ops_s <= 1 * nodes-5.throughput_ops_s"
   - "nodes-15.throughput_ops_s <= 0.8 * nodes-3.throughput_ops_s"
   - "nodes-15.latency_p50_ms >= 1.25 * nodes-3.latency_p50_ms"
-  # Without it a leader of n handles a request and n - 1 answers for each commit: 15 messages against 3, a fifth is left.
+  # Without batching, a leader of n handles a request and n - 1 replies per commit: 15 messages against 3, so a fifth of the
+  # throughput.
   - "unbatched-15.throughput_ops_s <= 0.3 * unbatched-3.throughput_ops_s"

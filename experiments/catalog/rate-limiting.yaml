@@ -1,8 +1,8 @@
-# Claim C11. One customer asks for 30 times what it may: 3,000 requests/s, where a customer has 100. Ten API servers can
-# serve 2,000 (10 ms of CPU time each, 2 cores a server), so without a limit there is nothing left for the others.
-# In the last variants the central limiter dies within the warm-up and stays away.
+# Claim C11. One customer sends 3,000 requests/s, 30 times its limit of 100. Ten API servers can serve 2,000/s (10 ms of CPU time
+# each, 2 cores per server), so without a limit no capacity is left for the others. In the last variants the central limiter crashes
+# during the warm-up and stays down.
 name: rate-limiting
-description: One greedy customer among others; limits by each server, by a central limiter and by both, and what holds without that one.
+description: One greedy customer among others; limits by each server, by a central limiter and by both, and what holds when the limiter fails.
 cluster: {density: 10} # on Ray, servers that share a process
 services:
   api: {nodes: 10, api: {limit: none, rate: 100/s}}
@@ -18,7 +18,7 @@ variants:
   local: {services.api.api.limit: local}
   shares: {services.api.api.limit: shares} # each server allows a tenth of the rate
   central: {services.api.api.limit: central}
-  # GCRA says the same as this token bucket of each request, so that its run would be the same, bit for bit.
+  # GCRA decides each request as this token bucket does, so its run would be the same, bit for bit.
   central-sliding: {services.api.api.limit: central, services.limiter.limiter.algorithm: sliding-window}
   both: {services.api.api.limit: both}
   central-dies-open: {services.api.api.limit: central, chaos: [{at: 1s, crash: {nodes: limiter}}]}
@@ -38,16 +38,16 @@ claim:
 expect:
   - "none: availability[workload=others] <= 30%" # one customer takes down the rest
   - "local: availability[workload=others] >= 99%"
-  # A tenth of the rate a server holds the limit without any call, but the others are refused too, though they ask for
-  # half of what they may: their requests don't come evenly to each server.
+  # A tenth of the rate per server enforces the limit without any call. But some requests of the others are refused too, though they
+  # use only half their limit, because their requests are not spread evenly over the servers.
   - "shares: throughput_ops_s[workload=greedy] <= 110/s"
   - "shares: availability[workload=others] <= 90%"
   - "central: availability[workload=others] >= 99%"
   - "both: availability[workload=others] >= 99%"
-  # 3,050/s come. The first pass lets 100/s a server through, and the others: 1,050/s for 5 s, and a tenth for chance.
+  # The load is 3,050/s. The first pass admits 100/s per server plus the others' 50/s: 1,050/s for 5 s, plus a tenth for chance.
   - "both: operations[service=limiter] <= 5800"
   - "central-dies-open: availability[workload=others] <= 30%" # as without a limit
   - "central-dies-closed: availability[workload=others] <= 1%" # nobody is served at all
   - "both-dies: availability[workload=others] >= 99%"
-  - "both-dies-shares: throughput_ops_s[workload=greedy] <= 110/s" # a tenth a server, as long as it is away
+  - "both-dies-shares: throughput_ops_s[workload=greedy] <= 110/s" # a tenth per server while the limiter is down
   - "both-dies-shares: availability[workload=others] >= 50%"

@@ -1,6 +1,6 @@
 # Five ways to read from a Raft over three continents, and what each costs and promises.
 name: reads-compared
-description: Reads through the log, by ReadIndex, under a lease, from a follower, and stale ones; latency, and who is linearizable.
+description: Reads through the log, by ReadIndex, under a lease, from a follower, and stale ones; their latency, and which are linearizable.
 cluster:
   regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}
   latency: aws-2025

@@ -1,6 +1,6 @@
-# Three regions change the same keys, each by itself, and send the others what is new, or all that a key holds. One of them is
-# cut off for a while, another one crashes. Whatever the type, all three come to the same. What differs is how much a value
-# has to remember for that, and how much is sent.
+# Three regions change the same keys independently, and send each other either deltas or a key's whole state. One region is cut
+# off for a while, and another crashes. With every type, all three converge. The types differ in how much metadata a value keeps,
+# and in how many bytes are sent.
 name: replicated-types
 description: Seven replicated data types in three regions that lose one another for a while; how large they get, and what is sent.
 cluster: {latency: aws-2025}
@@ -26,6 +26,6 @@ variants:
 expect:
   - "counter: counts-kept is valid"
   - keys_apart <= 0
-  - add-wins-set.clock_bytes_mean < remove-wins-set.clock_bytes_mean # that one remembers what was removed
+  - add-wins-set.clock_bytes_mean < remove-wins-set.clock_bytes_mean # remove-wins remembers what was removed
   - text.clock_bytes_mean >= 10 * counter.clock_bytes_mean # a removed letter keeps its place for ever
   - text.bytes_between_regions <= 0.2 * text-whole.bytes_between_regions

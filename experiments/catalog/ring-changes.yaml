@@ -1,5 +1,5 @@
-# A node joins, one is replaced and comes back, one leaves, while clients read and write and links fail now and then.
-# Quorums are of the owners before and after each change all the while: no acknowledged write is missed or lost.
+# A node joins, one is replaced and comes back, and one leaves, while clients read and write and links fail now and
+# then. During each change, quorums cover both the old and the new owners, so no acknowledged write is missed or lost.
 name: ring-changes
 description: Nodes join and leave under load and faults; keys move, no acknowledged write is lost, and reads see them.
 cluster: {nodes: 7, latency: lan}

@@ -1,5 +1,5 @@
-# A cluster whose servers speak version 1 of the messages is upgraded under load, one server after another; then one of
-# them is taken back to version 1 and up again. Both versions decide together all the while.
+# A cluster whose servers use version 1 of the messages is upgraded under load, one server after another. Then one
+# server is downgraded to version 1 and upgraded again. Servers of both versions form quorums together throughout.
 name: rolling-upgrade
 description: Two message versions of Raft side by side, up and down again under load; nothing acknowledged is lost.
 cluster: {nodes: 5, latency: lan}

@@ -21,10 +21,10 @@ claim:
   - {id: C03, says: "Raft never has two leaders in a term", metric: raft.leaders_per_term_max, figure: 1, within: 0%}
 expect:
   - "bully: election-safety is invalid"
-  - "bully: linearizable is invalid" # what one side has confirmed, the other one never heard of
+  - "bully: linearizable is invalid" # one side never sees the writes that the other has confirmed
   - "bully: leaders_per_term_max >= 2"
   - "bully: leader_overlap_ms >= 1s" # both sides are served by a leader of their own while the partition lasts
   - "raft: election-safety is valid"
   - "raft: leaders_per_term_max == 1"
   - "raft: linearizable is valid"
-  - "raft: leader_overlap_ms >= 0ms" # leaders of different terms: a cut-off one believes on; measured, not forbidden
+  - "raft: leader_overlap_ms >= 0ms" # in different terms: a cut-off leader still thinks it leads; measured, not forbidden

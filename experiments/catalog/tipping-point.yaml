@@ -1,9 +1,9 @@
-# A surge of a few hundred ms fills the queue. From then on each request waits for longer than clients do before they ask
-# again, so that every operation costs the servers three requests, and three times the load is more than they can serve.
-# The surge is over, and nobody is served any more. Here the servers can do 400 requests/s and are asked for 250.
-# `splitbrain tip tipping-point` finds how short a surge is enough, as the file stands and with each change.
+# A surge of a few hundred ms fills the queue. From then on each request waits longer than the clients' retry delay. Every
+# operation then costs three requests, and three times the load is more than the servers can handle. So even after the
+# surge no request is served. Here the capacity is 400 requests/s and the load is 250. `splitbrain tip tipping-point` finds
+# the shortest surge that does this, for the file as written and for each change.
 name: tipping-point
-description: A short surge from which a service never comes back, because of its clients' retries; and what brings it back.
+description: A short surge from which a service never recovers, because of its clients' retries; and what makes it recover.
 services:
   shop: {api: {request: 50ms, cores: 20, workers: 20}}
 workload:
@@ -30,7 +30,7 @@ expect:
   - "patience: unrecovered >= 1"
   - "no-retries: unrecovered <= 0"
   - "budget: unrecovered <= 0"
-  - "short-queue: unrecovered <= 0" # who waits for 40 others is served in 0.1 s
+  - "short-queue: unrecovered <= 0" # a request behind 40 others is served in 0.1 s
   - "last-in: unrecovered <= 0"
   - "deadlines: unrecovered <= 0"
   - "codel: unrecovered <= 0"

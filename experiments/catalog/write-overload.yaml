@@ -1,6 +1,6 @@
-# Claim C15. A store's disk takes 1 MB/s, and a row has 100 bytes. But the store writes whole pages of 8 kB, so that it takes no
-# more than 125 rows/s. For 4 s there come 300/s, and 40/s before and after. Rows have rising numbers, as orders do. Each of two
-# servers in front has 20 connections to the store, and each crashes once when the rush is at its height.
+# Claim C15. A store's disk writes 1 MB/s, and a row has 100 bytes. But the store writes whole pages of 8 kB, so it can take only
+# 125 rows/s. The load is 300/s for 4 s, and 40/s before and after. Rows have increasing numbers, as orders do. Each of two front
+# servers has 20 connections to the store, and each crashes once at the peak of the rush.
 name: write-overload
 description: A rush of writes that a store can't take; what helps, what that costs, and what it can lose in a crash.
 cluster: {disk_throughput: 1MB/s}
@@ -21,7 +21,7 @@ check: [delivered]
 variants:
   one-by-one: {}
   batches: {services.intake.intake.way: batches} # of 50 ms
-  write-behind: {services.intake.intake: {way: behind, every: 500ms}} # nobody waits for the store
+  write-behind: {services.intake.intake: {way: behind, every: 500ms}} # clients don't wait for the store
   queue: {services.intake.intake.way: queue}
   shards: {services.store.nodes: 4}
   log-structured: {services.store.row-store.engine: log-structured}
@@ -33,13 +33,13 @@ claim:
   - {id: C15, says: "a queue spreads the rush over the time after it", shown_by: "queue: availability >= 95%"}
 expect:
   - "one-by-one: availability <= 50%"
-  - "one-by-one: in_flight_max[service=store] >= 40" # all connections are taken, and the next ones wait for one
+  - "one-by-one: in_flight_max[service=store] >= 40" # all connections are in use, and further requests wait for one
   - "batches: availability >= 95%"
   - "write-behind: availability >= 95%"
   - "queue: availability >= 95%"
   - "shards: availability >= 95%"
   - "log-structured: availability >= 95%"
-  - "shedding.availability >= 1.2 * one-by-one.availability" # who is let in is served
+  - "shedding.availability >= 1.2 * one-by-one.availability" # admitted requests are served
   # What that costs.
   - "write-behind: lost_messages >= 1"
   - "write-behind: delivered is invalid"
