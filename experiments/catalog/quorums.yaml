@@ -2,7 +2,7 @@
 # write. The measured shares are shown, by age of the write, beside what PBS (VLDB 2012) predicts from the same run's
 # round trips.
 name: quorums
-description: Strict and sloppy quorums with R+W above N and below; staleness measured beside PBS; not linearizable either.
+description: Strict quorums with and without R + W > N; measured staleness beside the prediction of PBS.
 cluster: {regions: {us-east-1: 1, us-west-2: 1, eu-west-1: 1}, latency: aws-2025, fsync: 0ms}
 system:
   dynamo: {n: 3, quorum: strict, read_repair: none, anti_entropy: none, trace_trips: true}
