@@ -1,6 +1,7 @@
-"""What `splitbrain bench NAME` measures. To add one: its file here, and its line in BENCHES.
+"""The benchmarks of `splitbrain bench NAME`. To add one, write its file here and add its line to BENCHES.
 
-Each gives `figures(progress) -> dict`: name with its unit -> number. Ratios are measured side by side in one run.
+Each has a function `figures(progress) -> dict` that maps names, with their units, to numbers. Ratios are measured side
+by side in one run. Read `commands.py` first, a short example; `load.py` has the loads that benchmarks share.
 """
 
 BENCHES = {

@@ -1,4 +1,4 @@
-"""What the Ray fabric is held against: two processes that pass tokens to and fro over bare pyzmq sockets.
+"""The baseline for the Ray fabric: two processes that pass tokens back and forth over bare pyzmq sockets.
 
 The same PUSH and PULL sockets over the same transport, with CURVE, and the same msgspec messages, one a frame, blocking
 receives; no loop, no timers, no link model, no journal.

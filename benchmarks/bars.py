@@ -4,5 +4,5 @@ WIDEST = 60
 
 
 def bar(blocks: float) -> str:
-    """So many blocks; what is longer than a line ends with a +."""
+    """A bar of this many blocks; one longer than WIDEST is cut and ends with a +."""
     return "\N{FULL BLOCK}" * round(blocks) if blocks <= WIDEST else "\N{FULL BLOCK}" * WIDEST + "+"

@@ -1,7 +1,7 @@
-"""`splitbrain calibrate`: what this machine really costs, for a capacity profile.
+"""`splitbrain calibrate`: measures this machine's costs, for a capacity profile.
 
-Processor times are counted by the kernel, a process at a time, so that other work on the machine makes them larger
-(colder caches, more changes between processes), not several times so, as it would a wall clock.
+The kernel counts processor time per process. Other work on the machine therefore raises it only moderately (colder
+caches, more context switches), whereas it could multiply a wall-clock time.
 """
 
 import os
@@ -57,10 +57,10 @@ def measure(progress: Callable[[str], None], disk: Path) -> Capacity:
 
 
 def host_costs(progress: Callable[[str], None]) -> MachineModel:
-    """What a host does beside its handlers, from volleys that differ in one thing each.
+    """A host's costs apart from its handlers, from volleys that differ in one setting each.
 
-    A volley's turn takes a frame in and sends one. How its cost divides among the three can't be told from outside: in
-    equal parts, it is assumed.
+    A volley costs one turn, one received frame and one sent frame. These three can't be measured separately from
+    outside, so they are assumed to be equal.
     """
     plain, keeping = PlayerSettings(), PlayerSettings(keeps=True)
     serving, writing = PlayerSettings(serves=True), PlayerSettings(serves=True, keeps=True)
@@ -92,11 +92,11 @@ class Played(NamedTuple):
     """What a player's host did."""
 
     turns: float
-    cpu_ns: float  # processor time of each, without what a host costs that does nothing
+    cpu_ns: float  # processor time per turn, minus the cost of an idle host
 
 
 def volleys(*players: PlayerSettings, real: bool = False) -> list[Played]:
-    """Let players play, each against the next, several times: other work on the machine only ever adds to a cost.
+    """Run pairs of players several times and keep the lowest cost, since other work on the machine only adds to it.
 
     Args:
         real: their disks sync.
@@ -132,10 +132,9 @@ def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[Played]:
 
 
 def handler_cost() -> Cost:
-    """Of a Raft's handlers, and of what a disk does with what they save, under load.
+    """The cost of Raft's handlers under load, including the encoding of what they save.
 
-    What a byte costs is told by those of its messages that carry many commands; what is left is each message's, timers
-    included.
+    The cost per byte is the slope of handler time over message size. The rest, with timers, is the cost per message.
     """
     loop, seen = KeepingLoop(raft.setup(raft.WINDOW)), list[tuple[Message, int]]()
     loop.run(CORE_MESSAGES)
@@ -172,7 +171,7 @@ class KeepingNode(BareNode):
 
 
 class KeepingLoop(HeapLoop):
-    """Runs them."""
+    """A bare loop of `KeepingNode`s."""
 
     node_kind = KeepingNode
 
@@ -180,7 +179,7 @@ class KeepingLoop(HeapLoop):
 def sync_ns(folder: Path) -> int:
     """The median time of an fdatasync after a small record, over zeros that are durable as a host's log is.
 
-    Wall time: a disk's time is nobody's processor's.
+    This is wall time, because waiting for a disk uses no processor time.
     """
     record, took_ns = b"x" * 128, []
     with tempfile.NamedTemporaryFile(dir=folder, buffering=0) as file:

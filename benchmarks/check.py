@@ -1,8 +1,8 @@
 """How long checkers take, how much memory, and how both grow with the history.
 
 The histories are those of real atomic registers, or of a strictly serializable store of lists: each operation takes
-effect at a drawn moment of its interval. Each file is read and judged in a process of its own, whose peak memory is
-taken as the system tells it.
+effect at a drawn moment of its interval. Each file is read and judged in a process of its own, whose peak memory the
+operating system reports.
 """
 
 import heapq
@@ -51,7 +51,7 @@ REGISTER = [Case("register", size, keys, CLIENTS, 0.0) for keys in (64, 8) for s
 CAS = [Case("cas-register", size, 64, 10, 0.01) for size in (25_000, 50_000, 100_000)]
 CAS_CROWDED = Case("cas-register", 100_000, 64, 640, 0.01)  # 10 clients a key
 LIST_APPEND = [Case("list-append", size, appends.KEYS, appends.CLIENTS, 0.0) for size in (250_000, 1_000_000)]
-VALUES = 5  # of the compare-and-set registers, which so repeat
+VALUES = 5  # values of the compare-and-set registers; few, so that they repeat
 
 
 def figures(progress: Progress) -> dict[str, float]:
@@ -86,7 +86,7 @@ def figures(progress: Progress) -> dict[str, float]:
 
 
 def told(case: Case, took: Took) -> str:
-    """One point of the curve."""
+    """A case's result as one line of text."""
     return (
         f"{case.model:>12}  {case.operations:>9,} operations  {case.keys:>2} keys  {case.clients:>3} clients  "
         f"read {took.read_s:6.2f} s  judged {took.judge_s:6.2f} s  {took.peak_mb:5.0f} MB  {took.valid} ({took.method})"
@@ -124,7 +124,7 @@ def _judge(path: Path, model: str, answer: Connection) -> None:
 
 
 def peak_mb() -> float:
-    """The most memory that this process has had. The kernel's own mark: rusage counts what a parent had before exec."""
+    """This process's peak memory. Prefers the kernel's VmHWM, because rusage includes the parent's peak before exec."""
     status = Path("/proc/self/status")
     if status.is_file():
         return int(re.search(r"VmHWM:\s+(\d+) kB", status.read_text())[1]) / 1024  # type: ignore[index]
@@ -137,7 +137,7 @@ def lines(case: Case, seed: int = 1) -> Iterator[str]:
     rng = random.Random(seed)
     acts = sorted(_acts(case, rng))
     state: dict[int, Any] = {}
-    told = []
+    by_call = []
     for _, call, end, client, key, number, lost in acts:
         function = rng.choice(("read", "write") if case.model == "register" else ("read", "write", "cas"))
         found = state.get(key)
@@ -146,13 +146,13 @@ def lines(case: Case, seed: int = 1) -> Iterator[str]:
             state[key] = value[1] if function == "cas" else value
         fields = f'"client": {client}, "key": "k{key}", "f": "{function}", "value": {json.dumps(value)}, "call": {call}'
         ending = ', "type": "info"' if lost else f', "return": {end}, "type": "{outcome}"'
-        told.append((call, f"{{{fields}{ending}}}\n"))
-    told.sort()
-    return (line for _, line in told)
+        by_call.append((call, f"{{{fields}{ending}}}\n"))
+    by_call.sort()
+    return (line for _, line in by_call)
 
 
 def _asked(function: str, found: Any, number: int, case: Case, rng: random.Random) -> tuple[Any, str]:
-    """The value of an operation that finds this, and how it ends."""
+    """The value and the outcome of an operation on a register that holds `found`."""
     if function == "read":
         return found, "ok"
     if function == "cas":
@@ -162,7 +162,7 @@ def _asked(function: str, found: Any, number: int, case: Case, rng: random.Rando
 
 
 def _acts(case: Case, rng: random.Random) -> Iterator[tuple[int, int, int, int, int, int, bool]]:
-    """(moment, call, return, client, key, number, lost) of each operation; who gets no answer goes on as another."""
+    """(moment, call, return, client, key, number, lost) of each operation. An unanswered client gets a new id."""
     free = [(rng.randrange(1000), client) for client in range(case.clients)]
     heapq.heapify(free)
     fresh = case.clients

@@ -1,4 +1,4 @@
-"""How long commands take that only say something: each time in a process of its own, as a person starts it."""
+"""The time of quick commands such as `list` and `explain`, each in a new process, as a user starts it."""
 
 import tempfile
 from collections.abc import Callable
@@ -18,7 +18,7 @@ COMMANDS = {
 
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
-    """The time of each command by the clock and by the CPU, which says more where others are at work too."""
+    """Each command's wall time and CPU time. CPU time is more reliable on a busy machine."""
     found: dict[str, float] = {}
     with tempfile.TemporaryDirectory() as folder:
         store = Path(folder) / "runs"

@@ -1,4 +1,4 @@
-"""How exactly the Ray fabric keeps a message's time: actors that measure it, beside a timer without messages."""
+"""Measures how exactly the Ray fabric keeps a message's delay, compared with a timer without messages."""
 
 from collections.abc import Callable
 from typing import ClassVar

@@ -26,7 +26,7 @@ from splitbrain.cluster.topology import Topology
 EVENTS = 10_000_000
 BATCH = 1_000  # events that are appended at once, and read at once
 STREAM = "counter"
-STEP_NS = 10 * MS  # of the simulation, after which somebody looks how far it is
+STEP_NS = 10 * MS  # simulated time between two checks of the progress
 
 
 class Reader(Service):
@@ -60,12 +60,12 @@ class Reader(Service):
         await self.finish("rebuild")
 
     async def finish(self, part: str) -> None:
-        """A part is done; the next one begins once that was seen."""
+        """Mark a part as done, and wait until the benchmark has noticed."""
         self.done.add(part)
         await self.sleep(2 * STEP_NS)
 
     async def append(self, version: int) -> State:
-        """Append the next events, each with its number; returns the state behind them."""
+        """Append the next events, each with its number; returns the state after them."""
         end = version + BATCH
         events = [("added", number) for number in range(version + 1, end + 1)]
         total = end * (end + 1) // 2
@@ -92,7 +92,7 @@ def figures(progress: Callable[[str], None], events: int = EVENTS) -> dict[str, 
         while part not in reader.done:
             loop.run_until(loop.now_ns + STEP_NS, lambda _: None)
             journal.flush()
-            journal.entries.clear()  # nobody reads what was asked
+            journal.entries.clear()  # the history is not needed
         found[f"{part}_cpu_s"] = time.process_time() - began_s
         progress(f"{part:<8} {found[f'{part}_cpu_s']:8.2f} s of CPU time")
         if part == "append":

@@ -25,7 +25,7 @@ class Span(NamedTuple):
     node: NodeId
     begin_ns: int
     end_ns: int
-    spare: NodeId = WITNESS  # a node that stands outside at first
+    spare: NodeId = WITNESS  # a node that is not a member at first
 
     def of(self, kind: Any, node: NodeId | None = None) -> list[Any]:
         """The entries of a kind in this span: of the node that is hit, or another."""
@@ -155,14 +155,14 @@ def old_version(span: Span) -> float:
 
 def memory_taken(span: Span) -> float:
     """The share of its memory that the node lacks."""
-    told = span.of(Said)
-    return float(sum(1 - entry.item.memory_left for entry in told) / max(1, len(told)))
+    said = span.of(Said)
+    return float(sum(1 - entry.item.memory_left for entry in said) / max(1, len(said)))
 
 
 def marked(span: Span) -> float:
     """The share of the time in which the node has the setting that it was given."""
-    told = span.of(Said)
-    return float(sum(entry.item.mark for entry in told) / max(1, len(told)))
+    said = span.of(Said)
+    return float(sum(entry.item.mark for entry in said) / max(1, len(said)))
 
 
 def handled_s(span: Span) -> float:

@@ -1,7 +1,7 @@
 """`splitbrain bench faults`: every fault on both fabrics, what it was asked to do, and what it was measured to do.
 
-Faults on disjoint nodes share a run. A fault bites if the measure is what was asked for while it lasts, and heals if
-the measure is afterwards what it was before; one that changes nothing measurable does not count.
+Faults on disjoint nodes share a run. A fault "bites" if its measure has the expected value while it lasts, and "heals"
+if the measure then returns to its earlier value. A fault without a measurable effect does not count.
 """
 
 import tempfile
@@ -24,10 +24,10 @@ from splitbrain.experiments.workloads.register import Register
 
 HERE, THERE = "us-east-1", "eu-west-1"
 INJECT_NS, LAST_NS = 2 * SECOND, 3 * SECOND
-ENDING_NS = 100 * MS  # before a heal measuring ends, for a fabric takes a while to carry it out
+ENDING_NS = 100 * MS  # measuring ends this long before a heal, which takes a fabric a while
 APART_NS, PROCESS_LAST_NS = SECOND, 6 * SECOND  # on Ray: a process takes a second or more to start ...
 BUSY_NS = SECOND  # ... and longer by this for each other that starts meanwhile,
-MOST_BUSY = 4.0  # and so many times as long at most where other tasks wait for the processor too
+MOST_BUSY = 4.0  # and at most this many times as long on a busy machine
 SETTLE_NS = 400 * MS  # after an injection or a heal, before measuring begins
 LATE_MS = 30  # faults of 80 ms and messages every 20 ms can't be measured on a machine that is later than this
 LOAD_EVERY_NS = 6 * SECOND
@@ -43,8 +43,8 @@ class Outcome(NamedTuple):
     after: float
     bites: bool
     heals: bool
-    stopped: bool  # some of its nodes
-    lag_ms: float  # how late handlers ran in this run (p99): far behind, a real machine proves nothing
+    stopped: bool  # whether any of its nodes stopped
+    lag_ms: float  # how late handlers ran in this run (p99); with a large lag the result is unreliable
 
     def line(self, fabric: str) -> str:
         """A row of the table."""
@@ -66,13 +66,13 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
 
     progress(HEAD)
     found: dict[str, float] = {"faults": len(FAULTS), "measured": len(CASES)}
-    found["biting_sim"] = _told("sim", progress)
+    found["biting_sim"] = _count_working("sim", progress)
     with ray_cluster(None):
-        found["biting_ray"] = _told("ray", progress)
+        found["biting_ray"] = _count_working("ray", progress)
     return found
 
 
-def _told(fabric: str, progress: Callable[[str], None]) -> int:
+def _count_working(fabric: str, progress: Callable[[str], None]) -> int:
     outcomes = []
     for group in (ALONE, PROCESS, LOAD):
         for outcome in outcomes_of(group, fabric):
@@ -83,7 +83,7 @@ def _told(fabric: str, progress: Callable[[str], None]) -> int:
 
 
 def _once_more(outcome: Outcome, fabric: str, progress: Callable[[str], None]) -> Outcome:
-    """Measure a fault in a run of its own: the machine was later with all of them than what was to be measured."""
+    """Measure a fault again in a run of its own, because the shared run lagged too much to measure it."""
     progress(f"{outcome.case.fault}: handlers ran {outcome.lag_ms:.0f} ms late; once more, alone")
     (again,) = outcomes_of([outcome.case], fabric)
     progress(again.line(fabric))
@@ -184,7 +184,7 @@ def outcome_of(case: Case, entries: list[Entry], duration_ns: int) -> Outcome:
     end_ns = next(e.time_ns for e in entries if isinstance(e.item, FaultHealed) and e.item.number == injected.number)
     kind = FAULTS[case.fault]
     if kind.is_momentary or kind.ends_with_its_moves:
-        end_ns = max(end_ns, at_ns + LAST_NS)  # what comes of it shows a little later
+        end_ns = max(end_ns, at_ns + LAST_NS)  # its effect shows a little later
     node = WITNESS if case in LOAD else injected.nodes[0]
     spare = injected.nodes[-1]
     begin_ns = injected.planned_ns if case.counts else at_ns + SETTLE_NS
@@ -205,7 +205,7 @@ def outcome_of(case: Case, entries: list[Entry], duration_ns: int) -> Outcome:
 
 
 def _lag_ms(entries: list[Entry]) -> float:
-    """The worst host's."""
+    """The p99 lag of the worst host."""
     return max((e.item.lag_p99_ns for e in entries if isinstance(e.item, Traffic)), default=0) / 1e6
 
 

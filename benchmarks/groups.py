@@ -1,7 +1,7 @@
 """`splitbrain bench groups`: what many Raft groups over the same servers cost and bring, beside a single one.
 
-On Ray all hosts share this machine, so that more leaders bring more commits only while its cores are not all busy:
-`cores_...` and `cpu_us_commit_...` tell. With a machine for each server, `splitbrain run multi-raft` shows the gain.
+On Ray all hosts share this machine, so more leaders give more commits only while some cores are idle; see `cores_...`
+and `cpu_us_commit_...`. With a machine for each server, `splitbrain run multi-raft` shows the gain.
 """
 
 import time

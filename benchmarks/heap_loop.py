@@ -1,8 +1,8 @@
-"""What the simulator is held against: a bare heapq loop that runs the same handlers and does nothing else.
+"""The baseline for the simulator: a bare heapq loop that runs the same handlers and does nothing else.
 
-No latency model but a constant, no loss, no digest, no journal, no barrier: what a simulation of these actors costs in
-pure Python at least. A Raft whose trips all take equally long works in step, with more entries in each message, so that
-`UnevenLoop` takes them from a list that was drawn beforehand: then its messages are the same mix as the simulator's.
+It has a constant latency and no loss, digest, journal or barrier, so it is the least that simulating these actors costs
+in pure Python. With constant latency Raft works in lockstep and sends more entries per message. `UnevenLoop` therefore
+takes latencies from a list drawn beforehand, which gives the same mix of messages as in the simulator.
 """
 
 import heapq
@@ -54,14 +54,14 @@ class BareNode:
             self.wake(name, due_ns)
 
     def wake(self, name: str, due_ns: int) -> None:
-        """Look at a timer at this time. One that is put off with each message must not fill the heap."""
+        """Schedule a wake-up for a timer. A timer that every message postpones must not fill the heap."""
         loop = self.loop
         loop.sequence += 1
         self.scheduled[name] = due_ns
         heapq.heappush(loop.heap, (due_ns, loop.sequence, self.id, -1, name))
 
     def fires(self, name: str) -> bool:
-        """Whether a wake-up means that the timer is due; one that was put off is looked at again later."""
+        """Whether the timer is due at this wake-up; a postponed timer gets a new wake-up."""
         now_ns, due_ns = self.loop.now_ns, self.deadlines.get(name)
         if self.scheduled.get(name) != now_ns:
             return False

@@ -1,9 +1,9 @@
 """`splitbrain bench hunt`: how many runs and seconds it takes to find each wrong protocol of the zoo.
 
-One general experiment a system serves all its mutants; none has a file, a schedule or a seed of its own. The time is
-split evenly over the mutants: one that is not found in its share counts as not found. What the others leave of theirs
-goes to making the found runs smaller. A mutant is found by a run that breaks the property which it is known to break,
-and that the right code comes through.
+One general experiment per system serves all its mutants; none has a file, a schedule or a seed of its own. The time is
+split evenly over the mutants, and one that is not found within its share counts as not found. Leftover time goes to
+shrinking the found runs. A mutant is found by a run that breaks the property which it is known to break, and that the
+correct code passes.
 
 With `--runs` each mutant has that many runs and no limit of time, so that the counts are the same on any machine.
 Nothing is made smaller then.
@@ -39,7 +39,7 @@ FIRST_SEED = 0
 
 
 class Caught(NamedTuple):
-    """What a hunt for one mutant came to."""
+    """The result of the hunt for one mutant."""
 
     runs: int
     search_s: float
@@ -48,7 +48,7 @@ class Caught(NamedTuple):
 
 
 class MutantTask(NamedTuple):
-    """A mutant to hunt, or what was found of it to make smaller, for one process."""
+    """A task for one process: hunt a mutant, or shrink its failing run."""
 
     system: str
     mutant: str
@@ -71,7 +71,7 @@ def figures(
     jobs = cores()
     deadline_s = time.monotonic() + budget_s
     for system in HUNTED:
-        _swarm(system)  # read once, ahead of the processes, which have it from here
+        _swarm(system)  # read once here; the worker processes inherit it
     share_s = math.inf if runs else (deadline_s - time.monotonic()) * jobs / len(mutants)
 
     hunts = [MutantTask(system, name, share_s, first, runs=runs or MOST_RUNS) for system, name in mutants]
@@ -84,7 +84,7 @@ def figures(
     shrinking = [place for place in sorted(hunted) if hunted[place].found and not runs]
 
     def to_shrink() -> Iterator[MutantTask]:
-        """An even part of the time that is left then: who needs less leaves more to those that follow."""
+        """Give each task an even share of the remaining time, so that a quick one leaves more for the later ones."""
         for number, place in enumerate(shrinking):
             left_s = max(0.0, deadline_s - time.monotonic()) * jobs / (len(shrinking) - number)
             yield hunts[place]._replace(share_s=left_s, found=hunted[place])
@@ -98,7 +98,7 @@ def figures(
 
 
 def _each(function: Callable[[MutantTask], T], tasks: Iterator[MutantTask], jobs: int) -> Iterator[tuple[int, T]]:
-    """A core a mutant: to start processes for each would cost its share."""
+    """Run one mutant per core: starting a pool for each mutant would use up its share of the time."""
     for place, outcome in in_pools(function, tasks, jobs):
         if isinstance(outcome, Exception):
             raise outcome
@@ -136,7 +136,7 @@ def _shrunk(task: MutantTask) -> int | None:
 
 
 def summed(caught: list[Caught]) -> dict[str, float]:
-    """The figures over all mutants. One that is not found takes runs without end."""
+    """The figures over all mutants. One that is not found counts as infinitely many runs."""
     to_find = [float(one.runs) if one.is_found else math.inf for one in caught]
     after = [one.faults_after for one in caught if one.faults_after is not None]
     return {

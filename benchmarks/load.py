@@ -64,7 +64,7 @@ class Answered(Event, frozen=True):
 class Window(Actor):
     """A client that keeps a window of writes open at the leader, and knows nothing else.
 
-    It tells of every 64th answer, and of each if the window is 1.
+    It emits `Answered` for every 64th answer, and for each answer if the window is 1.
     """
 
     settings_type = WindowSettings
@@ -102,7 +102,7 @@ class Window(Actor):
 
 
 class FirstLeads(Raft):
-    """A Raft whose first node runs for leader at once, so that a bench knows whom to ask."""
+    """A Raft whose first node runs for leader at once, so that a bench knows the leader."""
 
     def drawn_timeout_ns(self) -> int:
         first = self.node.id == 0 and self.term == 0

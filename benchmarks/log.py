@@ -91,7 +91,7 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
 
 
 def simulated() -> dict[str, float]:
-    """What the simulation took with its judge. Raises RuntimeError if not all came through, or not rightly."""
+    """The time to simulate and check the run. Raises RuntimeError if a message was not read or the run failed."""
     from splitbrain.experiments.hunt.trial import plan_of, run_in_memory, violations
     from splitbrain.experiments.run.runner import controller_of
 
@@ -118,7 +118,9 @@ def ray_events_s() -> float:
         ended = execute(plan, Path(folder), group="bench", watch=lambda _: None)
     if ended.recording is None:
         raise RuntimeError(f"the run on Ray failed: {ended.summary.failed}")
-    told = [(one.return_ns or 0, one.result) for one in ended.recording.history if one.outcome == "ok" and one.result]
-    counts = [(at_ns, count) for at_ns, count in told if isinstance(count, int) and count < MESSAGES]
+    answers = [
+        (one.return_ns or 0, one.result) for one in ended.recording.history if one.outcome == "ok" and one.result
+    ]
+    counts = [(at_ns, count) for at_ns, count in answers if isinstance(count, int) and count < MESSAGES]
     (first_ns, first), (last_ns, last) = counts[0], counts[-1]
     return (last - first) * 1e9 / (last_ns - first_ns)

@@ -1,4 +1,4 @@
-"""A load for `splitbrain bench services`: far more is asked than there is room for, and nobody answers.
+"""A load for `splitbrain bench services`: far more requests than the clients can send, and no server replies.
 
 `asking` has the clients of every experiment. `bare_asking` has a node that sends the same by callbacks: it keeps no
 record, knows no leader and avoids no silent server.
@@ -34,7 +34,7 @@ class Silent(Actor):
 
 
 class BareAsker(Actor):
-    """Clients by callbacks. All waits are equally long, so that what is due stands in queues."""
+    """Clients written as callbacks. All waits are equally long, so plain queues keep the due times in order."""
 
     def __init__(self, node: Node, settings: Settings) -> None:
         super().__init__(node, settings)

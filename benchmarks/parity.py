@@ -78,7 +78,7 @@ class Seen(NamedTuple):
     operations: int
     verdicts: dict[str, Any]
     schedule: list[tuple[Any, ...]]
-    too_small: bool  # the machine could not keep up, by the run's own word
+    too_small: bool  # the run reported that the machine could not keep up
 
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
@@ -159,8 +159,8 @@ class Commits(NamedTuple):
 def cpu_bound(capacity: Capacity, progress: Callable[[str], None]) -> dict[str, float]:
     """Commits a second of a Raft without trips or disks to wait for, and by how much the simulator is off at worst.
 
-    What a commit costs the processor and how many cores were busy are told beside: other work on the machine holds up
-    Ray's hosts, not the simulated ones, and changes the cost less.
+    Also reports the processor time per commit and the number of busy cores. Other work on the machine slows Ray's hosts
+    but not the simulated ones, and affects the cost less than the rate.
     """
     found, off = dict[str, float](), list[tuple[float, float]]()
     for window in CPU_WINDOWS:
@@ -255,5 +255,5 @@ def final_states(folder: Path) -> bool:
 
 
 def _machine(actor: Actor) -> Any:
-    """What a server's state machine holds: the same on all once nothing is under way."""
+    """The state of a server's state machine, which is the same on all servers once no message is in flight."""
     return actor.state()["machine"]

@@ -63,7 +63,7 @@ class Loaded(Event, frozen=True):
 
 
 class ProberSettings(Settings, frozen=True):
-    """Where a node stands at first, and a number that its configuration can change."""
+    """Whether a node starts as a member, and a number that its configuration can change."""
 
     outside: bool = False  # it is no member, and sends nothing, until an operator lets it join
     mark: int = 0

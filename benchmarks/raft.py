@@ -41,7 +41,7 @@ PARTS: dict[str, dict[str, Any]] = {
 
 
 class LedAtOnce(load.FirstLeads):
-    """Its first election is not held up by what a server may have promised before it was started."""
+    """Its first election does not wait for promises that a server may have made before it started."""
 
     def start(self) -> None:
         """See `RaftBase.start`."""

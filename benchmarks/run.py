@@ -1,8 +1,8 @@
 """`splitbrain bench run`: what a user waits for, from the call of a command to its exit, start included.
 
-A whole Raft run, with its record, its checkers, its metrics and its summary, is held against the simulator's loop
-alone, which `bench sim` measures: slices of the loop are run before and after each run. Each command is a process by
-itself. A user waits for the time by the clock; the figures by CPU time say more where others are at work too.
+A whole Raft run, with its record, its checkers, its metrics and its summary, is compared with the simulator's loop
+alone, which `bench sim` measures: slices of the loop are run before and after each run. Each command has its own
+process. Wall time is what a user waits for; CPU time is more reliable on a busy machine.
 """
 
 import math
@@ -93,8 +93,8 @@ def _beside_the_loop(folder: Path, progress: Callable[[object], None]) -> tuple[
             runs.append(_run(folder, BIG))
             best = max(best, _rate(loop))
             took = runs[-1].took
-            told = f"{took.clock_s:.1f} s, {took.cpu_s:.1f} s of CPU"
-            progress(f"{runs[-1].messages:,} messages: {told}; the loop alone {best:,.0f} a second")
+            spent = f"{took.clock_s:.1f} s, {took.cpu_s:.1f} s of CPU"
+            progress(f"{runs[-1].messages:,} messages: {spent}; the loop alone {best:,.0f} a second")
     return runs, best
 
 
@@ -111,8 +111,8 @@ def _rate(loop: Callable[[], int]) -> float:
 def _run(folder: Path, text: str) -> Ran:
     file = folder / "experiment.yaml"
     file.write_text(text)
-    took, told = _command(folder, "run", str(file), "--quiet")
-    (summary,) = told["runs"]
+    took, printed = _command(folder, "run", str(file), "--quiet")
+    (summary,) = printed["runs"]
     return Ran(took, summary["messages"], summary["metrics"]["operations"])
 
 

@@ -1,8 +1,7 @@
 """How far failing runs with very many faults shrink, and how many runs that takes: over mutants of all kinds.
 
-A failing run is made as the hunt makes its runs, but with so many faults that nobody could read it: documents drawn for
-one seed after another are laid one behind the other until there are enough. The first that is condemned where the right
-code passes is shrunk.
+A failing run is made as the hunt makes its runs, but with too many faults to read: the schedules of consecutive seeds
+are joined until there are enough. The first such run that the mutant fails and the correct code passes is shrunk.
 """
 
 import statistics
@@ -97,7 +96,7 @@ def shrunk_case(swarm: Swarm, system: str, mutant: str, first: int = 1) -> Case 
 
 
 def condemned(swarm: Swarm, system: str, mutant: str, seed: int) -> tuple[dict[str, Any], str] | None:
-    """The document of a seed with explicit steps, and what it violates of what the mutant is known to break."""
+    """A seed's document with explicit steps, and the checker that catches the mutant in it; None if it is no use."""
     document = crowded(swarm, seed)
     judges = judges_of(system, mutant)
     if not judges & try_document(document, with_digest=False).violated:
@@ -129,7 +128,7 @@ def crowded(swarm: Swarm, seed: int) -> dict[str, Any]:
 
 
 def later(steps: list[dict[str, Any]], by_ns: int, safety_ns: int) -> Iterator[dict[str, Any]]:
-    """Steps of a safety phase, put off; what begins with the calm, or when something is seen, is left out."""
+    """Steps of a safety phase, shifted in time. Steps that begin with the calm or react to events are left out."""
     for step in steps:
         if "at" in step and duration_ns(step["at"]) < safety_ns:
             yield {**step, "at": duration_text(duration_ns(step["at"]) + by_ns)}

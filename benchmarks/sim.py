@@ -1,9 +1,9 @@
 """`splitbrain bench sim`: the simulator's speed, beside a bare heapq loop and SimPy that run the same handlers.
 
 Everything is on: latency model, loss draws, digest, journal in a file. All loops run in turn, slice by slice, in this
-process, timed by its own CPU time, which others on the machine disturb least; a figure in messages a second is the best
-slice's, a ratio is the median of the slices' ratios, taken side by side. The simulator has its hot paths compiled, if
-they are there, and runs all in Python beside that; what it is held against is Python.
+process. They are timed by CPU time, which other work on the machine disturbs least. A figure in messages a second is
+that of the best slice, and a ratio is the median of the slices' ratios. The simulator runs both with its compiled hot
+paths, if they are built, and in pure Python. The baselines are Python.
 """
 
 import tempfile

@@ -127,8 +127,8 @@ def started(setup: Setup, journal: Journal, director: load.Nobody) -> FastLoop:
 def resident_bytes() -> int:
     """The memory that this process holds; where the system does not report it, the most that it has held."""
     gc.collect()
-    told = Path("/proc/self/statm")
-    return int(told.read_text().split()[1]) * PAGE_BYTES if told.exists() else round(peak_mb() * 1024 * 1024)
+    statm = Path("/proc/self/statm")
+    return int(statm.read_text().split()[1]) * PAGE_BYTES if statm.exists() else round(peak_mb() * 1024 * 1024)
 
 
 if __name__ == "__main__":

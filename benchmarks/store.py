@@ -25,7 +25,7 @@ Progress = Callable[[object], None]
 ROOT = Path(__file__).parents[2]
 RUNS = 10_000
 OF_A_GROUP = 16
-TRIES = 5  # the best counts: what else the machine does only adds
+TRIES = 5  # the best one counts, since other work on the machine only adds time
 
 EXPERIMENT = {
     "name": "bench-store",
@@ -49,7 +49,7 @@ COMMANDS = {
 def figures(progress: Progress) -> dict[str, float]:
     """The times of commands on a store of 10,000 runs, that of making its index, and that of an empty store.
 
-    On a machine that does other things too the times of the CPU say more than those of the clock.
+    On a busy machine CPU times are more reliable than wall times.
     """
     with tempfile.TemporaryDirectory() as folder:
         store = Path(folder) / "runs"
@@ -96,7 +96,7 @@ class Took(NamedTuple):
 
 
 def least_times(command: Sequence[str], store: Path, *, before: Path | None = None) -> Took:
-    """The least times of a command; `before` names a file that it must not find."""
+    """The shortest times of a command; the file `before` is deleted before each try."""
     took = []
     env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(store)}
     args = [sys.executable, "-m", "splitbrain", *command]

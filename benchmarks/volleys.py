@@ -1,7 +1,7 @@
 """Messages whose turns and frames can be counted: two hosts play volleys of so many balls to and fro.
 
-Each host sends its volley once it has all balls of the other's, so that a volley is one frame, and what comes of it one
-turn: what a host's process costs, divided by its volleys, is what a turn, two frames and their messages cost.
+Each host sends its volley once it has all balls of the other's, so a volley is one frame and is handled in one
+turn. A host's CPU time divided by its volleys is thus the cost of a turn, two frames and their messages.
 """
 
 from typing import ClassVar

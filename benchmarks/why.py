@@ -24,7 +24,7 @@ FIRST = 20_001  # the first seed
 
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
-    """How many causes were found, and how many runs without one were left in peace."""
+    """How many causes were found, and for how many calm runs none was reported."""
     right = {"spike": 0, "calm": 0}
     for plan in plans(FIRST, spikes=SPIKES, calm=CALM):
         hidden, found = hidden_cause(plan), diagnosed(plan)

@@ -15,8 +15,8 @@ class Question(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A question whose answer is a run."""
 
     ask: str
-    run: str  # what stands behind `splitbrain` on the command line
-    look: str = ""  # the metric or the checker that answers; "": what the command prints says it
+    run: str  # the arguments of `splitbrain`
+    look: str = ""  # the metric or the checker that answers; "": the command's output does
 
     @property
     def words(self) -> list[str]:

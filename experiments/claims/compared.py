@@ -1,4 +1,4 @@
-"""The claim that a comparison names what changed, and whether it is more than noise: `compare` is asked."""
+"""Tests the claim that `compare` names the changed setting and distinguishes a change from noise."""
 
 from collections.abc import Sequence
 
@@ -15,7 +15,7 @@ UNJUDGED = ("unknown", "not comparable", "no noise estimate")
 
 
 def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
-    """What comparisons with the baseline say of a change that matters, and of one that does not."""
+    """The verdicts on comparing the baseline with a change that matters, and with one that does not."""
     slower, unrelated = _compared(runs, SLOWER), _compared(runs, UNRELATED)
     return [
         _change(claim, "a change that costs time is told apart from noise", slower, is_real=True),

@@ -113,7 +113,7 @@ def _measured(chapter: Chapter, runs: Sequence[StoredRun]) -> Markup:
 
 
 def _over_time(chapter: Chapter, runs: Sequence[StoredRun]) -> tuple[Section, dict[str, Any]]:
-    """One run, with its faults and who led."""
+    """The timeline of one run, with its faults and leaders."""
     shown = next(run for run in runs if (run.plan.variant or "") == chapter.look_at)
     with opened(shown) as source:
         section, data = over_time(source)

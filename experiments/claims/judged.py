@@ -17,14 +17,12 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     id: str
     says: str
     experiment: str
-    statements: dict[
-        str, tuple[JudgedClaim, ...]
-    ]  # fabric -> what the files say that the text says, and what was found
+    statements: dict[str, tuple[JudgedClaim, ...]]  # fabric -> the text's statements, each with its measurement
     unmet: tuple[str, ...] = ()  # expectations that did not hold: fabric and line
 
     @property
     def verdict(self) -> Word:
-        """Over all statements and fabrics: one that disagrees counts, then one that could not be judged."""
+        """Over all statements and fabrics: `disagrees` if any does, else `unjudged` if any is, else `holds`."""
         words = {one.verdict for found in self.statements.values() for one in found}
         return "disagrees" if "disagrees" in words else "holds" if words == {"holds"} else "unjudged"
 
@@ -36,7 +34,7 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def ok(self) -> bool:
-        """Whether the runs show what their files say: also that a text errs."""
+        """Whether the runs give the verdicts that their files declare, which may be `disagrees`."""
         found = [one for statements in self.statements.values() for one in statements]
         return bool(found) and all(one.as_declared for one in found) and not self.unmet
 
@@ -74,7 +72,7 @@ def judge_row(claim: Claim, found: Mapping[str, Sequence[Runs]]) -> JudgedRow:
 
 
 def _own_statements(claim: Claim, runs: Runs) -> Sequence[JudgedClaim]:
-    """What a claim's own function says of its runs."""
+    """The statements that a claim's own function makes from its runs."""
     if not claim.statements:
         return ()
     module, _, name = claim.statements.partition(":")
@@ -90,7 +88,7 @@ def _unmet(runs: Runs) -> list[str]:
 
 
 def document_of(row: JudgedRow) -> dict[str, object]:
-    """A row for programs. The first statement speaks for it; all stand under `statements`."""
+    """A row as JSON. `figure` and `measured` are those of the first statement; `statements` has all."""
     first = {fabric: found[0] for fabric, found in row.statements.items() if found}
     one = next(iter(first.values()), None)
     return {

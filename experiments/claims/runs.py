@@ -31,7 +31,7 @@ class Scope(NamedTuple):
 
 
 def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
-    """Experiment -> its plans. Time is real on Ray: without `full` only the variants run that statements name."""
+    """Experiment -> its plans. Ray runs in real time, so without `full` it runs only the variants that claims name."""
     is_short = scope.fabric == "ray" and not scope.full
     repeat = FULL_SEEDS if scope.full else claim.ray_seeds if is_short else None
     changes = Changes(fabric=scope.fabric, seed=scope.seed, repeat=repeat)
@@ -50,7 +50,7 @@ def _variants_named(plans: Sequence[Plan]) -> set[str | None]:
 
 
 def finished(plans: Sequence[Plan], store: Path) -> Runs:
-    """Those plans that this very code has run to the end, with what came of them."""
+    """The plans that the current commit has already run to the end, with their summaries."""
     commit = origin.commit()
     if commit is None or commit.endswith("-dirty"):  # the code may have changed since
         return []

@@ -4,12 +4,12 @@ from typing import NamedTuple
 
 
 class Claim(NamedTuple):
-    """A row. Its figures stand in the files, under `claim:`."""
+    """A row of the table. Its figures are in the experiment files, under `claim:`."""
 
     id: str
     says: str
-    experiment: str  # shows all of it
-    more: tuple[str, ...] = ()  # look at it from other sides, and run with `--full`
+    experiment: str  # the main experiment
+    more: tuple[str, ...] = ()  # further experiments, run with `--full`
     statements: str = ""  # `module:function` here that judges what no metric can; see `traced.py`
     ray_seeds: int = 1  # without `--full`; more only where the claim is about noise between runs
 

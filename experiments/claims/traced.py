@@ -1,4 +1,4 @@
-"""The claim that a spike is traced to its cause: in how many of the recorded runs it is."""
+"""Tests the claim that a spike can be traced to its cause, by counting the runs in which it is."""
 
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,4 +1,8 @@
-"""A plan, one run with every default filled in; how a file becomes plans, and what a plan's parts mean."""
+"""Plans. A plan describes one run of an experiment, with every default filled in.
+
+Read `plan.py` first: it defines `Plan`. `unfold.py` turns an experiment file into plans, and `actors.py` turns a plan
+into servers and clients.
+"""
 
 from splitbrain.chaos.schedule import Steady, Step
 from splitbrain.cluster.journal import RecordLevel

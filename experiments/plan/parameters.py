@@ -1,4 +1,4 @@
-"""What a plan says, in the words of an experiment file: dotted path -> value."""
+"""A plan's parameters, named as in an experiment file: dotted path -> value."""
 
 from collections.abc import Iterator, Sequence
 from itertools import islice
@@ -28,7 +28,7 @@ TOLD_OTHERWISE = (
     "left_out",
     "clipped",
 )
-"""Fields of a plan that are no setting of a run, or that other paths show."""
+"""Fields of a plan that are not settings of a run, or that other paths show."""
 
 CLUSTER_KEYS = {
     "cpu_message_ns": "cpu.message",
@@ -38,16 +38,16 @@ CLUSTER_KEYS = {
     "inside_region_rtt_ns": "inside_region",
 }
 BANDWIDTHS = {"disk_throughput_bytes_s": ("disk_throughput", 1), "bandwidth_bits_s": ("bandwidth", 8)}
-"""Fields of a cluster's plan whose keys in a file are other words; of a bandwidth with the bits or bytes of a byte."""
+"""Field of a cluster's plan -> (its key in a file, its units per byte)."""
 
 
 def parameters_of(plan: Plan) -> dict[str, Any]:
-    """All that the plan says."""
+    """All parameters of the plan."""
     return dict(_plan(plan))
 
 
 def system_names(plan: Plan) -> str:
-    """What runs there; of several services each system once."""
+    """The names of the plan's systems, each once."""
     return ", ".join(dict.fromkeys(short_name(part.system.name) for part in plan.parts))
 
 
@@ -103,7 +103,7 @@ def _settings_type(system: str) -> type[Settings] | None:
 
 
 def _workload_type(workload: str) -> type[Settings] | None:
-    """The same of a workload."""
+    """`_settings_type` for a workload."""
     try:
         return workload_named(workload)
     except (KeyError, NoSuchClass):
@@ -129,7 +129,7 @@ def _part(path: str, part: PartPlan | Step, kind: type[Settings] | None) -> Iter
     """A part's settings, each as a file would write it if it has a unit."""
     try:
         settings = msgspec.convert(part.settings, kind, strict=False) if kind else None
-    except msgspec.ValidationError:  # of another version: as it stands there
+    except msgspec.ValidationError:  # written by another version: shown as stored
         settings = None
     if settings is None:
         for name, value in part.settings.items():

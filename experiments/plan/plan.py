@@ -1,7 +1,7 @@
 """A plan: one run of an experiment with every default filled in. `plan.json` in a run folder is one.
 
-Spec -> plans: `splitbrain.experiments.spec` validates a file, `splitbrain.experiments.plan.unfold` makes one plan for
-each variant, repeat and seed. A plan says all that a fabric and the judges need; running it again repeats the run.
+`splitbrain.experiments.spec` validates a file, and `splitbrain.experiments.plan.unfold` makes one plan for each
+variant, repeat and seed. A plan holds all that a fabric and the checkers need; running it again repeats the run.
 """
 
 from collections.abc import Mapping
@@ -30,7 +30,7 @@ class WorkloadPlan(PartPlan, frozen=True, kw_only=True, omit_defaults=True):
     """A workload: what it is called in this experiment, its kind (`name`) and its settings."""
 
     called: str
-    service: str = ""  # whom its clients ask; "": the first service
+    service: str = ""  # the service that its clients call; "": the first service
 
 
 class ServicePlan(msgspec.Struct, frozen=True, kw_only=True):
@@ -38,12 +38,12 @@ class ServicePlan(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     system: PartPlan
-    servers: int  # their regions stand in a row in the cluster's plan, service after service
+    servers: int  # their regions are consecutive in the cluster's plan, service after service
     cpu: CpuModel | None = None  # of each of them; None: the cluster's
 
 
 class ClaimPlan(msgspec.Struct, frozen=True, kw_only=True):
-    """What a text says, to be held against the median over the group's runs, or shown by an expectation."""
+    """A claim of a text, to be compared with the median over the group's runs, or shown by an expectation."""
 
     id: str
     says: str
@@ -51,7 +51,7 @@ class ClaimPlan(msgspec.Struct, frozen=True, kw_only=True):
     figure: str = ""  # with its unit
     shown_by: str = ""  # the expectation, in place of both
     within: float = 0.1
-    verdict: Literal["holds", "disagrees", "unjudged"] = "holds"  # what the file says that the measurement says
+    verdict: Literal["holds", "disagrees", "unjudged"] = "holds"  # the verdict that the file expects
     because: str = ""
 
 
@@ -77,7 +77,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     steady_state: Steady | None = None
     stop_when: tuple[str, ...] = ()  # conditions that end the run early
     left_out: tuple[str, ...] = ()  # faults of mixes that the system can't do or does not claim to survive
-    clipped: tuple[str, ...] = ()  # and those made smaller until it does: what, from where to where, and why
+    clipped: tuple[str, ...] = ()  # faults of mixes that were weakened to fit: what, from where to where, and why
     check: tuple[str, ...] = ()  # names in CHECKERS
     check_options: dict[str, dict[str, Any]] = {}  # by checker, as the file gives them
     expect: tuple[str, ...] = ()  # lines that this run is judged by

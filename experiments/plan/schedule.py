@@ -41,7 +41,7 @@ def _fields(schedule: Schedule, servers: int, seed: int) -> dict[str, Any]:
 def plan_of(step: Any, *, key: str, servers: int, seed: int) -> Step:
     """One step of a file. Its key is its place there, so that leaving another out moves none of its draws.
 
-    Of the steps in `one_of` the seed draws one, which the plan has alone.
+    The seed draws one of the steps in `one_of`, and the plan holds only that one.
     """
     names, settings = chosen(step, FAULTS), {}
     sequence = _children(step.sequence, key, servers, seed)

@@ -19,7 +19,7 @@ from splitbrain.experiments.spec.written import duration_text, value_text
 
 WIDTH = 24  # of the bars: most steps fit beside them in 80 columns
 AT_RUN_TIME = (*LEADER_WORDS, TELLER, "follower", "hottest", "random")
-"""Words, or how they begin, whose nodes are known only when they are hit."""
+"""Target words, or their prefixes, whose nodes are known only at injection."""
 
 
 class Bar(NamedTuple):
@@ -83,7 +83,7 @@ def _end_ns(plan: Plan, step: Step, begun: Occurrence) -> int:
 
 
 def _next_ns(plan: Plan, step: Step, at_ns: int) -> int:
-    """When what follows a step begins, as far as that is known; a fault without an end keeps nothing waiting."""
+    """When the step after this one begins, as far as that is known. A fault without an end does not delay it."""
     for _ in range(step.repeat):
         if step.until_ns is not None:
             at_ns = max(at_ns, step.until_ns)
@@ -111,7 +111,7 @@ def _moves_ns(plan: Plan, step: Step) -> int:
 
 
 def _fault_of(step: Step) -> Fault | None:
-    """A step's fault; None of one of another version, or of a file that is gone."""
+    """A step's fault; None if it is from another version, or from a file that is gone."""
     try:
         return fault_of(step)
     except (KeyError, ValueError):

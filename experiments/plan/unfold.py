@@ -110,7 +110,7 @@ def workload_plan(workload: NamedWorkload) -> WorkloadPlan:
 
 
 def _expectations(lines: list[str], variant: str | None, *, of_group: bool) -> Iterator[str]:
-    """The lines that speak of a run of this variant, or of the whole group."""
+    """The expectations that apply to a run of this variant, or to the whole group."""
     for text in lines:
         line = expect.parse(text)
         if line.of_group == of_group and (of_group or not line.variants or variant in line.variants):

@@ -1,1 +1,6 @@
-"""From what is asked for to recorded runs: one, a batch, a sweep, one twice over, one with a crash at each write."""
+"""Runs plans and stores the results. Read `execute.py` first: it takes one plan from its folder to its summary.
+
+request  turns a command's target into plans       runner        builds a plan's actors and chaos, and calls the fabric
+batch    many plans, in processes or on Ray        sweep         a resumable grid over parameters
+twice    checks that a run is deterministic        crash_points  reruns a plan with a crash at each disk write
+"""

@@ -21,7 +21,7 @@ from splitbrain.experiments.store.parcel import pack, unpack
 R = TypeVar("R")
 
 Ended: TypeAlias = tuple[int, Finished | Exception]
-"""The place of a plan, and its run; or what its worker died of, which is no word on the experiment."""
+"""A plan's place, and its run or the error that killed its worker. Such an error is no verdict on the experiment."""
 
 
 class Batch(msgspec.Struct, frozen=True, kw_only=True):
@@ -38,7 +38,7 @@ class Batch(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def run_batch(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
-    """Run all plans, up to the first whose fabric fails, unless the batch keeps going, or that is interrupted.
+    """Run all plans. Stops after an interrupted run, and after a failed fabric unless `keep_going` is set.
 
     Args:
         watch: called with a plan's place and its progress, if plans run in this process.
@@ -78,7 +78,7 @@ def _one_by_one(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterato
 
 
 def _outcome(batch: Batch, run: Callable[[], R]) -> R | Exception:
-    """What comes of a run; a batch that keeps going takes an error, be it a bug, as the end of that run alone."""
+    """A run's result. With `keep_going` any exception, even from a bug, is returned and ends only that run."""
     try:
         return run()
     except Exception as error:
@@ -121,7 +121,7 @@ def _in_worker(batch: Batch, plan: Plan) -> Finished:
 
 
 class RunTask(NamedTuple):
-    """What a task is given."""
+    """The input of a task."""
 
     plan: Plan
     group: str
@@ -129,14 +129,14 @@ class RunTask(NamedTuple):
 
 
 class Delivery(NamedTuple):
-    """What a task brings back: the run's folder, packed, and its run."""
+    """The result of a task: the run's folder, packed, and its run."""
 
     parcel: bytes
     finished: Finished
 
 
 def _as_tasks(batch: Batch) -> Iterator[Ended]:
-    """Each run as a Ray task, wherever; its folder comes here."""
+    """Run each plan as a Ray task on any machine, and unpack its folder into the local store."""
     tasks = [RunTask(plan, batch.group, batch.source) for plan in batch.plans]
     for place, outcome in map_function(run_errand, tasks, address=batch.address):
         if isinstance(outcome, Exception):

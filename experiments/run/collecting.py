@@ -1,4 +1,4 @@
-"""The garbage collector, at work seldom: a run makes millions of objects, few of which refer to one another."""
+"""Makes garbage collection rare: a run creates millions of objects, and few of them are in reference cycles."""
 
 import gc
 from collections.abc import Iterator
@@ -6,30 +6,30 @@ from contextlib import contextmanager
 from itertools import count
 
 COLLECT_AFTER = 50_000
-"""New objects; with Python's 700 the collector takes an eighth of a short run's time."""
+"""New objects between collections. With Python's 700 the collector takes an eighth of a short run's time."""
 
 SELDOM = (COLLECT_AFTER, 20, 100)
 """The collector's thresholds."""
 
 
 def collect_seldom() -> None:
-    """Leave alone what there is, such as modules, tables and models, and look at what is new now and then."""
+    """Freeze the existing objects, such as modules, tables and models, and collect new ones seldom."""
     gc.freeze()
     gc.set_threshold(*SELDOM)
 
 
-_times = count()  # that `seldom_collected` was entered
+_times = count()  # counts the calls of `seldom_collected`
 
 
 @contextmanager
 def seldom_collected() -> Iterator[None]:
-    """The same until the end of this; a process that does so anyway goes on with it."""
+    """`collect_seldom` for the length of a `with` block. Does nothing if it is already in effect."""
     before = gc.get_threshold()
     if before[0] == COLLECT_AFTER:
         yield
         return
     if next(_times):
-        gc.collect()  # the nodes of the last run: they refer to one another
+        gc.collect()  # the last run's nodes are in reference cycles
     collect_seldom()
     try:
         yield

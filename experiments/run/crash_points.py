@@ -1,4 +1,4 @@
-"""Every crash point of a plan: crash at each disk write in turn, in every way, and judge what comes of it."""
+"""Tests every crash point of a plan: crashes at each disk write in turn, in every way, and checks each run."""
 
 from collections.abc import Callable
 
@@ -29,7 +29,7 @@ class CrashPointFailed(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Explored(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of all crash points of a plan."""
+    """The result of all crash points of a plan."""
 
     writes: int
     points: int
@@ -56,16 +56,16 @@ def explore(plan: Plan, watch: Callable[[str], None] = lambda _: None) -> Explor
 def with_crash_points(plan: Plan, judged: Judged, watch: Callable[[Progress], None] = lambda _: None) -> Judged:
     """A run's judgement with a verdict on the crash points of its plan beside those of its checkers."""
 
-    def tell(point: str) -> None:
+    def report(point: str) -> None:
         watch(Progress(plan.duration_ns, plan.duration_ns, answered=0, failed=0, leader=None, faults=(point,)))
 
-    verdict = verdict_of(explore(plan, tell))
+    verdict = verdict_of(explore(plan, report))
     verdicts = {**judged.verdicts, NAME: verdict}
     return msgspec.structs.replace(judged, verdicts=verdicts, ok=judged.ok and verdict.valid is True)
 
 
 def verdict_of(explored: Explored) -> Verdict:
-    """What crash points say of a system; unknown if it never wrote to a disk."""
+    """The verdict on all crash points; unknown if the system never wrote to a disk."""
     reason = "" if explored.points else "no server wrote to its disk, so there was no point to crash at"
     if explored.failed:
         first = explored.failed[0]
@@ -89,7 +89,7 @@ def writes_of(plan: Plan) -> list[Write]:
 
 
 def _reason(plan: Plan, point: CrashPoint) -> str | None:
-    """Why a run with this crash is not as it should be; None if it is."""
+    """Why a run with this crash fails; None if it passes."""
     try:
         _, recording = _run(plan, point)
     except AssertionError as broken:
@@ -115,6 +115,6 @@ def _run(plan: Plan, point: CrashPoint | None) -> tuple[WritesLoop, Recording]:
     director, journal = runner.controller_of(plan), Journal(None, host="sim", origin_ns=0)
     loop = _CheckedLoop(runner.setup_of(plan, name="crash-points"), journal, director, point=point)
     if run_loop(loop, director, lambda _: None):
-        raise KeyboardInterrupt  # which ended this run alone, and is meant for all
+        raise KeyboardInterrupt  # it ended only this run, but is meant for all
     journal.flush()
     return loop, record(plan_actors.topology_of(plan), plan.duration_ns, plan.warm_up_ns, journal.entries)

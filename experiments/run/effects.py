@@ -63,7 +63,7 @@ def _not_injected(recording: Recording) -> Iterator[str]:
 
 
 def _failed_flows(recording: Recording) -> Iterator[str]:
-    """A line on each kind of flow that failed and that nobody awaited: background loops end so."""
+    """A line on each kind of flow that failed without being awaited, as happens to background loops."""
     counts: Counter[tuple[str, str, str]] = Counter()
     for seen in of_kinds(recording.events, FlowFailed):
         if isinstance(seen.event, FlowFailed):

@@ -52,11 +52,11 @@ def execute(
 ) -> Finished:
     """Run one plan and keep what happened in a folder of the store.
 
-    A fabric that fails, code of a node that does, and an interrupt end the run early: its folder is closed properly all
-    the same, and the summary says so.
+    A failing fabric, an exception in a node, or an interrupt ends the run early. Its folder is still closed properly,
+    and the summary gives the reason.
 
     Args:
-        group: what the runs of one command have in common.
+        group: the name shared by the runs of one command.
         source: the experiment file as it was given, if there is one.
         address: of a running Ray cluster.
         metered: pass the run's metrics to `watch` too.
@@ -74,7 +74,7 @@ def execute(
         except FabricError as error:
             failed = str(error)
         except KeyboardInterrupt:
-            pass  # it came while the fabric wasn't there to take it; NOTHING says that this run was interrupted
+            pass  # the interrupt came outside the fabric; NOTHING marks the run as interrupted
         except MemoryError:
             raise
         except NodeFailed as error:
@@ -94,7 +94,7 @@ def _raise_mistake(error: BaseException | None, plan: Plan) -> None:
 
 @contextmanager
 def _written(folder: OpenRun) -> Iterator[None]:
-    """A disk that is full or gone, and short memory, as an error that names the run's folder.
+    """Turn a full or missing disk, or a lack of memory, into a StoreError that names the run's folder.
 
     What was recorded can still be judged.
     """

@@ -22,7 +22,7 @@ MAX_SEED = (1 << 63) - 1  # what the tables of a run can hold
 
 
 def problems(plan: Plan) -> Iterator[str]:
-    """All that keeps a plan from being run and judged; nothing if it can be."""
+    """The problems that keep a plan from being run and checked; none if it is valid."""
     try:
         yield from _frame(plan)
         yield from _parts(plan)

@@ -1,7 +1,7 @@
-"""A function over a pool of processes of this machine, which an interrupt ends properly.
+"""Maps a function over a pool of local processes, with a clean shutdown on an interrupt.
 
-A worker takes an interrupt only while it works, and ends when the process that started it is gone. Items whose process
-died are tried again, each in a pool of its own, which names the culprit and loses no other.
+A worker accepts an interrupt only while it works, and exits when its parent is gone. If a process dies, its pool's
+unfinished items are retried, each in a pool of its own. This identifies the item at fault and loses no other.
 """
 
 import gc
@@ -28,18 +28,18 @@ AHEAD = 2  # items handed out for each worker
 
 
 class ProcessDied(RuntimeError):
-    """The process that worked on an item died of it; the system's log may say why."""
+    """The process that worked on an item died; the system's log may say why."""
 
 
 def in_pools(function: Callable[[T], Any], items: Iterable[T], workers: int) -> Iterator[tuple[int, Any | Exception]]:
     """Apply a function to each item, in one of several processes.
 
     Args:
-        items: may be without an end; at most a few are taken ahead.
+        items: may be endless; only a few are taken ahead.
 
     Yields: (place of the item, its result, or the exception that it ended with), in the order in which they end.
-    Raises: KeyboardInterrupt, once what was under way has ended and was yielded; BadRequest if memory is too short for
-        a pool.
+    Raises: KeyboardInterrupt, after the running items have ended and been yielded; BadRequest if there is too little
+        memory for a pool.
     """
     numbered = enumerate(items)
     while True:
@@ -49,7 +49,7 @@ def in_pools(function: Callable[[T], Any], items: Iterable[T], workers: int) -> 
             yield place, outcome
         if not going:
             return
-        for place, item in list(going.items()):  # one of them is what its process died of
+        for place, item in list(going.items()):  # one of them killed its process
             alone = dict(_in_pool(function, iter([(place, item)]), 1, {}))
             yield place, alone.get(place, ProcessDied("its process died; the system's log may say why"))
 
@@ -59,15 +59,15 @@ def _in_pool(
 ) -> Iterator[tuple[int, Any | Exception]]:
     """Items over one pool, up to their end or the death of one of its processes.
 
-    Each process holds the reading end of a pipe whose writing end is this process's alone. When that closes, because
-    nothing more is wanted or because this process is gone, what still runs is interrupted.
+    Each worker holds the reading end of a pipe whose writing end only this process holds. When the pipe closes, because
+    no more results are needed or this process is gone, the running items are interrupted.
     """
     reading, writing = os.pipe()
     pool = ProcessPoolExecutor(
         workers, multiprocessing.get_context("fork"), initializer=_begin_worker, initargs=(reading, writing)
     )
     going: dict[Future[Any], int] = {}
-    minded = True  # by a thread of the pool's, which ends its processes
+    minded = True  # whether the pool has its management thread, which ends its processes
     try:
         while True:
             while len(going) < AHEAD * workers and (following := next(left, None)) is not None:
@@ -88,7 +88,7 @@ def _in_pool(
     except KeyboardInterrupt:
         os.close(writing)
         writing = -1
-        with suppress(BrokenExecutor):  # what ended us, such as `timeout`, may have ended the workers too
+        with suppress(BrokenExecutor):  # the signal, e.g. from `timeout`, may have ended the workers too
             for future, place in going.items():
                 outcome = _Left.ALONE if future.cancel() else _outcome(future)
                 if outcome is not _Left.ALONE:
@@ -102,7 +102,7 @@ def _in_pool(
 
 
 def _submitted(pool: ProcessPoolExecutor, function: Callable[[T], Any], item: T) -> Future[Any]:
-    """Hand out an item. Raises BadRequest where the pool can't start its thread, without which all wait for ever."""
+    """Submit an item. Raises BadRequest if the pool can't start its thread, without which it would hang."""
     before = set(multiprocessing.active_children())
     try:
         return pool.submit(_in_worker, function, item)
@@ -111,11 +111,11 @@ def _submitted(pool: ProcessPoolExecutor, function: Callable[[T], Any], item: T)
             raise
         for process in set(multiprocessing.active_children()) - before:
             process.kill()
-        raise BadRequest(f"no process can be minded, for the system gives no thread: {SHORT}") from error
+        raise BadRequest(f"the process pool can't start its thread: {SHORT}") from error
 
 
 class _Left(Enum):
-    """What becomes of an item that was left alone, for nothing more was wanted."""
+    """The outcome of an item that was skipped because no more results were needed."""
 
     ALONE = "alone"
 
@@ -147,7 +147,7 @@ def _in_worker(function: Callable[[T], Any], item: T) -> Any:
 
 
 def _interrupt_once(_: int, __: FrameType | None) -> None:
-    """A terminal's interrupt reaches a worker, and that of the process that started it does too: one is enough."""
+    """Raise only once: a worker gets both the terminal's interrupt and the one that its parent causes."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     raise KeyboardInterrupt
 

@@ -1,4 +1,4 @@
-"""A run's record, made while the simulator has the events in hand, so that no journal is read again."""
+"""Builds a run's record while the simulator emits the events, so that no journal has to be read again."""
 
 import time
 from collections.abc import Sequence
@@ -14,7 +14,8 @@ from splitbrain.experiments.store.recorded import Sealing
 
 
 class RunRecorder:
-    """Sees what a run journals. What it has missed, as on Ray, or failed to take, it reads in the journals."""
+    """Follows what a run journals. If it has missed entries, as on Ray, or has failed, it reads the journals
+    instead."""
 
     def __init__(self, folder: Path, plan: Plan) -> None:
         self._folder, self._plan = folder, plan
@@ -27,7 +28,7 @@ class RunRecorder:
         """Take the next entries. An error must not end the run: it comes again when the journals are read."""
         if self._failed:
             return
-        began_s, sealing, self._failed = time.monotonic(), self._sealing, True  # until all is taken, whatever is raised
+        began_s, sealing, self._failed = time.monotonic(), self._sealing, True  # set until all entries are taken
         try:
             if sealing is None:
                 self._onlookers = Onlookers(self._plan)
@@ -40,7 +41,7 @@ class RunRecorder:
         self.took_s += time.monotonic() - began_s
 
     def finish(self) -> tuple[Recording, dict[str, Verdict]]:
-        """The recording, whose files are on disk when this returns, and the verdicts of those who judged on the way.
+        """The recording, whose files are on disk when this returns, and the verdicts of the streaming checkers.
 
         Raises: StoreError if the journals must be read and can't be.
         """

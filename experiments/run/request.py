@@ -82,10 +82,10 @@ def _plan_file(target: str, store: Path) -> Path | None:
             return None
         known = [file.stem for file in CATALOG.glob("*.yaml")]
         if near := get_close_matches(target, known, n=1):
-            raise StoreError(f"{error}; the experiment that comes along is {near[0]}") from error
+            raise StoreError(f"{error}; the closest built-in experiment is {near[0]}") from error
         if target.startswith("@"):
             raise
-        raise StoreError(f"{error}; `splitbrain list experiments` shows what comes along") from error
+        raise StoreError(f"{error}; `splitbrain list experiments` shows the built-in experiments") from error
 
 
 def _is_experiment(path: Path) -> bool:
@@ -94,7 +94,7 @@ def _is_experiment(path: Path) -> bool:
         found = msgspec.json.decode(decoded(path.read_bytes()))
     except OSError:
         return False
-    except ValueError:  # comments, or a comma behind the last entry, are YAML all the same
+    except ValueError:  # with comments or a trailing comma it is still YAML
         try:
             found = read_tree(path).value
         except InvalidFile:

@@ -40,7 +40,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Row(msgspec.Struct, frozen=True, kw_only=True):
-    """One run of a sweep: its place in the grid and what came of it."""
+    """One run of a sweep: its place in the grid and its result."""
 
     plan: Plan
     summary: Summary | None
@@ -54,7 +54,7 @@ def axis_of(text: str) -> Axis:
     if not equals or not path or not all(values):
         raise BadRequest(f"--over {text}: write it as path=a,b,c, such as system.raft.batch=1,16,128")
     if len(set(values)) < len(values):
-        raise BadRequest(f"--over {text}: a value stands twice")
+        raise BadRequest(f"--over {text}: a value is listed twice")
     return Axis(path, values)
 
 
@@ -106,7 +106,7 @@ def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[
 
 
 def write_parquet(sweep: Sweep, rows: Sequence[Row], store: Path) -> Path:
-    """One row a run: where it stands in the grid, whether it is ok, and all its metrics. Returns the file."""
+    """Write one row per run: its place in the grid, whether it is ok, and all its metrics. Returns the file."""
     path = (store / f"{sweep.name}.parquet").absolute()
     write_rows(path, [_flat(row) for row in rows])
     return path
@@ -152,7 +152,7 @@ def place_of(plan: Plan) -> dict[str, str]:
 
 
 def _finished_before(sweep: Sweep, store: Path) -> Iterator[tuple[int, Row]]:
-    """Rows whose runs stand complete in the store."""
+    """Rows whose runs are complete in the store."""
     places = {encode(plan): place for place, plan in enumerate(sweep.plans)}
     for run in runs(store):
         if run.origin.group == sweep.name and run.state == "complete":
@@ -175,7 +175,7 @@ def _flat(row: Row) -> dict[str, Any]:
 
 
 def _split(text: str) -> Iterator[str]:
-    """The parts between commas that stand in no bracket."""
+    """Split at commas outside brackets."""
     depth, part = 0, ""
     for sign in text:
         depth += (sign in "[{") - (sign in "]}")

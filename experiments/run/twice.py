@@ -1,8 +1,8 @@
-"""Run a plan twice, in two processes whose hashes differ, and find the first event in which the runs part.
+"""Run a plan twice, in two processes with different hash seeds, and find the first event in which the runs differ.
 
-The second has run it once before, as a sweep's worker has run others: what outlives a run, such as a counter in a
-module, is another one then. As a program it is one of these two processes:
-`python -m splitbrain.experiments.run.twice PLAN TRACE RUNS_BEFORE`.
+The second process runs the plan once beforehand, as a sweep's worker has run others. This exposes state that outlives a
+run, such as a counter in a module. As a program, this module is one of the two processes: `python -m
+splitbrain.experiments.run.twice PLAN TRACE RUNS_BEFORE`.
 """
 
 import os
@@ -31,7 +31,7 @@ class Twice(msgspec.Struct, frozen=True, kw_only=True):
 
     same: bool
     digests: tuple[str, str]
-    shared: int | None = None  # how many events the two runs have in common before they part
+    shared: int | None = None  # how many events the two runs have in common before they diverge
     node: str | None = None  # the node that made the first event that differs
     line: str | None = None  # the code that asked for it
     one: str | None = None  # that event in the first run, in words
@@ -42,7 +42,7 @@ class Twice(msgspec.Struct, frozen=True, kw_only=True):
         if self.same:
             return f"twice the same: {self.digests[0]}"
         if self.shared is None:
-            return f"the digests differ ({' and '.join(self.digests)}), though nothing that a node did does"
+            return f"the digests differ ({' and '.join(self.digests)}), though the nodes' traces are the same"
         where = f" at {self.line}" if self.line else ""
         return f"the two runs part after {self.shared} events: {self.node}{where}\n  {self.one}\n  {self.other}"
 
@@ -109,7 +109,7 @@ def _words(line: TraceLine | None, name: Callable[[NodeId], str]) -> str:
 
 
 def main(plan: str, trace: str, before: str) -> None:
-    """Run the plan, so many times before it counts; then write its trace and print its digest."""
+    """Run the plan `before` times, then once more; write that run's trace and print its digest."""
     wanted = plans.decode(Path(plan).read_bytes())
     for _ in range(int(before)):
         _run(wanted, None)

@@ -1,7 +1,7 @@
 """A director between a fabric and the chaos controller, which can also describe the cluster's state at any moment.
 
-It passes on to the controller only the events that that watches, so that a run is the same with it and without.
-Its scenes are reported with the run's progress; see `splitbrain.cluster.director.Director`.
+It passes on only the events that the controller watches, so that a run is the same with it and without. Its scenes are
+reported with the run's progress; see `splitbrain.cluster.director.Director`.
 """
 
 from collections.abc import Callable, Collection, Mapping
@@ -41,11 +41,11 @@ class NodeView(msgspec.Struct, frozen=True):
     state: State
     role: str  # "" where a system has none
     term: int
-    faults: tuple[str, ...]  # those at work that hit it, by name
+    faults: tuple[str, ...]  # names of the active faults that hit it
 
 
 class FaultView(msgspec.Struct, frozen=True):
-    """A fault at work."""
+    """An active fault."""
 
     words: str
     injected_ns: int

@@ -64,7 +64,7 @@ def test_a_point_that_does_not_hold_is_exit_code_1_and_no_lost_one(tmp_path: Pat
         (["--over", "cluster.nodes"], "write it as path=a,b,c"),
         (["--over", "cluster.nodes="], "write it as path=a,b,c"),
         (["--over", "cluster.nodes=3,,5"], "write it as path=a,b,c"),
-        (["--over", "cluster.nodes=3,3"], "a value stands twice"),
+        (["--over", "cluster.nodes=3,3"], "a value is listed twice"),
         (["--over", "cluster.nodes=3", "--over", "cluster.nodes=5"], "name the same path"),
         (["--over", "cluster.node=3"], "unknown key 'node'; did you mean nodes?"),
         (["--over", "cluster.nodes=three"], "'three' is not a whole number"),

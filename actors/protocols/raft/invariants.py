@@ -17,7 +17,7 @@ from splitbrain.actors.state.log import LogId
 
 
 class Invariants(Elections, Reads, Membership):
-    """What holds of one server, and between a leader and the others."""
+    """The invariants of one server, and those between a leader and its peers."""
 
     def check(self) -> None:
         """The invariants of one server."""
@@ -71,7 +71,8 @@ class Invariants(Elections, Reads, Membership):
                 assert not peer.holds_lease(), "no server leads while an earlier leader holds its lease"
 
     def check_votes(self, peers: Mapping[NodeId, "Invariants"]) -> None:
-        """Election safety: a quorum has voted for a new leader. One that is down, or in a later term, may have."""
+        """Election safety: a new leader has a quorum's votes. Servers that are down or in a later term count as
+        votes."""
         me, term = self.node.id, self.term
         others = [
             node for node, peer in peers.items() if peer.term <= term and (peer.term, peer.voted_for) != (term, me)
@@ -89,16 +90,18 @@ class Invariants(Elections, Reads, Membership):
         return won and not any(peer.forced or peer.era() for peer in peers.values())
 
     def last_on_disk(self) -> LogId:
-        """The end of its log, but for entries that a leader knows not to be on its disk yet."""
+        """The end of its log, without the entries that a leader is still writing to its disk."""
         is_writing = self.settings.parallel_write and self.stored > self.log.start
         return self.log.id_at(self.stored) if is_writing else self.log.last_id
 
     def era(self) -> int:
-        """The forced quorum that its members come from; 0: none. Quorums of different ones need not overlap."""
+        """The number of the forced quorum that its membership stems from; 0: none. Quorums of two eras need not
+        overlap."""
         return self.configuration.forced // FORCED_TERMS
 
     def check_match(self, peer: "Invariants", match: int) -> None:
-        """A follower's disk may lose an entry, but it never has another one in its place."""
+        """Check a follower's entry at its match index: its disk may have lost the entry, but it is never a different
+        one."""
         mine, its = self.log, peer.log
         if mine.start <= match and its.start <= match <= its.last_index:
             assert mine.term_at(match) == its.term_at(match), "a follower acknowledges only entries of its leader"
@@ -106,8 +109,8 @@ class Invariants(Elections, Reads, Membership):
     def grows(self) -> dict[Growing, int]:
         """See `Actor.grows`: the term, the commit index, and what a leader knows its followers to hold in its term.
 
-        A vote in a term is never taken back: a server that forgets it could vote twice. Nor are entries of the
-        present term: their leader may have counted them.
+        A vote in a term must never be lost, or the server could vote twice. Neither may entries of the current term,
+        because their leader may have counted them.
         """
         term, last = self.term, self.log.last_id
         life = ("since it started over, for the time", self.lives) if self.lives else ()

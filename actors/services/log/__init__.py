@@ -1,9 +1,9 @@
-"""A partitioned, replicated log in the manner of Kafka.
+"""A partitioned, replicated log in the manner of Kafka. Read `broker.py` first.
 
-broker    holds partitions: `partition` is one replica, `leading` what its leader knows of the others
-keeper    decides who leads (`leaders`), who reads what (`members`), which transactions hold (`producers`)
-producer  writes records, within any service
-consumer  reads them there, as a member of a group
-sender    a service that writes what clients send; `log_client` carries out their transactions
-worker    a service that reads, and has another one do what each record asks for
+broker    stores partitions: `partition` is one replica, `leading` the leader's view of its followers
+keeper    the coordinator: picks leaders (`leaders`), assigns consumers (`members`), decides transactions (`producers`)
+producer  writes records; any service can use it
+consumer  reads records as a member of a group; any service can use it
+sender    a service that writes what clients send; `log_client` runs their transactions
+worker    a service that reads records and passes each to another service for processing
 """

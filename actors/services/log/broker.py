@@ -1,13 +1,13 @@
 """A partitioned log: each partition is a sequence of records, with a leader and followers among the brokers.
 
-Producers write to a partition's leader, followers fetch from it, and consumers read what is committed: what all
-replicas have that are in sync. A producer says how sure it wants to be (`acks`): 0 does not wait, 1 waits for the
-leader's disk, and `all` for a commit by `min_in_sync` replicas at least. The service `keeper` picks the leaders.
+Producers write to a partition's leader, and followers fetch from it. Consumers read only committed records: those that
+all in-sync replicas have. A producer chooses its acknowledgement (`acks`): 0 does not wait, 1 waits for the leader's
+disk, and `all` for a commit by at least `min_in_sync` replicas. The service `keeper` picks the leaders.
 
-A new leader begins a new epoch. A follower whose log parts from the leader's is cut back to where they agree.
+A new leader begins a new epoch. A follower whose log diverges from the leader's is truncated to where they agree.
 
-Sources: Kafka's design, and its improvement proposals 101 and 320 (epochs in place of high watermarks when logs are
-cut), 497 (who is in sync is agreed on with the keeper) and 890 (a transaction's late records are fenced).
+Sources: Kafka's design, and its improvement proposals 101 and 320 (truncation by epochs in place of high watermarks),
+497 (the keeper approves the in-sync set) and 890 (a transaction's late records are fenced).
 """
 
 from collections import defaultdict
@@ -26,7 +26,7 @@ from splitbrain.actors.services.log.removal import Cleaner, Policy
 from splitbrain.actors.services.log.replication import Disk, Fetch, Fetched, Kept, Saved, asked_by, carry_out
 from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName, Size
 
-AT_ONCE = 1_000  # records that a follower or a consumer gets in one answer, about
+AT_ONCE = 1_000  # approximate number of records in one reply to a follower or a consumer
 ALL = -1  # `acks`
 DAY = 86_400 * SECOND
 
@@ -34,18 +34,18 @@ __all__ = ["Broker", "BrokerSettings", "Fetch", "Fetched", "Saved"]
 
 
 class BrokerSettings(ServiceSettings, frozen=True):
-    """What a file may say of it."""
+    """The settings of a broker."""
 
     partitions: int = 6  # of the log
     replicas: int = 3  # brokers that hold each partition
-    min_in_sync: int = 2  # replicas without which nothing is written that wants to be sure
-    lag_ns: DurationNs = 1 * SECOND  # who has lacked something for so long is not in sync
-    fetch_every_ns: DurationNs = 100 * MS  # a follower asks again at least so often
+    min_in_sync: int = 2  # in-sync replicas that a write with acks: all needs
+    lag_ns: DurationNs = 1 * SECOND  # a follower that lags for this long is out of sync
+    fetch_every_ns: DurationNs = 100 * MS  # a follower fetches at least this often
     keeper: str = "keeper"  # the service that picks leaders
     retention_ns: DurationNs | None = None  # older records are removed; none: they stay
-    retention_size: Size | None = None  # a record is removed once so many bytes are behind it in its partition
+    retention_size: Size | None = None  # a record is removed once this many bytes follow it in its partition
     compact: bool = False  # whether only the last record of each key stays
-    tombstones_ns: DurationNs = DAY  # with compact, how long a record without a value stays, which deletes its key
+    tombstones_ns: DurationNs = DAY  # with compact, how long a deletion (a record without a value) is kept
     producer_expiry_ns: DurationNs = DAY  # a producer that writes nothing for so long is forgotten
     mutant: MutantName | None = None
 
@@ -75,7 +75,7 @@ class BrokerSettings(ServiceSettings, frozen=True):
 
 
 def replicas_of(partition: int, settings: BrokerSettings, servers: Sequence[NodeId]) -> tuple[NodeId, ...]:
-    """The brokers that hold a partition. The first one should lead it."""
+    """The brokers that hold a partition. The first is its preferred leader."""
     return tuple(servers[(partition + place) % len(servers)] for place in range(min(settings.replicas, len(servers))))
 
 
@@ -97,7 +97,7 @@ class Broker(Service):
         return (settings.keeper,)
 
     def start(self) -> None:
-        """See `Actor.start`: read the disk, and ask who leads."""
+        """See `Actor.start`: read the disk, and ask the keeper for the leaders."""
         servers, me = self.node.peers, self.node.id
         every = {number: replicas_of(number, self.settings, servers) for number in range(self.settings.partitions)}
         self.replicas = every
@@ -106,24 +106,24 @@ class Broker(Service):
         self.leads: dict[int, Lead] = {}  # of all partitions, as far as known
         self.leading: dict[int, Leading] = {}
         self.cleaners: dict[int, Cleaner] = {}  # of the partitions that it leads
-        self.held: dict[int, dict[NodeId, Fetch]] = defaultdict(dict)  # followers that lack nothing are answered later
-        self.news: dict[int, Promise] = {}  # of a partition's committed records, for consumers that wait
-        self.fetched_ns: dict[int, int] = {}  # when this follower last asked
+        self.held: dict[int, dict[NodeId, Fetch]] = defaultdict(dict)  # parked fetches of up-to-date followers
+        self.news: dict[int, Promise] = {}  # resolved at a partition's next commit, for waiting consumers
+        self.fetched_ns: dict[int, int] = {}  # when this follower last fetched
         self.name = next(name for name, those in self.node.services.items() if me in those)
         self.idle = {number: Idle[int, Written](self.settings.producer_expiry_ns) for number in self.partitions}
         self.spawn(self.follow_keeper())
         self.spawn(self.look_after())
 
-    # who leads
+    # leadership
 
     async def follow_keeper(self) -> None:
-        """Tell the keeper that this broker is alive, and hear who leads."""
+        """Send heartbeats to the keeper, and learn the leaders from its replies."""
         settings = self.settings
         while True:
             known = sum(lead.version for lead in self.leads.values())
-            told = (tuple(self.replicas.values()), self.node.incarnation, known)
+            beat = (tuple(self.replicas.values()), self.node.incarnation, known)
             try:
-                leads = await self.call(settings.keeper, "beat", self.name, told)
+                leads = await self.call(settings.keeper, "beat", self.name, beat)
             except Failed:
                 await self.sleep(settings.retry_pause_ns)
                 continue
@@ -131,7 +131,7 @@ class Broker(Service):
                 self.hear(number, Lead(*lead))
 
     def hear(self, number: int, lead: Lead) -> None:
-        """The keeper says who leads a partition; it may be old news."""
+        """Apply the keeper's `Lead` for a partition, unless it is outdated."""
         known = self.leads.get(number)
         if known is not None and lead.version <= known.version:
             return
@@ -145,7 +145,7 @@ class Broker(Service):
             self.change_role(number, lead)
 
     def change_role(self, number: int, lead: Lead) -> None:
-        """Another leader, or this one anew."""
+        """Begin a new epoch of a partition, as its leader or as a follower."""
         before = self.leading.pop(number, None)
         if before is not None:
             for _, promise in before.waiting:
@@ -163,14 +163,14 @@ class Broker(Service):
             self.fetch(number)
 
     def leading_of(self, number: int) -> Leading:
-        """What this broker knows as the leader of a partition. Raises Refused if it is not."""
+        """This broker's leader state for a partition. Raises Refused if it is not the leader."""
         leading = self.leading.get(number)
         if leading is None:
             raise Refused("not-leader")
         return leading
 
     def on_leads(self, _: str) -> Value:
-        """What there is to know of the log: (the leader of each partition, its `Policy`)."""
+        """The log's metadata: (the leader of each partition, its `Policy`)."""
         if len(self.leads) < self.settings.partitions:
             raise Busy("not-known")
         return tuple(self.leads[number].leader for number in range(self.settings.partitions)), self.settings.policy
@@ -200,7 +200,7 @@ class Broker(Service):
         return int(first)
 
     async def on_mark(self, key: str, value: tuple[int, int, bool]) -> None:
-        """End the transaction of a producer's life in the partition `key`, if that is not done."""
+        """Write the mark that ends the transaction of a producer's life in the partition `key`, unless it is there."""
         number = int(key)
         leading, partition = self.leading_of(number), self.partitions[number]
         producer, life, committed = value
@@ -218,7 +218,7 @@ class Broker(Service):
             raise Failed("too-few-in-sync")
 
     async def reached(self, leading: Leading, end: int) -> None:
-        """Wait until what is known to be committed ends there, or later."""
+        """Wait until the high watermark reaches `end`."""
         if leading.partition.high < end:
             promise = self.promise()
             leading.waiting.append((end, promise))
@@ -232,7 +232,7 @@ class Broker(Service):
         self.answer_followers(number)
 
     def commit(self, number: int) -> None:
-        """See what is committed by now, and tell whoever waits for it."""
+        """Advance the high watermark, and wake the requests that wait for it."""
         leading, partition = self.leading[number], self.partitions[number]
         high = leading.committed()
         if high == partition.high:
@@ -249,14 +249,14 @@ class Broker(Service):
     # followers
 
     def fetch(self, number: int) -> None:
-        """Ask the leader for what this follower lacks."""
+        """Send a fetch to the leader."""
         lead, partition = self.leads[number], self.partitions[number]
         self.fetched_ns[number] = self.node.monotonic_ns()
         has = partition.end, partition.last_epoch, partition.removed.buried, partition.high, partition.settled
         self.node.send(lead.leader, Fetch(number, lead.epoch, *has))
 
     def take_fetch(self, follower: NodeId, fetch: Fetch) -> None:
-        """A follower asks: answer at once if it lacks anything."""
+        """Handle a follower's fetch: reply at once if it lacks anything, else park the fetch."""
         number = fetch.partition
         leading = self.leading.get(number)
         if leading is None or leading.lead.epoch != fetch.epoch:
@@ -277,7 +277,7 @@ class Broker(Service):
         self.answer_followers(number)
 
     def answer_followers(self, number: int) -> None:
-        """Send those that lack something what is there by now."""
+        """Reply to the parked fetches of followers that now lack something."""
         partition, held = self.partitions[number], self.held[number]
         lacking = [one for one, fetch in held.items() if fetch.end < partition.end or fetch.high < partition.high]
         for follower in lacking:
@@ -286,7 +286,7 @@ class Broker(Service):
             self.node.send(follower, Fetched(*asked_by(fetch), partition.high, batches, removed=partition.removed))
 
     def take_fetched(self, leader: NodeId, fetched: Fetched) -> None:
-        """The leader answers."""
+        """Apply the leader's reply to a fetch, and fetch again."""
         number, partition = fetched.partition, self.partitions[fetched.partition]
         if not self.is_answer(leader, fetched, partition):
             return
@@ -303,14 +303,14 @@ class Broker(Service):
         self.fetch(number)
 
     def is_answer(self, leader: NodeId, fetched: Fetched, partition: Partition) -> bool:
-        """Whether this is said of the log as it is now, not of one that ended there before it was cut or emptied."""
+        """Whether the reply is for the log as it is now, not for one that ended there before a truncation or reset."""
         lead = self.leads.get(fetched.partition)
         asked = lead is not None and (lead.leader, lead.epoch) == (leader, fetched.epoch)
         has = partition.end, partition.last_epoch, partition.removed.buried
         return asked and (fetched.end, fetched.last, fetched.buried) == has
 
     async def look_after(self) -> None:
-        """Ask again where no answer came, and propose who should be in sync."""
+        """Periodically retry unanswered fetches, update the in-sync sets, and remove old records and idle producers."""
         while True:
             await self.sleep(self.settings.fetch_every_ns)
             now_ns = self.node.monotonic_ns()
@@ -326,7 +326,7 @@ class Broker(Service):
             self.disk.shrink()
 
     def clean(self, number: int, now_ns: int) -> None:
-        """Remove what the log need not keep. Followers hear of it with the next records."""
+        """Remove the records that the policy allows. Followers learn of it with the next records."""
         partition = self.partitions[number]
         due = self.cleaners[number].due(self.node.now_ns(), now_ns)
         if partition.lacks(due):
@@ -334,7 +334,7 @@ class Broker(Service):
             self.disk.append([Saved(number, None, removed=due)])
 
     def look_after_followers(self, number: int, now_ns: int) -> None:
-        """Propose who should be in sync, if that has changed."""
+        """Propose a new in-sync set if it has changed."""
         leading = self.leading[number]
         wanted = leading.wanted(now_ns, self.settings.lag_ns)
         if not leading.proposing and (wanted != leading.lead.in_sync or leading.proposed):
@@ -346,12 +346,14 @@ class Broker(Service):
         """Ask the keeper to count these as in sync."""
         lead = leading.lead
         try:
-            told = await self.call(self.settings.keeper, "sync", f"{self.name}/{number}", (lead.version, tuple(wanted)))
+            current = await self.call(
+                self.settings.keeper, "sync", f"{self.name}/{number}", (lead.version, tuple(wanted))
+            )
         except Failed:
-            return  # it may have agreed: what was proposed counts until a later version is known
+            return  # the keeper may have agreed, so the proposal counts until a later version is known
         finally:
             leading.proposing = False
-        self.hear(number, Lead(*told))
+        self.hear(number, Lead(*current))
 
     # consumers
 
@@ -361,8 +363,8 @@ class Broker(Service):
         Args:
             value: (offset of the first one, how long to wait for one in ns, whether open transactions hide the rest).
 
-        Returns: (the next offset, up to where the log is committed, the parts that the reader sees), each part as (its
-        first offset, keys, values). Raises Refused if the log begins behind that offset, or ends before.
+        Returns: (the next offset, the high watermark, the parts that the reader sees), each part as (its first offset,
+            keys, values). Raises Refused if the offset is before the log's start or after its end.
         """
         number = int(key)
         offset, wait_ns, only_committed = value
@@ -387,13 +389,14 @@ class Broker(Service):
         return batches[-1].end, partition.high, parts
 
     async def on_bounds(self, key: str) -> Value:
-        """Where the partition `key` begins, and up to where it is committed. A new leader finds that out first."""
+        """The first offset and the high watermark of the partition `key`. A new leader waits until it knows the
+        latter."""
         leading = self.leading_of(int(key))
         await self.reached(leading, leading.began)
         return leading.partition.origin.first, leading.partition.high
 
     def grows(self) -> dict[str | tuple[str | int, ...], int]:
-        """See `Actor.grows`: what was committed stays."""
+        """See `Actor.grows`: the high watermarks never fall."""
         return {("high", number): partition.high for number, partition in self.partitions.items()}
 
     handlers: ClassVar = {Fetch: take_fetch, Fetched: take_fetched}

@@ -6,9 +6,9 @@
         ...  # what the records ask for
         await self.consumer.commit()
 
-A member tells the keeper that it is alive, whatever it does with its records. But if it does not ask for more within
-`poll_interval`, it leaves the group by itself: it may hang. Somebody else gets its partitions, and all records since
-its last commit once more.
+A member sends heartbeats to the keeper even while it processes records. But if it does not poll within `poll_interval`,
+it may be hanging, and leaves the group by itself. Another member then gets its partitions, and reads all records since
+its last commit again.
 """
 
 from collections import deque
@@ -29,14 +29,14 @@ NOWHERE = -1  # in place of an offset, where a group has committed none
 class GroupSettings(Settings, frozen=True):
     """The times of a group, with Kafka's defaults."""
 
-    heartbeat_ns: DurationNs = 3 * SECOND  # between two life signs
-    session_ns: DurationNs = 10 * SECOND  # a member that is silent for so long is out of the group
-    poll_interval_ns: DurationNs = 300 * SECOND  # a member that asks for no records for so long leaves it
-    poll_records: int = 500  # that a member gets at once, at most
+    heartbeat_ns: DurationNs = 3 * SECOND  # between two heartbeats
+    session_ns: DurationNs = 10 * SECOND  # a member that is silent for this long is evicted
+    poll_interval_ns: DurationNs = 300 * SECOND  # a member that does not poll for this long leaves the group
+    poll_records: int = 500  # the most records that one poll returns
     faster: int = 1  # these times are divided by it
-    eager: bool = False  # whether all members give up all partitions whenever one comes or goes
-    static: bool = False  # whether a member that restarts within its session gets what it had
-    reset: Literal["earliest", "latest"] = "earliest"  # where to begin, and to read on if what comes next was removed
+    eager: bool = False  # whether all members give up all partitions whenever one joins or leaves
+    static: bool = False  # whether a member that restarts within its session keeps its partitions
+    reset: Literal["earliest", "latest"] = "earliest"  # where to start, also if the next record was removed
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -51,7 +51,7 @@ class GroupSettings(Settings, frozen=True):
 
 
 class Record(NamedTuple):
-    """One record, and where it lies."""
+    """One record and its position."""
 
     partition: int
     offset: int
@@ -69,20 +69,20 @@ class Held:
     def __init__(self, since: int, offset: int) -> None:
         self.since = since  # the group's generation in which the member got it
         self.next = offset  # where the next read begins; below 0: at the end, wherever that is
-        self.high = offset  # what was committed in the log when it was read last
-        self.lag = -1  # records that it was behind at the last commit; -1: there was none
-        self.records: deque[Record] = deque()  # that were read, and not given yet
+        self.high = offset  # the high watermark at the last read
+        self.lag = -1  # lag in records at the last commit; -1: no commit yet
+        self.records: deque[Record] = deque()  # fetched, but not yet returned by `poll`
         self.reading = False
-        self.is_in_work = False  # whether `poll` has given records of it since the last commit
+        self.is_in_work = False  # whether `poll` has returned records of it since the last commit
 
     @property
     def done(self) -> int:
-        """The offset before which `poll` has given everything. Marks and removed records need no reader."""
+        """The offset before which `poll` has returned everything. Marks and removed records are skipped."""
         return self.records[0].offset if self.records else self.next
 
 
 class Consumer:
-    """A member of a group, in a service that calls it."""
+    """A member of a consumer group, for use inside a service."""
 
     def __init__(
         self,
@@ -104,18 +104,18 @@ class Consumer:
         self.only_committed = committed
         self.keeper = keeper
         self.lives = 0  # how often it has joined
-        self.name = ""  # as a member; "": it is none now
-        self.given: dict[int, tuple[int, int]] = {}  # what it may hold: partition -> (generation, next offset)
+        self.name = ""  # its member name; "": not a member now
+        self.given: dict[int, tuple[int, int]] = {}  # its assignment: partition -> (generation, next offset)
         self.holds: dict[int, Held] = {}
-        self.lost: list[Commit] = []  # partitions that it had to give up with records in work
+        self.lost: list[Commit] = []  # partitions that it lost with uncommitted records
         self.news = self.gave_up = service.promise()
         self.polling = False
-        self.polled_ns = 0  # when it asked for records last
+        self.polled_ns = 0  # when it last polled
 
-    # as a member
+    # membership
 
     async def attend(self) -> None:
-        """Stay in the group for as long as somebody asks for records."""
+        """Send heartbeats for as long as the service keeps polling."""
         settings, node = self.settings, self.service.node
         pause_ns, session_ns = settings.heartbeat_ns // settings.faster, settings.session_ns // settings.faster
         self.lives += 1
@@ -128,10 +128,10 @@ class Consumer:
                 return
             number += 1
             static = f"{node.id}" if settings.static else ""
-            told = (name, static, session_ns, number, self.route.partitions, settings.eager, tuple(self.holds))
+            heartbeat = (name, static, session_ns, number, self.route.partitions, settings.eager, tuple(self.holds))
             self.gave_up = self.service.promise()
             try:
-                given = await self.service.call(self.keeper, "attend", self.group, told, timeout_ns=pause_ns)
+                given = await self.service.call(self.keeper, "attend", self.group, heartbeat, timeout_ns=pause_ns)
             except Busy:
                 given = None
             except Refused:  # it was silent for too long
@@ -145,22 +145,22 @@ class Consumer:
             await self.service.first([self.gave_up, self.service.sleep(pause_ns)])
 
     def leave(self) -> None:
-        """Go, so that others get its partitions at once, and all records since its last commit once more.
+        """Leave the group, so that others get its partitions at once and reread the records since its last commit.
 
-        Who asks for records again is a new member.
+        The next `poll` joins as a new member.
         """
         self.end_work()
         self.resign()
 
     def resign(self) -> None:
-        """Tell the keeper that it is no member any more."""
+        """Send the keeper a leave request, if it is a member."""
         if not self.name:
             return
         self.service.call(self.keeper, "leave", self.group, self.name)
         self.forget(self.name)
 
     def forget(self, name: str) -> None:
-        """It is that member no more, and may hold nothing."""
+        """Drop this membership and its assignment."""
         if self.name == name:
             self.name, self.given = "", {}
             self.news.end()
@@ -168,10 +168,10 @@ class Consumer:
     # records
 
     async def poll(self, wait_ns: int = 0) -> list[Record]:
-        """The next records of one of its partitions. What it may not hold any more it gives up here.
+        """Return the next records of one of its partitions. Revoked partitions are given up here.
 
         Args:
-            wait_ns: how long to wait for one; 0: for as long as it takes.
+            wait_ns: how long to wait for a record; 0: without limit.
         """
         self.polling = True
         over = self.service.sleep(wait_ns) if wait_ns else self.service.promise()
@@ -196,7 +196,7 @@ class Consumer:
             self.polling, self.polled_ns = False, self.service.node.monotonic_ns()
 
     def settle(self) -> None:
-        """Give up what it may not hold, and begin with what it may."""
+        """Give up revoked partitions, and take newly assigned ones."""
         lost = [number for number, held in self.holds.items() if self.given.get(number, (-1, 0))[0] != held.since]
         for number in lost:
             held = self.holds.pop(number)
@@ -209,13 +209,13 @@ class Consumer:
             self.gave_up.end()
 
     def take(self, number: int, held: Held) -> list[Record]:
-        """Some records of a partition, whose next turn comes after that of all others."""
+        """Take some records of a partition, and move it to the end of the round-robin order."""
         self.holds[number] = self.holds.pop(number)
         held.is_in_work = True
         return [held.records.popleft() for _ in range(min(self.settings.poll_records, len(held.records)))]
 
     async def read(self, number: int, held: Held) -> None:
-        """Read on until there are records, or it holds the partition no more."""
+        """Fetch until there are records, or the partition is given up."""
         while not held.records and self.holds.get(number) is held:
             begin = held.next
             try:
@@ -239,20 +239,20 @@ class Consumer:
         self.news.end()
 
     async def read_elsewhere(self, number: int, held: Held) -> None:
-        """What was to come next has been removed: find out where to read on."""
-        with suppress(Failed):  # it is asked again
+        """Reset the offset because the next record has been removed, and emit `Missed`."""
+        with suppress(Failed):  # `read` tries again
             before, held.next = held.next, await self.reset(number)
             self.service.node.emit(Missed(self.group, number, max(0, held.next - before)))
 
     async def reset(self, number: int) -> int:
-        """Where to begin in a partition of which nothing is known."""
+        """The offset at which to start in a partition, by the setting `reset`."""
         start, end = await self.route.ask("bounds", number, None)
         return int(start if self.settings.reset == "earliest" else end)
 
     async def commit(self) -> None:
-        """Say that it is done with all records that `poll` has given: they are not read again.
+        """Commit the offsets of all records that `poll` has returned, so that they are not read again.
 
-        Raises: Refused if somebody else reads some of these partitions by now, Failed if that is not known.
+        Raises: Refused if another member has taken over one of these partitions; Failed if the outcome is unknown.
         """
         commits = self.commits()
         self.end_work()
@@ -260,17 +260,17 @@ class Consumer:
         self.tell_lag()
 
     def tell_lag(self) -> None:
-        """Tell observers how far it is behind what is committed in the log."""
+        """Emit `Lagged` for each partition whose lag behind the high watermark has changed."""
         for number, held in self.holds.items():
             before, held.lag = held.lag, max(0, held.high - held.done)
             if held.lag != before:
                 self.service.node.emit(Lagged(self.group, number, held.lag))
 
     def done(self) -> tuple[()] | tuple[str, str, tuple[Commit, ...]]:
-        """What a producer is to commit with its transaction: (group, member, commits), or () if there is nothing.
+        """The offsets for a producer to commit with its transaction: (group, member, commits), or () if there are none.
 
-        All records belong to it that `poll` has given since the last time. If somebody else is to read some of them by
-        now, the keeper refuses the whole.
+        They cover all records that `poll` has returned since the last call. If one of their partitions has been
+        reassigned, the keeper refuses the whole transaction.
         """
         is_in_work = bool(self.lost) or any(held.is_in_work for held in self.holds.values())
         commits = *self.lost, *self.commits()
@@ -279,11 +279,11 @@ class Consumer:
         return (self.group, self.name, commits) if is_in_work else ()
 
     def commits(self) -> tuple[Commit, ...]:
-        """How far it has come in what it holds."""
+        """Its position in each partition that it holds."""
         return tuple((number, held.since, held.done) for number, held in self.holds.items() if held.done >= 0)
 
     def end_work(self) -> None:
-        """All records that were given are committed, or come again."""
+        """Mark all returned records as settled: they are committed, or will be read again."""
         self.lost.clear()
         for held in self.holds.values():
             held.is_in_work = False

@@ -1,11 +1,11 @@
 """A group of consumers: each partition is read by one of them at a time.
 
-A member tells the keeper again and again that it is alive, and which partitions it holds. The answer names those
-that it may hold. Who is told less gives the others up when it next asks for records; only then does another one get
-them. With `eager` all give up everything first whenever somebody comes or goes.
+Each heartbeat of a member lists the partitions that it holds, and the keeper's reply lists those that it may hold. The
+member gives up revoked partitions at its next poll, and only then does another member get them. With `eager`, all
+members first give up all partitions whenever one joins or leaves.
 
-Each coming and going begins a new generation. A commit is fenced unless its partition is still held by this member, as
-of the generation in which it got it.
+Each join or leave begins a new generation. A commit is fenced unless the member still holds the partition, since the
+generation that the commit names.
 """
 
 from collections.abc import Iterable, Sequence
@@ -16,7 +16,7 @@ from splitbrain.actors.message import Value
 
 
 class Holder(NamedTuple):
-    """Who reads a partition, since which generation."""
+    """The member that reads a partition, and the generation in which it got it."""
 
     member: str
     generation: int
@@ -37,18 +37,18 @@ class Group:
         self.generation = 0
         self.members: dict[str, Member] = {}
         self.holders: dict[int, Holder] = {}
-        self.targets: dict[int, str] = {}  # who should read each partition
+        self.targets: dict[int, str] = {}  # partition -> the member that should read it
 
     @property
     def row(self) -> Value:
-        """All of it, as it is written."""
+        """The group's state as a stored row."""
         members = tuple((name, *member) for name, member in self.members.items())
         holders = tuple((number, *holder) for number, holder in sorted(self.holders.items()))
         return self.partitions, self.generation, members, holders, tuple(sorted(self.targets.items()))
 
     @classmethod
     def of(cls, row: Any) -> "Group":
-        """The group that was written so."""
+        """The group of a stored row."""
         group = cls(row[0])
         group.generation = row[1]
         group.members = {name: Member(*member) for name, *member in row[2]}
@@ -57,7 +57,7 @@ class Group:
         return group
 
     def join(self, member: str, static: str, session_ns: int) -> None:
-        """A member comes. One that has come back under its static name gets what it had."""
+        """Add a member. One that returns under its static name gets its former partitions."""
         new = Member(static, session_ns)
         before = next((one for one, known in self.members.items() if static and known.static == static), None)
         if before is None:
@@ -70,13 +70,13 @@ class Group:
         self.give_up(before, ())
 
     def leave(self, member: str) -> None:
-        """A member goes, or has been silent for too long."""
+        """Remove a member that has left or timed out."""
         if self.members.pop(member, None) is not None:
             self.give_up(member, ())
             self.share_out()
 
     def share_out(self) -> None:
-        """Begin a generation: each member is to read as many partitions as any other, of its own first."""
+        """Begin a generation: assign the partitions evenly, and let members keep theirs where possible."""
         self.generation += 1
         members, shares = list(self.members), dict[str, list[int]]()
         if not members:
@@ -91,7 +91,7 @@ class Group:
         self.targets = {number: member for member, share in shares.items() for number in share}
 
     def give_up(self, member: str, holds: Iterable[int]) -> None:
-        """A member holds no more than these."""
+        """Release all partitions of a member except `holds`."""
         kept = {*holds}
         self.holders = {
             number: holder for number, holder in self.holders.items() if holder.member != member or number in kept

@@ -1,7 +1,7 @@
 """The keeper of a partitioned log, on one server or on several by Raft.
 
-It knows who leads each partition (`leaders.py`), which consumers read them and how far they are (`members.py`), and
-which transactions of producers hold (`producers.py`).
+It tracks the leader of each partition (`leaders.py`), the consumers and their offsets (`members.py`), and the outcomes
+of producers' transactions (`producers.py`).
 """
 
 from typing import ClassVar

@@ -1,7 +1,7 @@
-"""Who leads each partition of a log, and which of its replicas are in sync.
+"""Picks the leader of each partition of a log, and tracks its in-sync replicas.
 
-Brokers tell the keeper that they are alive. When one falls silent, another replica that is in sync leads. So does,
-under a new epoch, a broker that has restarted: what it had proposed before means nothing any more.
+Brokers send heartbeats to the keeper. When a leader falls silent, another in-sync replica takes over. A leader that has
+restarted continues under a new epoch, which voids its earlier proposals.
 """
 
 from collections import defaultdict
@@ -19,14 +19,14 @@ BROKER = "broker/"  # node -> its incarnation
 
 
 class KeeperSettings(HeartbeatSettings, frozen=True):
-    """What a file may say of the keeper."""
+    """The settings of the keeper."""
 
-    unclean: bool = False  # whether a replica that is not in sync may lead if no other is left: records are lost then
-    transaction_ns: DurationNs = 10 * SECOND  # one that stays open for longer is aborted: nobody reads beyond it
+    unclean: bool = False  # whether an out-of-sync replica may lead if no other is left, which loses records
+    transaction_ns: DurationNs = 10 * SECOND  # a transaction open for longer is aborted, since it blocks readers
 
 
 class Leaders(Heartbeats):
-    """The part of the keeper that picks them."""
+    """The part of the keeper that picks leaders."""
 
     settings: KeeperSettings
 
@@ -38,16 +38,16 @@ class Leaders(Heartbeats):
             log, _, number = name.rpartition("/")
             self.leads[log][int(number)] = Lead(*lead)
         self.replicas: dict[str, Sequence[tuple[NodeId, ...]]] = {}  # of each log's partitions
-        self.news: dict[str, Promise] = {}  # of each log's leaders
+        self.news: dict[str, Promise] = {}  # by log: resolved at the next change of a `Lead`
         self.spawn(self.look_after_brokers())
 
     async def on_beat(self, log: str, value: Any) -> Value:
-        """A broker of a log is alive.
+        """Handle a broker's heartbeat.
 
         Args:
             value: (replicas of each partition, its incarnation, the sum of the versions that it knows).
 
-        Returns: the `Lead` of each partition, once there is one that it does not know.
+        Returns: the `Lead` of each partition, as soon as one is new to the broker, or after one heartbeat interval.
         """
         replicas, incarnation, known = value
         broker = self.request.client
@@ -64,19 +64,19 @@ class Leaders(Heartbeats):
         return tuple(self.leads[log][number] for number in range(len(replicas)))
 
     def lead_anew(self, log: str, broker: NodeId) -> None:
-        """A broker that has restarted begins a new epoch of what it leads."""
+        """Begin a new epoch of each partition that a restarted broker leads."""
         led = {number: lead for number, lead in self.leads[log].items() if lead.leader == broker}
         self.change(log, {number: next_leader(lead, broker, lead.in_sync) for number, lead in led.items()})
 
     def on_sync(self, key: str, value: tuple[int, tuple[NodeId, ...]]) -> Value:
-        """The leader of the partition `key`, which is LOG/PARTITION, proposes who should be in sync.
+        """Handle a leader's proposal of the in-sync set for the partition `key`, which is LOG/PARTITION.
 
-        Whatever comes of it is a new version, so that late copies of a proposal are known for what they are.
+        Every accepted proposal makes a new version, so that late duplicates of it are recognised.
 
         Args:
             value: (the version that it knows, the replicas).
 
-        Returns: the `Lead` that holds now.
+        Returns: the current `Lead`.
         """
         log, _, name = key.rpartition("/")
         number, (version, in_sync) = int(name), value
@@ -89,7 +89,7 @@ class Leaders(Heartbeats):
         return self.leads[log][number]
 
     def is_current(self, lead: Lead, version: int) -> bool:
-        """Whether a proposal was made by what holds now."""
+        """Whether a proposal is based on the current version."""
         return lead.version == version
 
     def is_alive(self, broker: NodeId) -> bool:
@@ -97,7 +97,7 @@ class Leaders(Heartbeats):
         return self.was_heard(broker)
 
     def change(self, log: str, leads: Mapping[int, Lead]) -> None:
-        """Some partitions have another leader, or others in sync."""
+        """Store new `Lead`s, and wake the waiting heartbeats."""
         if leads:
             self.leads[log] |= leads
             self.write({f"{LEAD}{log}/{number}": lead for number, lead in leads.items()})
@@ -105,7 +105,7 @@ class Leaders(Heartbeats):
                 self.news.pop(log).end()
 
     async def look_after_brokers(self) -> None:
-        """Find out who is silent."""
+        """Periodically remove silent brokers from the in-sync sets and as leaders."""
         while True:
             await self.sleep(self.settings.beat_every_ns)
             for log, leads in self.leads.items():
@@ -113,7 +113,7 @@ class Leaders(Heartbeats):
                 self.change(log, {number: lead for number, lead in after.items() if lead != leads[number]})
 
     def without_the_silent(self, log: str, number: int) -> Lead:
-        """Who leads a partition without the silent ones. The last one that is in sync stays: nobody else has all."""
+        """A partition's `Lead` without silent brokers. The last in-sync replica stays: no other has all records."""
         lead = self.leads[log][number]
         alive = tuple(one for one in lead.in_sync if self.is_alive(one))
         if alive == lead.in_sync:

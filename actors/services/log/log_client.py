@@ -1,8 +1,8 @@
 """Servers that carry out transactions on a log, each of which reads some records and writes others.
 
 A transaction is a list of steps: `("send", partition, value)` is answered with `("send", partition, (offset, value))`,
-and `("poll",)` with `("poll", partition, ((offset, value), ...))`, or with itself if there was nothing. What was sent
-and how far it has read hold together, or not at all.
+and `("poll",)` with `("poll", partition, ((offset, value), ...))`, or with itself if there was nothing. The sent
+records and the read offsets are committed atomically.
 """
 
 from typing import Any, ClassVar
@@ -21,12 +21,12 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs
 
 
 class LogClientSettings(ServiceSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of these servers."""
 
     log: str = "log"  # the service that they read and write
     group: GroupSettings = GroupSettings()  # the times of their group
     wait_ns: DurationNs = 20 * MS  # for records, at each poll
-    patience_ns: DurationNs = 1 * SECOND  # how long a batch is tried
+    patience_ns: DurationNs = 1 * SECOND  # how long a batch is retried
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
@@ -36,7 +36,7 @@ class LogClientSettings(ServiceSettings, frozen=True):
 
 
 class LogClient(Service):
-    """One of them. It carries out one transaction after another."""
+    """One server. It runs one transaction at a time."""
 
     settings_type = LogClientSettings
     settings: LogClientSettings
@@ -58,7 +58,7 @@ class LogClient(Service):
         self.idle = Idle[int, int](OLDEST_COPY_NS)
 
     async def on_txn(self, _: str, steps: Any) -> Value:
-        """Carry out a transaction. Raises Refused if nothing of it holds."""
+        """Run a transaction. Raises Refused if it had no effect."""
         self.refuse_copy(self.request.command)
         before, mine = self.last, self.promise()
         self.last = mine
@@ -71,7 +71,7 @@ class LogClient(Service):
             mine.end()
 
     def refuse_copy(self, command: Command) -> None:
-        """Raise Failed if a request comes again: what it sends would be there twice."""
+        """Raise Failed for a duplicate request, whose records would be written twice."""
         if command.serial <= self.asked.get(command.process, 0):
             raise Failed("copy")
         self.asked[command.process] = command.serial
@@ -87,7 +87,7 @@ class LogClient(Service):
             await self.producer.commit(self.consumer.done(), request=(command.process, command.serial))
         except Failed as why:
             await self.producer.abort()
-            self.consumer.leave()  # what it has read comes again
+            self.consumer.leave()  # the records that it has read will be read again
             kind = Failed if why.error == "copy" else Refused
             raise kind(why.error) from why
         return tuple(answers)

@@ -1,4 +1,4 @@
-"""The part of the keeper that knows which consumers read, and how far their groups have come."""
+"""The part of the keeper that tracks the members and the committed offsets of consumer groups."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -19,22 +19,22 @@ class Members(RowsService):
     """See `groups.py`."""
 
     def start(self) -> None:
-        """See `Actor.start`: all members get as much time as if they had just been heard."""
+        """See `Actor.start`: every member's session timeout starts afresh."""
         super().start()
         self.groups = {name: Group.of(row) for name, row in self.under(GROUP)}
-        self.until_ns: dict[tuple[str, str], int] = {}  # (group, member) -> when it is given up
-        self.beats: dict[tuple[str, str], int] = {}  # the number of its last life sign
+        self.until_ns: dict[tuple[str, str], int] = {}  # (group, member) -> end of its session
+        self.beats: dict[tuple[str, str], int] = {}  # the number of its last heartbeat
         for name, group in self.groups.items():
             for member in group.members:
                 self.hear_member(name, member)
         self.spawn(self.look_after_members())
 
     def on_attend(self, name: str, value: Any) -> Value:
-        """A consumer of the group `name` is alive.
+        """Handle a heartbeat from a consumer of the group `name`.
 
         Args:
-            value: (member, its static name or "", how long to believe that it is alive in ns, number of this life sign,
-            partitions of the log, whether all are given up at each change, those that it holds).
+            value: (member, its static name or "", session timeout in ns, number of this heartbeat, number of the log's
+                partitions, whether rebalancing is eager, the partitions that it holds).
 
         Returns: the partitions that it may hold, as (partition, since which generation, next offset or -1).
         """
@@ -55,15 +55,15 @@ class Members(RowsService):
         return found  # type: ignore[no-any-return]
 
     def hear_member(self, name: str, member: str) -> None:
-        """A member is alive."""
+        """Extend a member's session."""
         self.until_ns[name, member] = self.node.monotonic_ns() + self.groups[name].members[member].session_ns
 
     def on_leave(self, name: str, member: str) -> None:
-        """A consumer goes."""
+        """Handle a consumer's leave request."""
         self.drop(name, member)
 
     def on_commit(self, name: str, value: Any) -> None:
-        """A consumer has done with some records. Raises Refused if somebody else reads a partition of these by now.
+        """Commit a consumer's offsets. Raises Refused if it no longer holds one of the partitions.
 
         Args:
             value: (member, commits), each commit as (partition, since which generation it is held, next offset).
@@ -82,7 +82,7 @@ class Members(RowsService):
         return found
 
     async def look_after_members(self) -> None:
-        """Find out who is silent."""
+        """Periodically evict members whose session has expired."""
         while True:
             await self.sleep(LOOKS_EVERY_NS)
             now_ns = self.node.monotonic_ns()
@@ -93,7 +93,7 @@ class Members(RowsService):
                     self.drop(name, member)
 
     def drop(self, name: str, member: str) -> None:
-        """A member of a group is gone."""
+        """Remove a member from a group."""
         self.until_ns.pop((name, member), None)
         self.beats.pop((name, member), None)
         if name in self.groups:

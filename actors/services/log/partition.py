@@ -1,7 +1,7 @@
 """One replica of a partition: batches of records in the order in which its leaders took them.
 
-A record's offset is its place, and stays so when others are removed. A batch also says who wrote it, so that each
-replica knows which copies of it to refuse, and which transactions are open.
+A record's offset is its position, and does not change when other records are removed. A batch names its producer, so
+that each replica can detect duplicates and knows which transactions are open.
 """
 
 from bisect import bisect_right
@@ -18,31 +18,31 @@ Kind: TypeAlias = Literal["plain", "open", "commit", "abort"]
 """Records, records of a transaction, or the mark that ends one."""
 
 NOBODY = -1
-"""In place of a producer, where it does not number its batches."""
+"""The producer id of batches that have no serial numbers."""
 
 
 class Batch(Message, frozen=True):
-    """Records that were written together. A removed one leaves its place: its key is None."""
+    """Records that were written together. A removed record keeps its offset, with the key None."""
 
     first: int  # offset
     epoch: int  # of the leader that took it
     producer: int
-    life: int  # of the producer: an earlier one is not believed any more
+    life: int  # the producer's epoch; earlier ones are fenced
     serial: int  # of the first record, among those that this life has written to the partition
     kind: Kind
     keys: tuple[str | None, ...]
     values: tuple[Value, ...]
     at_ns: int = 0  # when that leader took it, by its clock
-    gap: int = 0  # offsets behind its records whose batches were removed
+    gap: int = 0  # offsets after its records whose batches were removed
 
     @property
     def end(self) -> int:
-        """The offset behind it."""
+        """The offset after its last record and its gap."""
         return self.first + len(self.keys) + self.gap
 
 
 class Written(NamedTuple):
-    """What a producer wrote last."""
+    """A producer's last batch."""
 
     life: int
     serial: int  # of that batch
@@ -58,11 +58,11 @@ class Fork(NamedTuple):
 
 
 class Origin(NamedTuple):
-    """Where a partition begins, and what is known of all that was before."""
+    """A partition's first offset, and a summary of the removed batches before it."""
 
     first: int = 0  # offset
     epoch: int = 0  # of the last batch before
-    writers: tuple[tuple[int, Written], ...] = ()  # producers, and what they wrote last before
+    writers: tuple[tuple[int, Written], ...] = ()  # each producer's last removed batch
 
 
 class Removed(NamedTuple):
@@ -78,14 +78,14 @@ EPOCH = attrgetter("epoch")
 
 
 class Partition:
-    """What one server holds of it."""
+    """One server's replica of a partition."""
 
     def __init__(self) -> None:
-        self.high = 0  # what lies below is on all replicas that are in sync, and stays
+        self.high = 0  # high watermark: all in-sync replicas have the records before it
         self.begin_anew(Origin())
 
     def begin_anew(self, origin: Origin) -> None:
-        """Hold nothing."""
+        """Empty the replica, and start it at this origin."""
         self.origin = origin
         self.removed = Removed(origin.first)
         self.left = 0  # records that the last compaction has left
@@ -98,7 +98,8 @@ class Partition:
     # writing
 
     def copy_of(self, producer: int, life: int, serial: int) -> int | None:
-        """The offset of a batch that came before. Raises Refused for one that must not be written."""
+        """The offset of the original if this batch is a duplicate, else None. Raises Refused if it must not be
+        written."""
         known = self.written.get(producer)
         if producer == NOBODY or known is None:
             return None
@@ -111,14 +112,14 @@ class Partition:
         return None
 
     def add(self, batch: Batch) -> None:
-        """Write a batch behind all others."""
+        """Append a batch."""
         assert batch.first == self.end, (batch.first, self.end)
         self.batches.append(batch)
         self.end = batch.end
         self.note(batch)
 
     def note(self, batch: Batch) -> None:
-        """Keep in mind who wrote a batch."""
+        """Update the state of the batch's producer and transaction."""
         producer, life = batch.producer, batch.life
         if producer == NOBODY:
             return
@@ -131,12 +132,12 @@ class Partition:
             self.open.setdefault(producer, batch.first)
 
     def forget(self, producer: int) -> None:
-        """Forget what a producer wrote: a copy of it that comes later is written again."""
+        """Forget a producer unless its transaction is open. A later duplicate of its batches is then written again."""
         if producer not in self.open:
             self.written.pop(producer, None)
 
     def cut(self, end: int) -> None:
-        """Take back what was written from this offset on."""
+        """Truncate the log at this offset."""
         kept, removed, left = [batch for batch in self.batches if batch.end <= end], self.removed, self.left
         self.begin_anew(self.origin if end >= self.origin.first else Origin())
         for batch in kept:
@@ -145,7 +146,7 @@ class Partition:
             self.removed, self.left = removed, left
         self.high = min(self.high, self.end)
 
-    # what another replica has
+    # comparing with another replica
 
     @property
     def last_epoch(self) -> int:
@@ -153,23 +154,23 @@ class Partition:
         return self.batches[-1].epoch if self.batches else self.origin.epoch
 
     def fork(self, end: int, epoch: int) -> Fork | None:
-        """Where a log leaves this one, whose last batch is of this epoch and ends there; None if it does not."""
+        """Where a log that ends at `end` with a batch of `epoch` diverges from this one; None if it does not."""
         own = self.until(epoch)
         return None if end == 0 or (own.epoch == epoch and end <= own.end) else own
 
     def until(self, epoch: int) -> Fork:
-        """The last epoch here that is not above another, and where it ends."""
+        """The last epoch in this log that is at most `epoch`, and where it ends."""
         place = bisect_right(self.batches, epoch, key=EPOCH)
         if place:
             return Fork(self.batches[place - 1].epoch, self.batches[place - 1].end)
         return Fork(self.origin.epoch, self.origin.first) if self.origin.epoch <= epoch else Fork(0, 0)
 
     def follow(self, fork: Fork) -> int:
-        """The offset from which on this log can't be the leader's."""
+        """The offset at which this log must be truncated to match the leader's."""
         return min(fork.end, self.until(fork.epoch).end)
 
     def has_removed(self, end: int, epoch: int, *, buried: int, settled: int) -> bool:
-        """Whether something is removed here that a follower lacks, so that it can't go on where it is.
+        """Whether this log has removed something that a follower needs, so that the follower must start over.
 
         Args:
             end, epoch: as `fork` has them.
@@ -189,7 +190,7 @@ class Partition:
     def remove(self, removed: Removed) -> None:
         """Remove what the leader has removed.
 
-        What it has compacted waits until this replica has all of that, and the marks of its transactions.
+        Compaction waits until this replica has the whole range, and the marks of the transactions in it.
         """
         before = self.removed
         self.removed = Removed(max(before.start, removed.start), before.compacted, max(before.buried, removed.buried))
@@ -212,13 +213,13 @@ class Partition:
         self.forget_aborted()
 
     def compact(self, until: int) -> None:
-        """Before an offset, leave the last record of each key, and none that deletes its key if that is buried.
+        """Before an offset, keep only the last record of each key, and drop deletions before `removed.buried`.
 
-        What a producer wrote last there stays as an empty batch, by which replicas know copies of it.
+        Each producer's last batch there is kept even if empty, so that replicas can detect its duplicates.
         """
         count = next((place for place, batch in enumerate(self.batches) if batch.end > until), len(self.batches))
         last = self.last_ones(self.batches[:count])
-        writers = {batch.producer: batch.first for batch in self.batches[:count]}  # what is behind may be taken back
+        writers = {batch.producer: batch.first for batch in self.batches[:count]}  # later ones may be truncated
         kept: list[Batch] = []
         self.left = 0
         for batch in self.batches[:count]:
@@ -236,7 +237,7 @@ class Partition:
         self.forget_aborted()
 
     def last_ones(self, batches: Iterable[Batch]) -> dict[str | None, int]:
-        """The offset of the last record of each key. What was aborted takes no record's place."""
+        """The offset of the last record of each key, ignoring aborted records."""
         shown = (batch for batch in batches if self.shows(batch))
         return {key: offset for batch in shown for offset, key in enumerate(batch.keys, batch.first)}
 
@@ -248,7 +249,7 @@ class Partition:
     # reading
 
     def reaches(self, offset: int) -> bool:
-        """Whether one can read on there: it is neither removed nor behind the end."""
+        """Whether an offset can be read: it is neither removed nor past the end."""
         return self.origin.first <= offset <= self.end
 
     def since(self, offset: int, most: int | None = None) -> tuple[Batch, ...]:
@@ -264,27 +265,28 @@ class Partition:
         return tuple(found)
 
     def behind(self, end: int, most: int) -> tuple[Batch, ...]:
-        """What a follower lacks whose log ends there. That may be in a gap: it has what was removed here."""
+        """The batches that a follower lacks whose log ends at `end`. That may be inside a gap that compaction left
+        here."""
         found = self.since(end, most)
         return (empty(found[0], end), *found[1:]) if found and found[0].first < end else found
 
     @property
     def settled(self) -> int:
-        """The fate of all transactions below is known."""
+        """The offset before which all transactions have ended."""
         return min((self.end, *self.open.values()))
 
     @property
     def stable(self) -> int:
-        """What lies below is committed, and so is the fate of all transactions in it."""
+        """The last stable offset: all records before it are committed, and all transactions before it have ended."""
         return min(self.high, self.settled)
 
     def shows(self, batch: Batch) -> bool:
-        """Whether those see a batch who read only what was committed."""
+        """Whether a batch is visible to readers of committed records."""
         return batch.kind == "plain" or (batch.kind == "open" and (batch.producer, batch.life) not in self.aborted)
 
 
 def written_by(batch: Batch) -> Written:
-    """What its producer wrote last, if that is this batch. Late batches of a transaction that has ended are refused."""
+    """The producer's state after this batch. A mark advances its life, so that late batches are refused."""
     if batch.kind in ("commit", "abort"):
         return Written(batch.life + 1, 0, 0, batch.first)
     return Written(batch.life, batch.serial, batch.serial + len(batch.keys), batch.first)

@@ -4,8 +4,8 @@
     partition, offset = await self.producer.send(key, value)
     await self.producer.commit()  # only with a name: everything since the last commit, or nothing
 
-A record goes to the partition that its key's hash picks. Without an answer a batch is sent again. With `idempotent`
-the broker knows it by its number and does not write it twice.
+A record goes to the partition that its key's hash picks. A batch without a reply is sent again. With `idempotent` the
+broker recognises the duplicate by its serial number and does not write it twice.
 """
 
 from collections import defaultdict, deque
@@ -26,7 +26,7 @@ ACKS = {"none": 0, "leader": 1, "all": -1}
 
 
 class Waiting(NamedTuple):
-    """A record that is yet to be written, and whom to tell."""
+    """A record that is yet to be written, and the promise that its sender waits for."""
 
     key: str
     value: Value
@@ -34,15 +34,15 @@ class Waiting(NamedTuple):
 
 
 class Transaction:
-    """What a producer with a name sends until it commits or aborts."""
+    """The state of a named producer's current transaction."""
 
     def __init__(self, *, has_failed: bool = False) -> None:
-        self.partitions: set[int] = set()  # that the keeper knows to be in it
-        self.has_failed = has_failed  # something is missing in it, so that it can only be aborted
+        self.partitions: set[int] = set()  # already registered with the keeper
+        self.has_failed = has_failed  # a write has failed, so it can only be aborted
 
 
 class Producer:
-    """One of them, in a service that calls it."""
+    """A producer, for use inside a service."""
 
     def __init__(
         self,
@@ -56,18 +56,18 @@ class Producer:
         keeper: str = KEEPER,
     ) -> None:
         """Args:
-        idempotent: whether brokers know a batch that comes again; only with `acks` of all.
-        name: with one, what is sent belongs to a transaction until `commit` or `abort`.
-        patience_ns: how long a batch is tried.
+        idempotent: whether brokers detect duplicate batches; only with `acks` of all.
+        name: if given, sent records belong to a transaction until `commit` or `abort`.
+        patience_ns: how long a batch is retried.
         """
         self.service = service
         self.route = Route(service, log)
         self.acks = ACKS[acks]
-        self.numbers = (idempotent and acks == "all") or bool(name)  # else one that is lost would bar all later ones
+        self.numbers = (idempotent and acks == "all") or bool(name)  # else a lost batch blocks all later ones
         self.name = name
         self.patience_ns = patience_ns
         self.keeper = keeper
-        self.identity = NOBODY  # by which brokers know its batches; NOBODY: it has none yet
+        self.identity = NOBODY  # its producer id; NOBODY: it has none yet
         self.life = 0
         self.serials: dict[int, int] = {}  # of the next record, by partition
         self.waiting: dict[int, deque[Waiting]] = defaultdict(deque)
@@ -81,7 +81,7 @@ class Producer:
         Args:
             partition: where to; None: the one that its key's hash picks.
 
-        Raises: Failed if it may be there or not, Refused if it is not. A transaction that lacks one takes no other.
+        Raises: Failed if the outcome is unknown; Refused if it was not written. After that a transaction takes no more.
         """
         transaction = self.transaction
         await self.route.find()
@@ -99,7 +99,7 @@ class Producer:
         return number, offset
 
     async def write(self, number: int) -> None:
-        """Write all that waits for a partition."""
+        """Write all waiting records of a partition."""
         waiting = self.waiting[number]
         while waiting:
             batch, transaction = [waiting.popleft() for _ in range(min(AT_ONCE, len(waiting)))], self.transaction
@@ -107,7 +107,7 @@ class Producer:
                 first = await self.insist(number, batch)
             except Failed as why:
                 self.fail(batch, why)
-                if self.name and self.transaction is transaction:  # what waits belongs to it too
+                if self.name and self.transaction is transaction:  # the waiting records belong to it too
                     transaction.has_failed = True
                     self.fail(self.drop(), why)
             else:
@@ -116,19 +116,19 @@ class Producer:
         self.writing.discard(number)
 
     def fail(self, records: list[Waiting], why: Failed) -> None:
-        """Tell those who sent them."""
+        """Fail the promises of these records."""
         for one in records:
             one.promise.end(why=type(why)(why.error))
 
     def drop(self) -> list[Waiting]:
-        """Take back all that is yet to be written."""
+        """Remove and return all waiting records."""
         dropped = [one for waiting in self.waiting.values() for one in waiting]
         for waiting in self.waiting.values():
             waiting.clear()
         return dropped
 
     async def insist(self, number: int, batch: list[Waiting]) -> int:
-        """Write a batch, however often that takes. Returns the first record's offset."""
+        """Write a batch, with retries for up to `patience_ns`. Returns the first record's offset."""
         until_ns = self.service.node.monotonic_ns() + self.patience_ns
         me = await self.begin(number)
         serial = self.serials.get(number, 0)
@@ -146,7 +146,7 @@ class Producer:
                         self.identity = NOBODY  # a late copy must not look like the next batch
                     raise Failed(why.error) if in_doubt else Refused(why.error) from None
             else:
-                if me == (self.identity, self.life):  # else it has begun anew, and counts anew
+                if me == (self.identity, self.life):  # else it has a new life, with new serials
                     self.serials[number] = serial + len(batch)
                 return first
             await self.service.sleep(PAUSE_NS)
@@ -160,12 +160,12 @@ class Producer:
         return -1
 
     async def send_unheard(self, number: int, request: Any) -> None:
-        """Send a batch whose fate nobody wants to know. The route learns from it if another broker leads by now."""
+        """Send a batch and ignore the outcome. A failure still makes the route look up the leader again."""
         with suppress(Failed):
             await self.route.ask("append", number, request)
 
     async def open(self) -> None:
-        """Let brokers know this producer. What an earlier life has left open under its name is aborted."""
+        """Get a producer id if it has none. An open transaction of an earlier life under its name is aborted."""
         if self.identity == NOBODY:
             if self.opening is None or self.opening.done:  # else a second life would abort what this one sends
                 self.opening = self.service.spawn(self.begin_life())
@@ -177,7 +177,7 @@ class Producer:
         self.serials = {}
 
     async def begin(self, number: int) -> tuple[int, int]:
-        """See to it that brokers know this producer, and the keeper the partitions of its transaction.
+        """Get a producer id if one is needed, and register the partition for the transaction with the keeper.
 
         Returns: the (id, life) that may write. Raises Refused if the transaction was aborted meanwhile.
         """
@@ -193,7 +193,7 @@ class Producer:
         return me
 
     async def insist_on(self, function: str, value: Any) -> Any:
-        """Ask the keeper until it answers. Raises Refused if it says no."""
+        """Call the keeper until it replies. Raises Refused if it refuses."""
         service, me = self.service, (self.identity, self.life)
         try:
             return await until_answered(
@@ -207,14 +207,14 @@ class Producer:
     # transactions
 
     async def commit(self, offsets: tuple[Any, ...] = (), *, request: tuple[int, ...] = ()) -> None:
-        """Commit all that was sent since the last time, with what a consumer commits: see `Consumer.done`.
+        """Commit the transaction, together with a consumer's offsets: see `Consumer.done`.
 
-        Wait for what was sent before.
+        The caller must first wait for its sends.
 
         Args:
-            request: (process, serial) of what asks for it: of all copies of a request one is committed.
+            request: (process, serial) of the client's request; only one copy of a request is committed.
 
-        Raises: Refused if nothing of it holds; then `abort` it. With "copy" another copy was committed before.
+        Raises: Refused if it was not committed; then call `abort`. With "copy", another copy was committed before.
         """
         if self.transaction.has_failed:
             raise Refused("aborted")
@@ -226,13 +226,13 @@ class Producer:
         self.transaction = Transaction()
 
     async def abort(self) -> None:
-        """Take back all that was sent since the last time. Until that is done it takes no other records."""
+        """Abort the transaction. New records are refused until that is done."""
         self.fail(self.drop(), Refused("aborted"))
         self.transaction = Transaction(has_failed=True)
         if self.identity == NOBODY:
-            await self.open()  # which ends what is left open
+            await self.open()  # this aborts the open transaction
         else:
-            with suppress(Refused):  # somebody else has begun under its name, or it took too long: it is taken back
+            with suppress(Refused):  # fenced by another producer of its name, or timed out: already aborted
                 await self.end(committed=False)
         self.transaction = Transaction()
 

@@ -1,9 +1,9 @@
-"""The part of the keeper that knows producers, and which of their transactions hold.
+"""The part of the keeper that tracks producers and decides their transactions.
 
-A producer with a name has one transaction at a time. The decision is written here, along with the offsets that it
-commits; then each partition that it wrote to gets a mark, until which nobody reads on. Each transaction is a life of
-its producer: after the mark the partition refuses what is late. Who begins anew under the same name ends what an
-earlier life has left open, and fences it.
+A named producer has one transaction at a time. The keeper stores the decision together with the offsets that it
+commits. Then it sends a mark to each partition of the transaction; readers of committed records wait for that mark.
+Each transaction is a new life (epoch) of its producer, so after the mark the partition refuses late batches. A producer
+that starts under an existing name aborts the open transaction of the earlier life, and fences that life.
 """
 
 from typing import Any
@@ -18,12 +18,12 @@ from splitbrain.actors.services.until_answered import until_answered
 PRODUCER = "producer/"  # name -> (id, life, that of its last transaction that was committed)
 OPEN = "open/"  # name -> (LOG/PARTITION, ...) of its open transaction
 ENDING = "ending/"  # ID/LIFE -> (whether it was committed, (LOG/PARTITION, ...)), until all have their marks
-IDS = "ids"  # that were given to producers
+IDS = "ids"  # the last id that was given to a producer
 NONE = -1  # in place of a life
 
 
 class Producers(Leaders, Members):
-    """One transaction is named by its producer's id and life."""
+    """A transaction is identified by its producer's id and life."""
 
     def start(self) -> None:
         """See `Actor.start`: partitions get the marks that they may lack."""
@@ -36,7 +36,7 @@ class Producers(Leaders, Members):
             self.spawn(self.abort_later(name))
 
     async def on_produce(self, name: str) -> Value:
-        """A producer begins. Without a name it has no transactions, but its batches are known by its id.
+        """Register a producer. One without a name has no transactions, and uses its id only to mark duplicates.
 
         Returns: (id, life).
         """
@@ -45,32 +45,32 @@ class Producers(Leaders, Members):
             identity = self.rows.get(IDS, 0) + 1  # type: ignore[operator, assignment]
             self.write({IDS: identity} | ({PRODUCER + name: (identity, 0, NONE)} if name else {}))
             return identity, 0
-        await self.end(name, committed=False, lives=2)  # the next one belongs to whoever ends the last one himself
+        await self.end(name, committed=False, lives=2)  # life + 1 goes to a producer that ends the last one itself
         return identity, life + 2
 
     def producer(self, name: str) -> tuple[int, int, int]:
-        """What is known of a producer."""
+        """A producer's row: (id, life, life of its last committed transaction)."""
         found: Any = self.rows.get(PRODUCER + name, (0, 0, NONE))
         return found  # type: ignore[no-any-return]
 
     def on_include(self, name: str, value: Any) -> None:
-        """A transaction is to write to more partitions: `value` has (id, life, (LOG/PARTITION, ...))."""
+        """Add partitions to a transaction. `value` is (id, life, (LOG/PARTITION, ...))."""
         identity, life, partitions = value
         if self.producer(name)[:2] != (identity, life):
             raise Refused("fenced")
         if any(one.rpartition("/")[0] not in self.leads for one in partitions):
-            raise Refused("another keeper's log")  # it could not be told how the transaction ends
+            raise Refused("another keeper's log")  # this keeper could not send it the mark
         known: Any = self.rows.get(OPEN + name)
         if known is None:
             self.spawn(self.abort_later(name))
         self.write({OPEN + name: tuple(sorted({*(known or ()), *partitions}))})
 
     async def on_end(self, name: str, value: Any) -> int:
-        """Commit a transaction or abort it. It may be asked again until the answer is known.
+        """Commit or abort a transaction. The request may be repeated until the producer gets a reply.
 
         Args:
-            value: (id, life, whether to commit, what a consumer commits with it: () or (group, member, commits)), and
-                behind that the process and the serial of the request that it carries out, if it does.
+            value: (id, life, whether to commit, a consumer's offsets: () or (group, member, commits)), optionally
+                followed by the process and the serial of the client's request.
 
         Returns: the life of the next one. Raises Refused if it was aborted by others, or may not commit the offsets, or
         if another copy of the request was committed.
@@ -91,7 +91,7 @@ class Producers(Leaders, Members):
         return int(life + 1)
 
     def only_once(self, request: Name) -> dict[str, Value]:
-        """The row by which no copy of a request is committed any more. Raises Refused if one was."""
+        """The row that keeps other copies of a request from committing. Raises Refused if one has committed."""
         if request.serial <= self.asked.get(request.process, (0, None))[0]:
             raise Refused("copy")
         answer = self.promise()
@@ -118,22 +118,23 @@ class Producers(Leaders, Members):
         await self.marking[identity]
 
     def begin_marking(self, identity: int, life: int, committed: bool, partitions: tuple[str, ...]) -> None:
-        """Begin to tell all partitions of a transaction how it ended."""
+        """Start sending a transaction's mark to all its partitions."""
         before = self.marking.get(identity)
         self.marking[identity] = self.spawn(self.mark(identity, life, committed, partitions, before))
 
     async def mark(
         self, identity: int, life: int, committed: bool, partitions: tuple[str, ...], before: Flow | None
     ) -> None:
-        """Tell them, and wait for those `before`: a partition takes a mark for the end of all that is open there."""
-        for told in [self.spawn(self.tell(one, (identity, life, committed))) for one in partitions]:
-            await told
+        """Send the marks, and wait for those `before`: a mark ends all of the producer's open records in a
+        partition."""
+        for sending in [self.spawn(self.tell(one, (identity, life, committed))) for one in partitions]:
+            await sending
         self.write({f"{ENDING}{identity}/{life}": None})
         if before is not None:
             await before
 
     async def tell(self, partition: str, mark: tuple[int, int, bool]) -> None:
-        """Tell one of them, whoever leads it."""
+        """Send a mark to a partition's current leader, until it replies."""
         log, _, number = partition.rpartition("/")
         await until_answered(
             self,
@@ -143,7 +144,7 @@ class Producers(Leaders, Members):
         )
 
     async def abort_later(self, name: str) -> None:
-        """Abort a transaction that stays open for too long: nobody reads beyond it."""
+        """Abort a transaction that stays open for too long, because it blocks readers."""
         life = self.producer(name)[1]
         await self.sleep(self.settings.transaction_ns)
         if self.producer(name)[1] == life and OPEN + name in self.rows:

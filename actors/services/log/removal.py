@@ -1,6 +1,6 @@
-"""What the leader of a partition removes: old records, those with much behind them, or all but the last of each key.
+"""Retention and compaction: a partition's leader removes records by age, by size, or all but the last of each key.
 
-Offsets never change: a removed record leaves its place. Followers remove the same a little later, when they hear of it.
+Offsets never change: a removed record leaves a gap. Followers remove the same records when they learn of it.
 
 Source: Kafka's design, and its improvement proposal 534 for how long a deletion stays.
 """
@@ -20,7 +20,7 @@ class Policy(NamedTuple):
     """What a log may remove."""
 
     retention_ns: int | None = None  # records that are older
-    retention_size: int | None = None  # records behind which so many bytes were written
+    retention_size: int | None = None  # records that are followed by this many bytes
     compact: bool = False  # records whose key has a later one
     tombstones_ns: int = 0  # with `compact`, records without a value that are older: they delete their key
 
@@ -52,7 +52,7 @@ class Cleaner:
         removed = partition.removed
         start = max(removed.start, self.old(now_ns), self.large())
         until = self.until()
-        if not policy.compact or until - removed.compacted <= partition.left:  # so the work is a share of the writes
+        if not policy.compact or until - removed.compacted <= partition.left:  # bounds the work per write
             return removed._replace(start=start)
         buried = removed.buried
         while self.compactions and self.compactions[0][1] + policy.tombstones_ns <= monotonic_ns:
@@ -61,7 +61,8 @@ class Cleaner:
         return Removed(start, until, buried)
 
     def until(self) -> int:
-        """The end of the last batch that may be removed: the fate of all before it is known."""
+        """The end of the last batch that may be removed: all before it is committed, and its transactions have
+        ended."""
         stable = self.partition.stable
         but_last = islice(reversed(self.partition.batches), 1, None)
         return next((batch.end for batch in but_last if batch.end <= stable), 0)
@@ -78,7 +79,7 @@ class Cleaner:
         return start
 
     def large(self) -> int:
-        """The offset behind which enough was written."""
+        """The offset before which all records are beyond `retention_size`."""
         start, most = 0, self.policy.retention_size
         if most is not None:
             until = self.until()

@@ -6,7 +6,7 @@ from splitbrain.actors.message import Message
 from splitbrain.actors.node import Node
 from splitbrain.actors.services.log.partition import Batch, Fork, Origin, Partition, Removed
 
-FEWEST = 1_000  # items on a disk, before it is worth while to write anew what is left of them
+FEWEST = 1_000  # items on a disk before a rewrite is worthwhile
 
 
 class Fetch(Message, frozen=True):
@@ -22,7 +22,7 @@ class Fetch(Message, frozen=True):
 
 
 class Fetched(Message, frozen=True):
-    """The leader's answer to a `Fetch` of a log that was so."""
+    """The leader's reply to a `Fetch`. It repeats the fetch's fields that describe the follower's log."""
 
     partition: int
     epoch: int
@@ -31,28 +31,28 @@ class Fetched(Message, frozen=True):
     buried: int
     high: int
     batches: tuple[Batch, ...] = ()
-    fork: Fork | None = None  # the follower's log is not the leader's from there on
-    origin: Origin | None = None  # the follower must begin anew: the leader has removed what it lacks
+    fork: Fork | None = None  # the follower's log diverges from the leader's here
+    origin: Origin | None = None  # the follower must start over, since the leader has removed what it lacks
     removed: Removed = Removed()
 
 
 def asked_by(fetch: Fetch) -> tuple[int, int, int, int, int]:
-    """What an answer to it begins with."""
+    """The fields of a fetch that its reply repeats."""
     return fetch.partition, fetch.epoch, fetch.end, fetch.last, fetch.buried
 
 
 class Saved(Message, frozen=True):
-    """An item on the disk: a batch, or the offset from which on a partition was cut."""
+    """An item on the disk: a batch, a truncation, a new origin or a removal."""
 
     partition: int
     batch: Batch | None
     cut: int = 0
-    origin: Origin | None = None  # with which it began anew
+    origin: Origin | None = None  # the origin from which it started over
     removed: Removed | None = None
 
 
 class Kept(Message, frozen=True):
-    """A partition as a whole, in place of all items before."""
+    """A snapshot of a partition, which replaces all earlier items."""
 
     partition: int
     origin: Origin
@@ -79,13 +79,13 @@ class Disk:
         self.items = len(items)
 
     def append(self, items: Iterable[Saved]) -> None:
-        """Write what has happened to partitions."""
+        """Append changes of partitions to the disk."""
         new = list(items)
         self.items += len(new)
         self.node.append("log", new)
 
     def shrink(self) -> None:
-        """Write all partitions anew, if most of what is there was removed since."""
+        """Replace the items by a snapshot, if most of their batches have been removed."""
         if self.items < FEWEST or self.items < 2 * sum(len(one.batches) for one in self.partitions.values()):
             return
         kept = tuple(
@@ -96,7 +96,7 @@ class Disk:
 
 
 def carry_out(saved: Saved, partition: Partition) -> None:
-    """Do to a partition what an item on the disk says."""
+    """Apply an item from the disk to a partition."""
     if saved.batch is not None:
         partition.add(saved.batch)
     elif saved.origin is not None:

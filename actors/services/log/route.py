@@ -8,7 +8,7 @@ from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS
 
 KEEPER = "keeper"  # the service that knows producers and groups
-PAUSE_NS = 20 * MS  # before anybody is asked again who did not know, or could not help
+PAUSE_NS = 20 * MS  # pause before a retry
 
 
 class Route:
@@ -21,7 +21,7 @@ class Route:
         self.partitions = 0  # their number, once any broker was asked
 
     async def find(self) -> None:
-        """Ask any broker, until one knows."""
+        """Ask brokers for the leaders until one knows them."""
         while not self.leaders:
             try:
                 self.leaders, _ = await self.service.call(self.log, "leads")

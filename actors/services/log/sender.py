@@ -11,12 +11,12 @@ from splitbrain.actors.settling import SettlingClient
 
 
 class SenderSettings(ServiceSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of these servers."""
 
     log: str = "log"  # the service that they write to
-    acks: Literal["none", "leader", "all"] = "all"  # who must have a record before its sender is told
-    idempotent: bool = True  # with acks: all, whether brokers know a batch that comes again
-    patience_ns: DurationNs = 5 * SECOND  # how long a batch is tried
+    acks: Literal["none", "leader", "all"] = "all"  # which replicas must have a record before the reply
+    idempotent: bool = True  # with acks: all, whether brokers detect duplicate batches
+    patience_ns: DurationNs = 5 * SECOND  # how long a batch is retried
     effects: str = "inbox"  # the service that `read` asks
 
 
@@ -44,12 +44,12 @@ class Sender(Service):
     async def on_send(self, key: str, value: Value) -> tuple[int, int]:
         """Write a record of (the name of this request, the value). Returns: (partition, offset).
 
-        The request may come twice, also to a server that has restarted since. By its name others know that it is one.
+        The request may arrive twice, even across a restart of the server. Its name lets readers detect the duplicate.
         """
         record: Any = (self.request.name, value)
         return await self.producer.send(key, record)
 
     async def on_read(self, _: str) -> Value:
-        """What the records came to."""
+        """The effects of the records, as the service `effects` reports them."""
         effects: Value = await self.call(self.settings.effects, "read")
         return effects

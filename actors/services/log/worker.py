@@ -2,13 +2,13 @@
 
 | `commit` | |
 |---|---|
-| `before` | a record is committed, then it is done: at most once. A crash between loses it |
-| `after` | a record is done, then it is committed: at least once. A crash between does it again |
-| `together` | what it comes to is written to another log, in one transaction with the commit: exactly once |
+| `before` | a record is committed, then processed: at most once. A crash in between loses it |
+| `after` | a record is processed, then committed: at least once. A crash in between repeats it |
+| `together` | the result is written to another log, in one transaction with the commit: exactly once |
 
-The service that does it may know copies by their name: then what is done again has no second effect. The name is that
-of the client's request, or the record's place in the log (`named_by`). Only the first one is the same if the request
-came twice, or the record was written twice.
+The processing service may detect duplicates by name, so that a repeated record has no second effect. The name is that
+of the client's request, or the record's position in the log (`named_by`). Only the request's name stays the same if the
+request arrived twice, or the record was written twice.
 """
 
 from contextlib import suppress
@@ -26,17 +26,17 @@ from splitbrain.actors.settings import DurationNs, MutantName
 
 
 class WorkerSettings(ServiceSettings, frozen=True):
-    """What a file may say of them."""
+    """The settings of these servers."""
 
     log: str = "log"  # the service that they read
     group: GroupSettings = GroupSettings()  # the times of their group
-    commit: Literal["before", "after", "together"] = "after"  # when, measured by the work on a record
-    commit_every_ns: DurationNs = 0  # with after, how long to let pass between two commits: Kafka's clients take 5 s
-    named_by: Literal["request", "place"] = "request"  # how who does a record knows copies of it
-    looks_first: bool = False  # whether it asks if a record was done, then has it done: two steps, not one
+    commit: Literal["before", "after", "together"] = "after"  # when to commit, relative to the work on a record
+    commit_every_ns: DurationNs = 0  # with after, the time between two commits; Kafka's clients use 5 s
+    named_by: Literal["request", "place"] = "request"  # the name by which duplicates of a record are detected
+    looks_first: bool = False  # whether it first asks if a record was processed: two steps, not one
     work_ns: DurationNs = 0  # that each record takes
     at_once: int = 1  # records that are done together, in the time of one
-    to: str = "inbox"  # the service that does what a record asks for; with `together` a log
+    to: str = "inbox"  # the service that processes the records; with `together` a log
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
@@ -68,11 +68,11 @@ class Worker(Service):
 
     async def consume(self) -> None:
         """Work on one record after another."""
-        due_ns, is_behind = 0, False  # when to commit next, and whether something is done that is not committed
+        due_ns, is_behind = 0, False  # when to commit next, and whether processed records are uncommitted
         while True:
             records = await self.consumer.poll(max(1, due_ns - self.node.monotonic_ns()) if is_behind else 0)
             if self.settings.commit == "before" and not await self.commit():
-                continue  # somebody else may do them
+                continue  # another member may process them
             for first in range(0, len(records), self.settings.at_once):
                 for done in [self.spawn(self.work(one)) for one in records[first : first + self.settings.at_once]]:
                     await done
@@ -82,7 +82,7 @@ class Worker(Service):
                 due_ns = self.node.monotonic_ns() + max(self.settings.commit_every_ns, PAUSE_NS if is_behind else 0)
 
     async def pass_on(self) -> None:
-        """Write each record to the other log. What is not committed is read again, by whoever gets it then."""
+        """Write each record to the other log. Uncommitted records are read again by their partition's next owner."""
         producer = self.producer_type(self, self.settings.to, name=f"worker {self.node.id}")
         await producer.open()
         while True:
@@ -98,7 +98,7 @@ class Worker(Service):
                 self.consumer.leave()
 
     async def commit(self) -> bool:
-        """Commit what was polled. Returns whether it is known to hold."""
+        """Commit the polled records. Returns whether the commit is known to have succeeded."""
         try:
             await self.consumer.commit()
         except Failed:
@@ -118,7 +118,7 @@ class Worker(Service):
         await self.insist("take", name, value)
 
     async def insist(self, function: str, name: str, value: Value = None) -> Value:
-        """Ask until there is an answer; None if that is no."""
+        """Call until there is a reply; None if the call is refused."""
         with suppress(Refused):
             answer: Value = await until_answered(
                 self, lambda: self.call(self.settings.to, function, name, value), PAUSE_NS
