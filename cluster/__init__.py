@@ -1,9 +1,9 @@
-"""Where nodes run: on a simulator (`sim/`), or as real processes on Ray (`live/`).
+"""Runs nodes, on one of two fabrics: the simulator (`sim/`) or real processes on Ray (`live/`). Read `fabric.py` first.
 
-fabric    what either of them is given, and what it gives back
-control   the levers that faults pull, on either
-topology  which nodes there are, and where
-journal   what happened, as each host writes it down
-engine/   what both do with a node: run a handler, carry out its calls, queue messages
+fabric    the input and the result of a fabric
+control   the operations ("levers") that faults use, on either fabric
+topology  the nodes and their regions
+journal   the events that each host records
+engine/   code that both fabrics share: run a handler, carry out its calls, queue messages
 models/   links, disks, CPUs and clocks, and their impairments
 """

@@ -51,5 +51,5 @@ class Director:
         """Heal everything, and begin nothing more."""
 
     def tell(self, now_ns: int) -> Any:
-        """An addition to the run's progress, shown as `told`. Must change nothing."""
+        """Extra data for the run's progress, returned in `Progress.told`. Must have no side effects."""
         return None

@@ -1,4 +1,4 @@
-"""A fabric runs nodes: what it is given, what it gives back, and which there are."""
+"""The interface of a fabric, which runs nodes: its input, its result, and the table of fabrics."""
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
@@ -96,7 +96,7 @@ class FabricResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def unwatched(*_: object) -> None:
-    """A `watch` that looks at nothing: no fabric need count events for it."""
+    """A `watch` that ignores the progress, so that no fabric has to count events for it."""
 
 
 class Fabric(Protocol):
@@ -125,7 +125,7 @@ def load_fabric(name: str) -> Fabric:
 
 
 def fabric_session(name: str, address: str | None) -> AbstractContextManager[None]:
-    """What several runs of a fabric can share, such as one Ray cluster. Raises FabricError if it can't be had."""
+    """Resources that several runs of a fabric can share, such as a Ray cluster. Raises FabricError if unavailable."""
     if name not in SESSIONS:
         return nullcontext()
     session: AbstractContextManager[None] = _imported(SESSIONS[name])(address)

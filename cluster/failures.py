@@ -1,4 +1,4 @@
-"""How a run on a fabric can fail. Apart from `fabric`, so that every command can name these errors at once."""
+"""The errors of a run on a fabric. Separate from `fabric`, so that every command can import them cheaply."""
 
 
 class FabricError(Exception):

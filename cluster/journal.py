@@ -188,7 +188,7 @@ class Waited(Event, frozen=True):
 class Deployed(Event, frozen=True):
     """The node has started as another version, or with other settings, than its file says; kept with the messages."""
 
-    version: int  # 0: as ever
+    version: int  # 0: the default
     settings: tuple[tuple[str, int], ...]
 
 

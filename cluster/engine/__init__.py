@@ -1,1 +1,4 @@
-"""What both fabrics do with nodes: carry out their effects, queue their messages, journal what happens."""
+"""Code that both fabrics share to run nodes: call handlers, carry out their effects, queue messages, record events.
+
+Read `drive.py` first: it runs one handler and carries out its calls. `loop.py` orders the steps of all nodes.
+"""

@@ -30,8 +30,8 @@ def cpus_of(setup: Setup) -> list[CpuModel | None]:
 class Mailboxes(ABC):
     """The part of a loop that lets messages wait for nodes, with its clock and its heap."""
 
-    # A loop has too many attributes for a shared layout: with all of them in its dict each method call would take half
-    # as long again.
+    # A loop has too many attributes for a shared layout: with all of them in its dict each method call would take 50%
+    # longer.
     __slots__ = (
         "_busy_ns",
         "_cpus",

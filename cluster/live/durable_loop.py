@@ -43,7 +43,7 @@ class DurableLoop(Loop):
             done(end)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`. What the crash loses of the node's records stands in the shared log: it is voided there."""
+        """See `Loop.crash`. The records that the crash loses are in the shared log, so they are voided there."""
         if node_id not in self.nodes:
             return  # it has stopped by itself
         self._touched.pop(node_id, None)  # effects of its last handlers are lost

@@ -61,7 +61,7 @@ class Fleet:
         self.slots = {name: HostSlot(name, place) for name, place in layout.places.items()}
         self.slot_of = {node: slot for slot in self.slots.values() for node in slot.place.nodes}
         self.failure: str | None = None
-        self.patience_s = START_TIMEOUT_S  # how long a host may take to start, or to do what it is told
+        self.patience_s = START_TIMEOUT_S  # how long a host may take to start, or to carry out a call
         self.lookout = Lookout(keys)
         self.unable: Callable[[HostSlot, Exception], None]  # called for a host that failed to carry out a call
         self._setup = setup
@@ -92,7 +92,7 @@ class Fleet:
     def begin(self, after_ns: int) -> int:
         """Start all nodes `after_ns` after all clocks are known. Returns that moment on the monotonic clock.
 
-        Where the machine is busy they start later: by as long as the hosts take to do the first thing they are told.
+        On a busy machine they start later, by the time that the hosts take to carry out their first call.
         """
         asked_ns = time.monotonic_ns()
         self.tell_all("get_ready")
@@ -195,7 +195,7 @@ class Fleet:
         return slot.move_out()
 
     def prepare_next(self, slot: HostSlot) -> None:
-        """Part all others from a host that was killed, and start a process to replace it, since that takes a while."""
+        """Disconnect all other hosts from a killed one, and start its replacement now, since that takes a while."""
         self.tell_all("disconnect", slot.name)
         self._spares.add(self._disk_of(slot))
 

@@ -79,7 +79,7 @@ class Host:
         return Settled(self._loop.inbox.address, clock, self._ray_node, self._ip, os.getpid())
 
     def act(self, number: int, method: str, arguments: tuple[Any, ...]) -> None:
-        """Call one of the methods below, in the order of the numbers. Returns once the loop has done what it was told.
+        """Call one of the methods below, in the order of the numbers. Returns once the loop has carried out the call.
 
         So a fault is in force on each host when the conductor records it, and over when it records that.
         """
@@ -129,7 +129,7 @@ class Host:
 
     def begin(self, origin_ns: int) -> None:
         """Start the nodes at this moment of the monotonic clock, or at once if it has passed."""
-        self.get_ready()  # a process that replaces another was not told to
+        self.get_ready()  # a replacement process has not had this call
         self._begun = True
         threading.Thread(target=self._loop.run, args=(origin_ns,), name="loop", daemon=True).start()
 

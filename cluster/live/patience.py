@@ -1,4 +1,4 @@
-"""Time limits that a busy machine keeps too: there all takes longer, and nothing is wrong."""
+"""Scales time limits by the machine's load, so that a busy machine does not cause false timeouts."""
 
 import os
 

@@ -97,8 +97,8 @@ class SteeredLoop(HostLoop):
     def _take(self, turn: Turn, *, like: bool = False) -> bool:
         """Carry out a turn; False if its message, timer or sync is not here.
 
-        Several messages of a kind may be on their way from one node to another, and overtake each other: their due
-        times tell them apart, for the sender's link draws the same delays as the simulator's.
+        Several messages of a kind may be in flight from one node to another, and overtake each other. Their due times
+        identify them, because the sender's link draws the same delays as the simulator's.
 
         Args:
             like: take the first of its kind if the exact one is not there.

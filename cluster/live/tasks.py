@@ -23,7 +23,7 @@ def map_tasks(
         address: of a running Ray cluster; None starts one on this machine.
 
     Yields: (place of the item, its result, or the exception that the task ended with), in the order in which they end.
-    Raises: splitbrain.cluster.fabric.FabricError if Ray can't be had.
+    Raises: splitbrain.cluster.fabric.FabricError if Ray is unavailable.
     """
     with ray_cluster(address):
         task = ray.remote(carry_out).options(num_cpus=1, max_retries=0)

@@ -1,9 +1,9 @@
 """Where the voters of a replicated log should be, and its leader, so that writes take the least time.
 
-A write goes from the client to the leader and back, and the leader waits for the nearest of the others until a
-majority has it. So of all voters only the leader and its nearest ones matter: for each leader the best placement has
-them as near as can be, and to look at one placement a leader finds what looking at all would. That holds for each
-protocol in which a leader commits by a majority, whatever else it does.
+A write goes from the client to the leader and back, and the leader waits for its nearest peers until a majority has it.
+So only the leader and its nearest voters matter, and the best placement for a leader takes the nearest regions.
+Checking one placement per leader therefore finds the same optimum as checking all. This holds for any protocol in which
+a leader commits by a majority.
 """
 
 from collections.abc import Callable, Iterator, Sequence

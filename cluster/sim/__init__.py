@@ -1,1 +1,4 @@
-"""The simulator: virtual time, and one digest for one file and seed."""
+"""The simulator: runs all nodes in one process on virtual time. The same file and seed give the same run and digest.
+
+Read `loop.py` first. `fast_loop.py` is an optimised version of it, and `fabric.py` is the entry point.
+"""

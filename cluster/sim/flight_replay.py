@@ -224,7 +224,7 @@ class FlightLoop(Loop):
         """See `Loop.publish`: the loop's own events are no output of a node."""
 
     def push(self, due_ns: int, kind: int, node: NodeId, sender: int, what: Any) -> None:
-        """See `Loop.push`: what falls due stands in the journal."""
+        """See `Loop.push`: the journal already lists the due entries."""
 
     def push_timer(self, due_ns: int, node: NodeId, name: str) -> None:
         """See `Loop.push_timer`."""

@@ -1,4 +1,4 @@
-"""The time machine: repeats a run up to a moment, and shows its state there.
+"""Replay: repeats a run up to a moment, and shows its state there.
 
 The simulator repeats a run bit for bit, so no states need to be stored: a node's state at a moment, the messages on
 their way to it and its disk are found by running up to there again.

@@ -25,9 +25,9 @@ class ScribeLoop(SimLoop):
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
         """See `Loop.handle`."""
-        word, node, whose, name, told = key_of(kind, node_id, sender, what)
+        word, node, whose, name, detail = key_of(kind, node_id, sender, what)
         content = fingerprint(what) if kind == DELIVER else b""
-        self.script.append(Turn(self.now_ns, word, node, sender=whose, name=str(name), what=told, content=content))
+        self.script.append(Turn(self.now_ns, word, node, sender=whose, name=str(name), what=detail, content=content))
         return super().handle(kind, node_id, sender, what)
 
     def record(self, event: Event) -> None:
