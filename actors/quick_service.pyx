@@ -27,7 +27,7 @@ cdef long long FOREVER = FOREVER_
 
 
 cdef class Desk:
-    """The engine of one service as compiled handlers see it; its `call` stands in for the engine's while they run."""
+    """The engine of one service as compiled handlers see it; its `call` replaces the engine's while they run."""
 
     cdef object engine, service
     cdef dict functions, routes, places
@@ -117,7 +117,7 @@ cdef class Desk:
             (<dict>flows.alive)[flow] = None
             return self.go_on(flow)
         value, error, before, held = None, None, flows.request, flows.running
-        flows.request, flows.running = asked, True  # whom it wakes goes on behind it
+        flows.request, flows.running = asked, True  # flows that it wakes run after it
         try:
             value = self.begun(function, command)
         except Failed as why:

@@ -184,7 +184,7 @@ cdef class QuickRows:
         }
 
     cdef object named_kinds(self, bytes which):
-        """The column of kinds, with a dictionary of those alone that are there, so that its bounds tell readers more."""
+        """The column of kinds, with a dictionary of only the kinds that occur, which gives readers tighter bounds."""
         numbers = self.numbers.taken()
         there = sorted(set(numbers))
         places = bytes(there.index(number) if number in there else 0 for number in range(len(self.tags)))

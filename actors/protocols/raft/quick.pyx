@@ -38,7 +38,7 @@ cdef class TakeRequest(Quick):
 
 
 cdef class Heartbeat(Quick):
-    """A leader tells all followers that it is there, where they have been sent everything."""
+    """A leader sends heartbeats to all followers, provided that they have been sent everything."""
 
     cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
         cdef RaftBase raft = <RaftBase>actor
@@ -70,7 +70,7 @@ cdef class Replicate(Quick):
         cdef Progress follower
         cdef long long last = log.last_index, first = 0
         if raft.role != "leader" or not is_plain(raft) or len(<tuple>(<Configuration>raft.configuration).voters) == 1:
-            return False  # who votes alone commits at once
+            return False  # a single voter commits at once
         for follower in progress.values():
             if first == 0:
                 first = follower.next
