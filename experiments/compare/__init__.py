@@ -1,12 +1,12 @@
-"""Compare runs: what differs, by how much, and whether it is more than noise.
+"""Compare runs: what differs, by how much, and whether it is more than noise. Start with whole.py.
 
-sides.py        which runs stand on which side, and their pairs by seed
-parameters.py   what the sides don't share
-estimate.py     a change with its interval, from runs (student.py: the distribution)
-rows.py         a word for each metric and each verdict
-shift.py        how the whole distribution of latencies moved
-whole.py        all of it: sides -> Comparison (comparison.py: its shape)
-words.py        figures as people read them: view.py (with picture.py) the terminal, markdown.py, junit.py
+whole.py        the entry point: sides -> Comparison (defined in comparison.py)
+sides.py        assigns runs to sides, and pairs them by seed
+parameters.py   the settings that differ between the sides
+estimate.py     a change with its confidence interval (student.py: the t distribution)
+rows.py         classifies each metric and verdict: worse, better, ...
+shift.py        the change at each percentile of the latency
+words.py        formats figures for view.py (the terminal, with picture.py), markdown.py and junit.py
 """
 
 from splitbrain.experiments.compare.comparison import Comparison

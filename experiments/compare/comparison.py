@@ -1,6 +1,6 @@
 """The shape of a comparison: what `compare` computes, and what `--json`, the terminal, Markdown and a report show.
 
-Sides are lettered: `a` is the baseline, and each other side is held against it. With two sides `to_json` is the
+Sides are lettered: `a` is the baseline, and each other side is compared with it. With two sides `to_json` is the
 document of the command's contract; with more, each metric has a row for each side but the first (`of`), and a
 difference has a value for each side.
 """
@@ -24,15 +24,15 @@ Word = Literal[
     "unknown",
     "not comparable",
 ]
-"""What is said of a metric.
+"""The classification of a metric's change.
 
 worse, better          it changed by at least what matters, and chance alone would seldom do that
-changed                the same of a metric that has no better side
+changed                the same, for a metric where neither direction is better
 no detectable change   the interval leaves no room for a change that matters
-too few runs to say    the interval leaves room for one; `needed` says how many runs a side would do
+too few runs to say    the interval leaves room for one; `needed` says how many runs per side are enough
 no noise estimate      one run against one: there is a ratio, but its noise is unknown
 identical              the same digest: the same run, bit for bit
-unknown                the machine was too small for the runs, which so say nothing of performance
+unknown                the machine was too small for the runs, so their performance figures are meaningless
 not comparable         a side has no value
 """
 
@@ -48,25 +48,25 @@ ORDER: tuple[Word, ...] = (
     "no detectable change",
     "identical",
 )
-"""What a reader should see first."""
+"""The display order, the most important first."""
 
 
 class Side(msgspec.Struct, frozen=True, kw_only=True):
-    """Runs that are taken together."""
+    """The runs on one side of a comparison."""
 
     letter: str  # a, b, c, ...
-    name: str  # as it was asked for: a run, a group, a tag, a value of --group-by
+    name: str  # as requested: a run, a group, a tag, a value of --group-by
     label: str  # experiment, variant and fabric, in few words
     runs: tuple[str, ...]  # ids, in order of time
     seeds: tuple[int, ...]  # of the runs, in the same order
-    left_out: tuple[str, ...] = ()  # why a run that was named is not among them
+    left_out: tuple[str, ...] = ()  # the reason for each named run that was excluded
     too_small: int = 0  # runs on a machine that was too small: they say nothing of performance
 
 
 class Difference(msgspec.Struct, frozen=True, kw_only=True):
     """Something that differs between the sides: a setting, a version, the machine, the commit."""
 
-    path: str  # in the words of an experiment file, versions.NAME, machine.NAME or commit
+    path: str  # a dotted path of the experiment file, versions.NAME, machine.NAME or commit
     kind: Kind
     values: dict[str, Any]  # side -> value; a list where its runs differ; None where it has none
 
@@ -75,12 +75,12 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     """A metric on side a and on one other side.
 
     `ratio` is always b / a. By the method "logs" `a` and `b` are geometric means over the runs; by "differences",
-    which serves shares and whatever may be zero or negative, they are means, and `low` and `high` are the interval of
-    the difference put on a's mean.
+    used for shares and values that may be zero or negative, they are means, and `low` and `high` are the interval of
+    the difference as a ratio to a's mean.
     """
 
     name: str
-    of: str  # the letter of the side that stands under `b`
+    of: str  # the letter of the side whose value is in `b`
     unit: str
     better: Literal["higher", "lower", ""]
     shown: bool  # whether it is among those that were asked for
@@ -98,10 +98,10 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     difference_low: float | None = None
     difference_high: float | None = None
     p: float | None = None  # of this metric alone
-    p_holm: float | None = None  # among all that are shown
+    p_holm: float | None = None  # corrected over all shown metrics
     least: float = 0.0  # the least difference that matters
     least_is: Literal["share", "absolute"] = "share"
-    needed: int | None = None  # runs a side that would find the least difference in 4 of 5 tries
+    needed: int | None = None  # runs per side that would detect the least difference in 4 of 5 tries
     note: str = ""
 
 
@@ -110,7 +110,7 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str  # a checker, or the text of an expectation
     kind: Literal["check", "expect"]
-    of: str  # the letter of the side that stands under `b`
+    of: str  # the letter of the side whose verdict is in `b`
     a: Valid  # False if any run says so, else "unknown" if any does; None: no run has this verdict
     b: Valid
     word: JudgedWord
@@ -137,8 +137,8 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
     identical: bool  # every side's runs have the digests of a's, seed by seed
     sides: tuple[Side, ...]
     differs: tuple[Difference, ...]
-    judged: tuple[JudgedRow, ...]  # what changed first
-    metrics: tuple[MetricRow, ...]  # what is shown first, and there what changed first
+    judged: tuple[JudgedRow, ...]  # changed rows first
+    metrics: tuple[MetricRow, ...]  # shown rows first, and among them changed rows first
     shift: tuple[ShiftRow, ...] = ()
     notes: tuple[str, ...] = ()
 
@@ -176,7 +176,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         }
 
     def _verdicts(self) -> dict[str, dict[str, Valid]]:
-        """Checker -> side -> what its runs say."""
+        """Checker -> side -> verdict."""
         found: dict[str, dict[str, Valid]] = {}
         for row in self.judged:
             if row.kind == "check":

@@ -4,8 +4,8 @@ Runs of the same seed are pairs: a one-sample t interval on the log ratio of eac
 back to Welch's t on the logs. Where a log makes no sense (shares near 1, values that are zero or negative) the same is
 done with plain differences.
 
-Pooled operations would call 85 of 100 differences between equal systems significant, for operations of one run share
-its luck; a bootstrap of five runs is too narrow (13 of 100).
+Pooled operations would call 85 of 100 differences between equal systems significant, because a run's operations are
+correlated; a bootstrap of five runs is too narrow (13 of 100).
 
 Source: Welch, "The generalization of Student's problem when several different population variances are involved",
 Biometrika 34, 1947; Georges, Buytaert and Eeckhout, "Statistically rigorous Java performance evaluation", OOPSLA 2007.
@@ -17,17 +17,17 @@ from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.student import quantile, two_sided_p
 
-ALPHA = 0.05  # of chance alone, and so the intervals hold 95%
-POWER = 0.8  # of finding a change of the least size that matters, with `needed` runs
-MOST_RUNS = 10_000  # a plan for more is no plan
+ALPHA = 0.05  # the significance level, so intervals are 95%
+POWER = 0.8  # the chance to detect the smallest change that matters, with `needed` runs
+MOST_RUNS = 10_000  # a larger number of runs is not worth suggesting
 
-MOST_LOG = 700.0  # e to more than that is no float
+MOST_LOG = 700.0  # exp() overflows not far above this
 
 Method = Literal["logs", "differences"]
 
 
 class Values(NamedTuple):
-    """A metric on both sides: the runs of the same seed stand at the same place if `paired`."""
+    """A metric's values on both sides; if `paired`, runs of the same seed have the same index."""
 
     a: Sequence[float]
     b: Sequence[float]
@@ -44,14 +44,14 @@ class Estimate(NamedTuple):
     low: float  # of the change, 95%; infinite where runs are too few for an interval
     high: float
     p: float | None  # None: no noise estimate
-    spread: float | None  # of one pair, or of one run a side: what `change` varies by
-    df_a_run: float  # degrees of freedom that one more run a side adds
+    spread: float | None  # the standard deviation of `change` with one pair, or one run per side
+    df_a_run: float  # degrees of freedom that one more run per side adds
     paired: bool
     same: bool = False  # every pair changed by exactly the same
 
 
 def estimate(values: Values, *, method: Method) -> Estimate:
-    """The change from a to b. At least one value a side; by "logs" all are positive."""
+    """The change from a to b. Needs at least one value per side; for "logs" all must be positive."""
     a, b = (list(map(log, side)) if method == "logs" else list(side) for side in (values.a, values.b))
     found = _paired(a, b, method) if values.paired else _welch(a, b, method)
     return found._replace(a=exp(found.a), b=exp(found.b)) if method == "logs" else found
@@ -65,7 +65,7 @@ def _paired(a: list[float], b: list[float], method: Method) -> Estimate:
         return bare
     spread = sqrt(_variance(changes))
     if spread <= 1e-12 * max(1.0, abs(mean)):
-        p = 2.0 ** (1 - count) if abs(mean) > 1e-12 else 1.0  # no spread to go by: the sign test
+        p = 2.0 ** (1 - count) if abs(mean) > 1e-12 else 1.0  # no variance, so use the sign test
         return bare._replace(low=mean, high=mean, p=p, spread=0.0, same=True)
     error = spread / sqrt(count)
     half = quantile(1 - ALPHA / 2, count - 1) * error
@@ -90,7 +90,7 @@ def _welch(a: list[float], b: list[float], method: Method) -> Estimate:
 
 
 def _exact_p(runs_a: int, runs_b: int) -> float:
-    """How likely two sides are to fall apart wholly by chance, either way: the permutation test."""
+    """The two-sided p-value of the permutation test for two sides whose values do not overlap."""
     ways = 1.0
     for number in range(1, min(runs_a, runs_b) + 1):
         ways *= (max(runs_a, runs_b) + number) / number
@@ -98,11 +98,11 @@ def _exact_p(runs_a: int, runs_b: int) -> float:
 
 
 def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int | None:
-    """How many pairs, or runs a side, find a change of `least` in 4 of 5 tries; None if no sensible number would.
+    """How many pairs, or runs per side, detect a change of `least` in 4 of 5 tries; None if too many.
 
     Args:
         least: on the scale of the estimate, positive.
-        alpha: what a single test is held to.
+        alpha: the significance level of a single test.
     """
     if found.spread is None or least <= 0:
         return None
@@ -129,17 +129,17 @@ def _enough(count: int, found: Estimate, least: float, alpha: float) -> bool:
 
 
 def _sure_p(count: int, paired: bool) -> float:
-    """The least p that this many runs can have where nothing varies."""
+    """The smallest p that this many runs can give if there is no variance."""
     return 2.0 ** (1 - count) if paired else _exact_p(count, count)
 
 
 def as_ratio(change: float) -> float | None:
-    """A change on the logs as a ratio; None if it is none, or beyond what a float holds."""
+    """A change on the log scale as a ratio; None if it is NaN or would overflow."""
     return exp(change) if -MOST_LOG < change < MOST_LOG else None
 
 
 def holm(p_values: Sequence[float]) -> list[float]:
-    """Each p as it counts among all of them: at most `alpha` of them together are false with probability `alpha`.
+    """Holm's adjusted p-values. Rejecting those at or below `alpha` errs at all with a probability of at most `alpha`.
 
     Source: Holm, "A simple sequentially rejective multiple test procedure", Scandinavian Journal of Statistics 6, 1979.
     """

@@ -1,4 +1,4 @@
-"""A comparison as a JUnit file, for a CI's list of tests: what got worse fails, what is unknown is skipped."""
+"""A comparison as a JUnit file for CI: a worse result is a failure, an unclear one is skipped."""
 
 import re
 from xml.etree import ElementTree
@@ -11,7 +11,7 @@ NOT_XML = re.compile(r"[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]"
 
 
 def junit(comparison: Comparison) -> bytes:
-    """One test case a verdict and a metric that is shown; the suite is the comparison with a side."""
+    """One test case per verdict and shown metric, and one suite per side that is compared with the baseline."""
     root = ElementTree.Element("testsuites", name="splitbrain compare")
     for side in comparison.sides[1:]:
         suite = ElementTree.SubElement(root, "testsuite", name=_text(f"{side.name} against {comparison.sides[0].name}"))
@@ -28,26 +28,26 @@ def junit(comparison: Comparison) -> bytes:
 
 def _judged(suite: ElementTree.Element, row: JudgedRow) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname=f"compare.{row.kind}", name=_text(row.name))
-    said = f"{words.judgement(row, 'a')} before, {words.judgement(row, 'b')} now"
-    _ended(case, row.word, said)
+    message = f"{words.judgement(row, 'a')} before, {words.judgement(row, 'b')} now"
+    _ended(case, row.word, message)
 
 
 def _metric(suite: ElementTree.Element, row: MetricRow) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_text(row.name))
     figures = f"{words.figure(row.a, row.unit)} before, {words.figure(row.b, row.unit)} now"
-    said = ", ".join(filter(None, (figures, words.change(row), words.interval(row), words.remark(row))))
-    _ended(case, row.word, said)
+    message = ", ".join(filter(None, (figures, words.change(row), words.interval(row), words.remark(row))))
+    _ended(case, row.word, message)
 
 
-def _ended(case: ElementTree.Element, word: str, said: str) -> None:
+def _ended(case: ElementTree.Element, word: str, message: str) -> None:
     if word == "worse":
-        ElementTree.SubElement(case, "failure", message=_text(f"worse: {said}"))
+        ElementTree.SubElement(case, "failure", message=_text(f"worse: {message}"))
     elif word in UNCLEAR:
-        ElementTree.SubElement(case, "skipped", message=_text(f"{word}: {said}"))
+        ElementTree.SubElement(case, "skipped", message=_text(f"{word}: {message}"))
     else:
-        ElementTree.SubElement(case, "system-out").text = _text(f"{word}: {said}")
+        ElementTree.SubElement(case, "system-out").text = _text(f"{word}: {message}")
 
 
 def _text(text: str) -> str:
-    """A text without the signs that XML can't hold at all."""
+    """Replace the characters that XML does not allow."""
     return NOT_XML.sub("?", text)

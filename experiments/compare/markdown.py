@@ -7,7 +7,7 @@ from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison
 
 DIFFERENCES_SHOWN = 10
-MEANING = re.compile(r"[\\`*\[\]<>|]|(?<!\w)_|_(?!\w)")  # an underscore inside a word is one
+MEANING = re.compile(r"[\\`*\[\]<>|]|(?<!\w)_|_(?!\w)")  # an underscore inside a word needs no escape
 BOLD = ("worse", "better", "changed")
 
 
@@ -55,8 +55,8 @@ def _table(comparison: Comparison, of: str) -> Iterator[str]:
     for metric in comparison.shown:
         if metric.of == of:
             figures = (words.figure(metric.a, metric.unit), words.figure(metric.b, metric.unit))
-            said = "; ".join(filter(None, (_strong(metric.word), _text(words.remark(metric)))))
-            yield _row(metric.name, *figures, words.change(metric), words.interval(metric), said)
+            assessment = "; ".join(filter(None, (_strong(metric.word), _text(words.remark(metric)))))
+            yield _row(metric.name, *figures, words.change(metric), words.interval(metric), assessment)
 
 
 def _strong(word: str) -> str:

@@ -1,4 +1,4 @@
-"""The settings of runs, in the words of an experiment file: dotted path -> value. And those that differ."""
+"""The settings of runs as dotted paths of an experiment file, and the differences between sides."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -23,7 +23,7 @@ def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, .
 
 
 def _part_of(path: str) -> str | None:
-    """The system or workload that a setting is of; where a side runs another one, its name says enough."""
+    """The system or workload that a setting belongs to; if a side runs another one, only the names are compared."""
     parts = path.split(".")
     if parts[0] == "services":
         return ".".join(parts[:3]) if len(parts) > 3 else None

@@ -1,4 +1,4 @@
-"""The shift function in text: a line a percentile, its change a dot, its interval a bar."""
+"""The shift function as text: one line per percentile, with a dot for its change and a bar for its interval."""
 
 from collections.abc import Iterator, Sequence
 from math import exp, log
@@ -7,7 +7,7 @@ from splitbrain.experiments.compare.comparison import ShiftRow
 from splitbrain.experiments.compare.words import figure, relative
 
 COLUMNS = 36  # of the scale
-LEAST_SPAN = log(1.05)  # to either side: noise of a per cent should not look like a storm
+LEAST_SPAN = log(1.05)  # to either side, so that 1% of noise does not look large
 WIDEST_SPAN = log(100)
 
 
@@ -36,7 +36,7 @@ def _span(rows: Sequence[ShiftRow]) -> float:
 
 
 def _bar(row: ShiftRow, span: float) -> str:
-    """A line of the scale: `|` is no change, `o` the change, `-` its interval, an arrow what goes on past the edge."""
+    """A line of the scale: `|` is no change, `o` the change, `-` its interval; an arrow marks a clipped end."""
     cells = [" "] * COLUMNS
     if row.low and row.high:
         for place in range(_place(row.low, span), _place(row.high, span) + 1):

@@ -21,14 +21,14 @@ from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.metrics import METRICS, Metric
 from splitbrain.experiments.store import StoredRun
 
-FEWEST = 3  # runs a side, before "all were the same" means anything
+FEWEST = 3  # runs per side before "all were the same" means anything
 LEAST_SHARE = 0.05  # the smallest change that matters, for metrics whose row has none
 TOO_GREAT = 1e100  # its square is infinite; infinity and NaN are not below it either
 NO_METRIC = Metric("", "count", "not in this version's table", lambda _: None)
 
 
 class Measured(NamedTuple):
-    """A metric on two sides, before it gets its word, which depends on the number of metrics compared."""
+    """A metric on two sides before it is classified; the classification depends on the number of metrics compared."""
 
     row: MetricRow
     found: Estimate | None
@@ -42,7 +42,7 @@ def metric_rows(sides: Mapping[str, Matched], *, shown: Sequence[str]) -> tuple[
 
     Args:
         sides: letter -> its runs matched with those of side a.
-        shown: names of metrics, in the order in which they should stand.
+        shown: names of metrics, in display order.
     """
     measured = [
         _measured(name, letter, matched, shown=name in shown)
@@ -131,7 +131,7 @@ def _only_mean(values: Sequence[float]) -> float | None:
 
 
 def _method(metric: Metric, values: Values) -> Method:
-    """Logs, but where they make no sense: a share whose least is absolute, and values that aren't positive."""
+    """Use logs, except for metrics with an absolute threshold and for values that aren't positive."""
     positive = all(value > 0 for value in (*values.a, *values.b))
     return "logs" if positive and metric.least_is == "share" else "differences"
 
@@ -200,8 +200,8 @@ def _with_unanswered(row: MetricRow, matched: Matched) -> MetricRow:
         return row
     misleading = row.word == ("better" if b < a else "worse")
     note = f"of those answered: {1 - a:.2%} got no answer on a, {1 - b:.2%} on {row.of}"
-    said = "; ".join(filter(None, (row.note, note)))
-    return msgspec.structs.replace(row, word="changed" if misleading else row.word, note=said)
+    notes = "; ".join(filter(None, (row.note, note)))
+    return msgspec.structs.replace(row, word="changed" if misleading else row.word, note=notes)
 
 
 def _without_noise_estimate(row: MetricRow) -> MetricRow:
@@ -229,7 +229,7 @@ def _word(one: Measured, p_holm: float, *, family: int) -> MetricRow:
         return msgspec.structs.replace(row, word="too few runs to say", needed=needed, note=row.note or note)
     if runs >= FEWEST and (equal or inside):
         return msgspec.structs.replace(row, word="no detectable change")
-    alone = found.p is not None and found.p <= ALPHA  # yet among so many metrics it may be luck
+    alone = found.p is not None and found.p <= ALPHA  # but among so many metrics it may be chance
     changes = (effect,) if alone else (least, effect)
     needed = FEWEST if equal else _needed(found, changes, runs=runs, alpha=ALPHA / family)
     note = row.note or ("clear if asked alone: --metric" if alone else "")

@@ -1,8 +1,8 @@
 """How the whole distribution of latencies moved: a change with its interval at each percentile.
 
-A tail that got worse behind a median that got better shows at one look. Each run gives its own percentiles, and the
+This reveals a worse tail behind a better median at a glance. Each run gives its own percentiles, and the
 interval at each is made over runs, as for any metric: a hierarchical shift function. Here changes are log ratios where
-the paper has differences, for latencies are compared by ratio throughout.
+the paper has differences, because latencies are compared by ratio throughout.
 
 Source: Rousselet and Wilcox, "Reaction times and other skewed distributions", Meta-Psychology 4, 2020 (preprint 2019),
 section "Hierarchical shift function"; Doksum, Annals of Statistics 2, 1974.
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from numpy.typing import NDArray
 
 PER_MILLE = (100, 200, 300, 400, 500, 600, 700, 800, 900, 950, 990, 999)
-NEEDS = {990: 100, 999: 1_000}  # operations: as of the metrics of these names
+NEEDS = {990: 100, 999: 1_000}  # operations needed, as for the metrics of these percentiles
 MS = 1e6  # ns
 
 
@@ -96,5 +96,5 @@ def _row(letter: str, per_mille: int, matched: Matched, known: Mapping[str, Mapp
 
 
 def _values(runs: Sequence[StoredRun], per_mille: int, known: Mapping[str, Mapping[int, float]]) -> list[float | None]:
-    """A percentile of each run; None where it has none. A latency of 0 ns has no log, and is none."""
+    """A percentile of each run; None if it has none, or if it is 0 ns, which has no logarithm."""
     return [known[run.origin.run].get(per_mille) or None for run in runs]

@@ -1,4 +1,4 @@
-"""Which runs stand on which side, and which run of one side belongs to which of another."""
+"""Assigns runs to the sides of a comparison, and pairs the runs of two sides."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from string import ascii_lowercase
@@ -16,7 +16,7 @@ MOST_SIDES = len(ascii_lowercase)
 
 
 class Runs(NamedTuple):
-    """A side before it is compared: as it was asked for, with its runs in order of time."""
+    """A side as it was requested, with its runs in order of time."""
 
     name: str
     runs: Sequence[StoredRun]
@@ -73,7 +73,7 @@ def _ready(letter: str, given: Runs) -> Ready:
 
 
 def grouped(runs: Iterable[StoredRun], path: str) -> list[Runs]:
-    """Runs by the value that a path has in their plans, in the words of a file, such as system.raft.pre_vote.
+    """Split runs by the value of a dotted path in their plans, such as system.raft.pre_vote.
 
     Raises: BadRequest if no run has that path, or all have the same value there.
     """
@@ -109,7 +109,8 @@ def by_point(runs: Sequence[StoredRun]) -> list[Runs]:
 
 
 def _as_in_file(runs: Iterable[StoredRun]) -> list[StoredRun]:
-    """Which of several runs begins first is chance; of releases that did not note their place that order stays."""
+    """Sort runs into the file's order, since their start order is random. Runs of releases without `place`
+    keep theirs."""
     return sorted(runs, key=lambda run: run.plan.place)
 
 
@@ -134,17 +135,23 @@ class Matched(NamedTuple):
 
 
 def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
-    """Pair the runs of two sides by seed, and by variant and place in the matrix where both hold several.
+    """Pair the runs of two sides by seed, and by variant and place in the matrix if the sides have any in common.
 
-    Where a seed was run several times on a side, as real time can be, the first pairs with the first.
+    Where a seed was run several times on a side, as is useful on Ray, the runs are paired in order.
     """
-    by_point = _points(a) == _points(b) and len(_points(a)) > 1
+    by_point = not _points(a).isdisjoint(_points(b))
     left, right = _keyed(a, by_point), _keyed(b, by_point)
     keys = [key for key in left if key in right]
     if not keys:
         return Matched(a, b, paired=False, alone=0)
     alone = len(left) + len(right) - 2 * len(keys)
     return Matched([left[key] for key in keys], [right[key] for key in keys], paired=True, alone=alone)
+
+
+def unmatched(runs: Sequence[StoredRun], paired: Sequence[StoredRun]) -> list[str]:
+    """The variants and places in the matrix of a side that have no run among the paired ones, in the file's order."""
+    kept = _points(paired)
+    return [point.name for point in by_point(runs) if point.name not in kept]
 
 
 def _points(runs: Sequence[StoredRun]) -> set[str]:

@@ -1,7 +1,7 @@
-"""Student's t: its distribution and its quantiles, so that nobody waits 1.2 s for a library to be imported.
+"""Student's t: its distribution and its quantiles, to avoid the 1.2 s that importing a library takes.
 
 Source: Abramowitz and Stegun, "Handbook of Mathematical Functions", 26.5.8 (the continued fraction of the incomplete
-beta function) and 26.7.1; Lentz's method evaluates the fraction (Numerical Recipes, 5.2). A test holds both against
+beta function) and 26.7.1; Lentz's method evaluates the fraction (Numerical Recipes, 5.2). A test compares both with
 SciPy.
 """
 
@@ -34,7 +34,7 @@ def density(t: float, df: float) -> float:
 def quantile(probability: float, df: float) -> float:
     """The t that T exceeds with probability 1 - `probability`; between 0.5 and 1, ends excluded.
 
-    By Newton's steps on the log of the tail, each kept inside what is known to hold the answer.
+    Uses Newton's method on the log of the tail, with each step kept inside the bracket around the answer.
     """
     low, high = 0.0, 1.0
     tail = 2 * (1 - probability)

@@ -78,21 +78,21 @@ def _metrics(rows: Sequence[MetricRow], of: str) -> Table:
 
 
 def _same(rows: Sequence[JudgedRow]) -> Iterator[str]:
-    """Verdicts that stayed as they were, in a line each kind."""
+    """The unchanged verdicts, one line per outcome."""
     for row in rows:
         if row.word == "not comparable":
             yield f"{row.name}: {words.judgement(row, 'a')} on a, {words.judgement(row, 'b')} on {row.of}"
     still: dict[str, list[str]] = {}
     for row in rows:
         if row.word == "same":
-            said = words.judgement(row, "b").partition(" in ")[0]
-            still.setdefault(said, []).append(row.name)
-    for said, names in still.items():
-        yield f"{said} on both: {', '.join(names)}"
+            outcome = words.judgement(row, "b").partition(" in ")[0]
+            still.setdefault(outcome, []).append(row.name)
+    for outcome, names in still.items():
+        yield f"{outcome} on both: {', '.join(names)}"
 
 
 def _hidden(comparison: Comparison, of: str) -> str:
-    """What the other metrics would show."""
+    """A line on the metrics that are not shown."""
     others = [row for row in comparison.metrics if not row.shown and row.of == of and "[" not in row.name]
     if not others:
         return ""
@@ -102,7 +102,7 @@ def _hidden(comparison: Comparison, of: str) -> str:
 
 
 def _print_differences(out: Console, comparison: Comparison) -> None:
-    """What the sides don't share."""
+    """Print the settings, versions, machines and commits that differ."""
     if not comparison.differs:
         out.print("nothing differs: the same settings, versions, machine and commit")
         return

@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.parameters import differences
 from splitbrain.experiments.compare.rows import is_identical, matched_rows, metric_rows
 from splitbrain.experiments.compare.shift import shift_rows
-from splitbrain.experiments.compare.sides import Matched, Ready, Runs, match, ready
+from splitbrain.experiments.compare.sides import Matched, Ready, Runs, match, ready, unmatched
 from splitbrain.experiments.metrics import METRICS, measure
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan.actors import workload_of
@@ -33,8 +33,8 @@ def compare_sides(
     """Compare every side with the first.
 
     Args:
-        metrics: those that are shown; if none are named, COMPARED and those that the files' expectations speak of.
-        every: show all, but those with labels.
+        metrics: the metrics to show; by default COMPARED and those that the files' expectations use.
+        every: show all metrics without labels.
         labelled: show those with labels too.
         with_shift: read the histories, for the shift function.
 
@@ -58,7 +58,7 @@ def compare_sides(
 
 
 def _measured_alike(sides: Sequence[Ready]) -> tuple[list[Ready], list[str]]:
-    """Where several releases recorded the runs, measure those of others anew: each may have meant something else.
+    """If several releases recorded the runs, recompute the metrics of other releases, whose definitions may differ.
 
     Returns: the sides, and notes on what was done. Raises: StoreError if a run can't be read.
     """
@@ -119,11 +119,15 @@ def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]
                 f"{side.letter}: the machine was too small for {side.too_small} of {len(side.runs)} runs; "
                 "what they say of performance is left out"
             )
+    runs = {one.side.letter: one.runs for one in sides}
     for letter, pairs in matched.items():
         if not pairs.paired and max(len(pairs.a), len(pairs.b)) > 1:
             yield f"a and {letter} share no seed, so runs can't be paired; with the same seeds fewer would do"
         if pairs.alone:
             yield f"{pairs.alone} run(s) of a and {letter} have no partner of their seed and variant: left out"
+        for own, other, paired in (("a", letter, pairs.a), (letter, "a", pairs.b)):
+            if names := unmatched(runs[own], paired):
+                yield f"left out of {own}, with no partner in {other}: {', '.join(names)}"
     commits = {run.origin.commit for one in sides for run in one.runs}
     if any(commit and commit.endswith("-dirty") for commit in commits):
-        yield "a run's code had changes that no commit holds: an equal commit need not be equal code"
+        yield "a run's code had uncommitted changes, so equal commits need not mean equal code"

@@ -22,7 +22,7 @@ def figure(value: float | None, unit: str) -> str:
 
 
 def change(row: MetricRow) -> str:
-    """By how much side b is off side a."""
+    """The change from side a to side b, as text."""
     if row.method == "differences" and (row.unit == "share" or row.ratio is None):
         return _difference(row.difference, row.unit)
     return "" if row.ratio is None else relative(row.ratio)
@@ -33,7 +33,7 @@ def interval(row: MetricRow) -> str:
     if row.method == "differences" and (row.unit == "share" or row.ratio is None):
         low, high = (_difference(value, row.unit) for value in (row.difference_low, row.difference_high))
     else:
-        bounds = (row.low, row.high)  # an interval of differences may go below nothing; no metric does
+        bounds = (row.low, row.high)  # an interval of differences may go below zero, but no metric does
         low, high = ("" if value is None else relative(max(0.0, value)) for value in bounds)
     return f"{low} to {high}" if low and high else ""
 
@@ -46,7 +46,7 @@ def relative(ratio: float) -> str:
 
 
 def _signed(value: float, digits: str) -> str:
-    """A change with its sign; nothing has none."""
+    """A change with its sign; zero has no sign."""
     text = format(value, f"+{digits}")
     return text if any(digit in text for digit in "123456789") else text[1:]
 
@@ -65,7 +65,7 @@ def remark(row: MetricRow) -> str:
 
 
 def judgement(row: JudgedRow, side: str) -> str:
-    """What a checker or an expectation says of a side: valid in 8 of 8."""
+    """A side's verdict for a checker or an expectation, such as "valid in 8 of 8"."""
     counts = row.counts_a if side == "a" else row.counts_b
     if not counts:
         return "not asked"
@@ -120,7 +120,7 @@ def seeds_text(seeds: Sequence[int]) -> str:
 
 
 def value_text(path: str, value: Any) -> str:
-    """A side's value of what differs."""
+    """A side's value of a differing setting, as text."""
     if value is None:
         return "-"
     if isinstance(value, bool):
@@ -134,7 +134,7 @@ def value_text(path: str, value: Any) -> str:
 
 
 def by_word(rows: Sequence[MetricRow]) -> list[tuple[Word, list[MetricRow]]]:
-    """Rows under their words, in the order in which they stand."""
+    """Consecutive rows grouped by their word."""
     return [(word, list(those)) for word, those in groupby(rows, key=lambda row: row.word)]
 
 

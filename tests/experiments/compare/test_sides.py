@@ -93,7 +93,7 @@ class TestDifferences:
 
     def test_uncommitted_changes_are_told(self) -> None:
         runs = [Runs(name, [stored(commit="abc-dirty")]) for name in "ab"]
-        assert any("no commit holds" in note for note in compare_sides(runs).notes)
+        assert any("had uncommitted changes" in note for note in compare_sides(runs).notes)
 
 
 class TestGrouping:
@@ -152,6 +152,26 @@ class TestMatching:
         assert matched.paired
         for one, other in zip(matched.a, matched.b, strict=True):
             assert (one.plan.seed, one.plan.variant) == (other.plan.seed, other.plan.variant)
+
+    @pytest.mark.parametrize(
+        ("left", "right", "expected"),
+        [
+            ("xy", "yx", []),
+            ("xy", "y", ["left out of a, with no partner in b: x"]),
+            ("xy", "zxy", ["left out of b, with no partner in a: z"]),
+            ("xy", "yz", ["left out of a, with no partner in b: x", "left out of b, with no partner in a: z"]),
+        ],
+    )
+    def test_a_variant_without_a_partner_is_named(self, left: str, right: str, expected: list[str]) -> None:
+        a, b = ([stored(seed, variant=name) for seed in (1, 2) for name in names] for names in (left, right))
+        notes = compare_sides([Runs("a", a), Runs("b", b)]).notes
+        assert [note for note in notes if note.startswith("left out of")] == expected
+        matched = match(a, b)
+        assert [run.plan.variant for run in matched.a] == [run.plan.variant for run in matched.b]
+
+    def test_a_variant_is_named_if_the_sides_share_none_and_it_is_left_over(self) -> None:
+        a, b = [stored(variant="x"), stored(variant="y")], [stored(variant="z")]
+        assert "left out of a, with no partner in b: y" in compare_sides([Runs("a", a), Runs("b", b)]).notes
 
     def test_variants_of_one_name_each_pair_by_seed_alone(self) -> None:
         matched = match([stored(seed, variant="x") for seed in (1, 2)], [stored(seed, variant="y") for seed in (2, 3)])
