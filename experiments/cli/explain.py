@@ -42,10 +42,10 @@ def explain(term: str) -> Answer:
             out.print(f"{one.name} ({one.kind})", style="bold")
             out.print()
             out.print(running(one.paragraph), soft_wrap=not out.is_terminal)
-            if one.settings is not None and one.settings.__struct_fields__:
+            if rows := one.rows():
                 out.print()
                 table = plain_table("setting", "default", "what it is")
-                for row in map(glossary.brief, glossary.settings_rows(one.settings)):
+                for row in map(glossary.brief, rows):
                     table.add_row(row.key, row.default, _purpose(row))
                 out.print(table)
             out.print()
@@ -56,9 +56,9 @@ def explain(term: str) -> Answer:
 
 
 def _purpose(row: glossary.SettingRow) -> str:
-    """What a setting is for, and what may stand there unless its default shows that."""
+    """A setting's purpose, and its allowed values unless the default makes them obvious."""
     is_plain = row.what.startswith("a ") and ("such as" in row.what or " or " not in row.what)
-    is_shown = is_plain and row.default not in ("none", "must be said")
+    is_shown = is_plain and row.default not in ("none", "required")
     return row.purpose if row.purpose and is_shown else f"{row.purpose} ({row.what})" if row.purpose else row.what
 
 
@@ -72,8 +72,8 @@ def running(text: str) -> str:
 
 
 def document(term: glossary.Term) -> dict[str, Any]:
-    """A term for programs."""
+    """A term as JSON."""
     found: dict[str, Any] = {"kind": term.kind, "name": term.name, "line": term.line, "paragraph": term.paragraph}
-    if term.settings is not None:
-        found["settings"] = [row._asdict() for row in glossary.settings_rows(term.settings)]
+    if term.settings is not None or term.keys:
+        found["settings"] = [row._asdict() for row in term.rows()]
     return found

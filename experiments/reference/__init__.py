@@ -1,1 +1,4 @@
-"""What every name means, read from the tables in the code; the documents that are made from it."""
+"""The reference: what every name means, read from the tables in the code, and the documents generated from it.
+
+Start with `glossary.py`, which serves `explain` and `list`. `documents.py` generates the pages for `make docs`.
+"""

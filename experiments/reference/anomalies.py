@@ -11,14 +11,14 @@ from splitbrain.experiments.checkers import CHECKERS
 
 
 class Anomaly(NamedTuple):
-    """Something that a history shows and that its system should not have done."""
+    """A behaviour in a history that the system should not show."""
 
     name: str
     meaning: str
 
     @property
     def checkers(self) -> tuple[str, ...]:
-        """The checkers that find it, the sharpest first: the one that finds the fewest others."""
+        """The checkers that find it, the most specific first: the one that finds the fewest other anomalies."""
         finding = [row for row in CHECKERS.values() if self.name in row.finds]
         return tuple(row.name for row in sorted(finding, key=lambda row: len(row.finds)))
 
@@ -28,7 +28,7 @@ ANOMALIES: dict[str, Anomaly] = {
     for row in (
         Anomaly(
             "split-brain",
-            "Two nodes lead in one term (or one election), so that both may accept what contradicts the other.",
+            "Two nodes lead in one term (or one election), so they may accept conflicting writes.",
         ),
         Anomaly(
             "stale-read",
@@ -37,7 +37,7 @@ ANOMALIES: dict[str, Anomaly] = {
         Anomaly("lost-write", "An acknowledged write is gone, and no later write that had seen it took its place."),
         Anomaly(
             "lost-update",
-            "Two clients read the same value and write what they made of it; the first write is overwritten unseen.",
+            "Two clients read the same value and each writes an update of it; the second overwrites the first unseen.",
         ),
         Anomaly(
             "non-monotonic-read",
@@ -52,7 +52,7 @@ ANOMALIES: dict[str, Anomaly] = {
         Anomaly("long-fork", "Two reads of the same keys disagree on which of two independent writes came first."),
         Anomaly(
             "divergence",
-            "Replicas of one key hold different values for good, with nothing on its way that would mend them.",
+            "Replicas of one key hold different values permanently, and no repair is under way.",
         ),
         Anomaly(
             "resurrection",
@@ -60,61 +60,66 @@ ANOMALIES: dict[str, Anomaly] = {
         ),
         Anomaly(
             "false-sibling",
-            "Two versions are kept as concurrent although one of them had been written with the other in view.",
+            "Two versions are kept as concurrent although one of them was written by a client that had seen the other.",
         ),
         Anomaly(
             "foreign-value",
             "A read shows a value that was never written to its key: another key's, or one whose write was refused.",
         ),
-        Anomaly("duplicate-delivery", "One element of a queue comes out twice."),
-        Anomaly("phantom-element", "An element comes out that nobody put in."),
+        Anomaly("duplicate-delivery", "A queue delivers the same element twice."),
+        Anomaly("phantom-element", "A queue returns an element that was never added."),
         Anomaly("wrong-total", "A read of all accounts sees money that appeared or vanished."),
         Anomaly("duplicate-id", "Two requests for a unique identifier get the same one."),
         Anomaly(
-            "G0", "Dirty write: two transactions wrote over one another, in one order here and in the other there."
+            "G0", "Dirty write: two transactions overwrote each other's writes, in opposite orders on different keys."
         ),
-        Anomaly("G1a", "Aborted read: a transaction read what one that failed had written."),
-        Anomaly("G1b", "Intermediate read: a transaction read what another one had written before its last write."),
+        Anomaly("G1a", "Aborted read: a transaction read a value written by an aborted transaction."),
         Anomaly(
-            "G1c", "Circular information flow: each of some transactions read or overwrote what the one before wrote."
+            "G1b",
+            "Intermediate read: a transaction read a value that its writer later replaced in the same transaction.",
+        ),
+        Anomaly(
+            "G1c",
+            "Circular information flow: in a cycle of transactions, each read or overwrote a write of the previous.",
         ),
         Anomaly(
             "G-single",
-            "Read skew: a transaction saw one effect of another and missed an earlier one: its reads fit no moment.",
+            "Read skew: a transaction saw one effect of another but not an earlier one, which fits no snapshot.",
         ),
         Anomaly(
             "G-nonadjacent",
-            "A cycle of transactions in which no two that missed a write stand side by side: no snapshots allow it. "
-            "A long fork is one.",
+            "A cycle of transactions whose anti-dependencies (missed writes) are never adjacent. "
+            "Snapshot isolation forbids it. A long fork is one.",
         ),
         Anomaly(
             "G2-item", "Write skew: transactions read what the others then changed, and none saw the others' changes."
         ),
-        Anomaly("dirty-update", "A transaction built on what one that failed had written, and so kept it."),
+        Anomaly("dirty-update", "A transaction built on a write of an aborted transaction, and so preserved it."),
         Anomaly("internal", "A transaction did not see what it had read or written itself."),
         Anomaly("future-read", "A transaction read what it wrote only later."),
+        Anomaly("incompatible-order", "Two reads of a list contradict each other: neither is a prefix of the other."),
+        Anomaly("duplicate-elements", "One append appears in a list twice."),
         Anomaly(
-            "incompatible-order", "Two reads of a list that can't both be right: neither is the beginning of the other."
+            "P1", "Dirty read: a transaction read a value that was rolled back, or replaced before its writer ended."
         ),
-        Anomaly("duplicate-elements", "One append stands in a list twice."),
-        Anomaly("P1", "Dirty read: a transaction read what was taken back, or replaced before its writer had ended."),
         Anomaly("P2", "Fuzzy read: a key had changed when a transaction read it again."),
         Anomaly("P3", "Phantom: keys appeared in a range when a transaction read it again, or looked at one of them."),
         Anomaly(
             "predicate-many-preceders",
-            "A transaction saw another one by some reads, and not by a range that should have shown it.",
+            "A transaction saw another one's writes in some reads, but not in a range read that covers them.",
         ),
         Anomaly(
             "predicate-G-nonadjacent",
-            "Each of some transactions missed in a range what another one created, and saw what a third one did not.",
+            "In a cycle, each transaction missed in a range what another created, and saw what a third one did not.",
         ),
         Anomaly(
-            "predicate-G2", "Write skew by ranges: each of some transactions missed a key that another one created."
+            "predicate-G2",
+            "Write skew by ranges: in a cycle of transactions, each missed a key that another one created.",
         ),
         Anomaly(
             "cyclic-versions",
-            "The values of a key follow one another in a circle, or in another order than they were written in.",
+            "The values of a key are ordered in a cycle, or differently from the order in which they were written.",
         ),
-        Anomaly("unwritten-read", "A transaction read a value that none wrote."),
+        Anomaly("unwritten-read", "A transaction read a value that no transaction wrote."),
     )
 }

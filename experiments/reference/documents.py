@@ -1,13 +1,12 @@
-"""Documents that are made from the code: docs/metrics.md, docs/file-format.md, docs/store.md; samples in others.
+"""Documents generated from the code: docs/metrics.md, docs/file-format.md, docs/store.md; samples in others.
 
-`python -m splitbrain.experiments.reference.documents` writes them; a test fails when they are older than the code.
+`python -m splitbrain.experiments.reference.documents` writes them; a test fails when they are out of date.
 """
 
 import textwrap
-import types
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import Annotated, Any, Literal, Union, get_args, get_origin
+from typing import Any
 
 from splitbrain.actors.service import ServiceSettings
 from splitbrain.actors.services.overload.service import ProtectedSettings
@@ -16,10 +15,9 @@ from splitbrain.actors.workload import Phase, Retry
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.reference import glossary
+from splitbrain.experiments.reference.key_tables import allowed_values, default_of
 from splitbrain.experiments.reference.samples import with_answers
 from splitbrain.experiments.spec.file_model import FileModel, Key, fields_of
-from splitbrain.experiments.spec.kinds import Text
-from splitbrain.experiments.spec.messages import WANTED
 from splitbrain.experiments.spec.models import ClaimFile, ExperimentFile, HuntFile, cluster_model
 from splitbrain.experiments.spec.points import FIXED
 from splitbrain.experiments.spec.schedule import MORE_STEP_KEYS, STEP_KEYS, chaos_model, step_model
@@ -80,7 +78,7 @@ CHOICES = {
     "workload": "a name and its settings, or a list of these",
     "chaos": "a list of steps, the name of a mix, or a mapping",
 }
-"""What may stand at the keys whose models are made from tables."""
+"""The allowed values of keys whose models are generated from tables."""
 
 SHARED: dict[str, type[Settings]] = {
     "Settings against overload": ProtectedSettings,
@@ -94,12 +92,12 @@ def metrics_md() -> str:
     lines = [
         "# Metrics",
         "",
-        "Made from `METRICS` in `experiments/metrics.py` by `make docs`; `splitbrain list metrics` prints the same.",
+        "Made from `METRICS` in `experiments/metrics/` by `make docs`; `splitbrain list metrics` prints the same.",
         "",
         "A metric with labels also comes for each client region, each function (`op`) and each pair of both, such as",
         "`latency_p99_ms[region=eu-west-1,op=write]`. A metric without data is left out of a run; an expectation on it",
         "is unknown. With several workloads, each has metrics of its operations: `availability[workload=shoppers]`.",
-        "With several services, each has all metrics but those of the whole run, for the requests that it got:",
+        "With several services, each has all metrics except those of the whole run, for the requests it received:",
         "from all callers (`latency_p99_ms[service=db]`), and from each (`latency_p99_ms[workload=web,service=db]`).",
         "Operations that were meant to start before the end of `warm_up` count only in verdicts.",
         "",
@@ -121,7 +119,7 @@ def file_format_md() -> str:
     parts = [_HEAD, *_table(ExperimentFile), "", "## cluster", "", *_table(cluster_model()), "", _LATENCY]
     parts += ["", "## chaos", "", _CHAOS, "", *_table(chaos_model(step_model())), ""]
     parts += [*_words("conditions", "condition"), *_words("targets", "target"), *_words("mixes", "mix")]
-    parts += ["## chaos: when", "", *_steps(), "", "Each step names one of these faults besides.", ""]
+    parts += ["## chaos: when", "", *_steps(), "", "Each step also names one of these faults.", ""]
     inside: dict[str, type[Settings]] = {"retry": Retry, "phases": Phase}
     for title, table in (("Faults", FAULTS), ("Workloads", WORKLOADS), ("Settings of every workload", inside)):
         parts += [f"## {title}", ""]
@@ -157,13 +155,13 @@ def file_format_md() -> str:
 
 def _table(model: type[FileModel]) -> Iterator[str]:
     """The keys of a model."""
-    yield "| key | what may stand there | default | example | |"
+    yield "| key | allowed values | default | example | |"
     yield "|---|---|---|---|---|"
     for attribute, field in fields_of(model).items():
         example = EXAMPLES.get(field.name, "")
         cells = (
             f"`{field.name}`",
-            CHOICES.get(attribute) or _type(field.annotation),
+            CHOICES.get(attribute) or allowed_values(field.annotation),
             _default(field.key),
             f"`{example}`" if example else "",
             field.key.description or "",
@@ -172,13 +170,13 @@ def _table(model: type[FileModel]) -> Iterator[str]:
 
 
 def _steps() -> Iterator[str]:
-    yield "| key | what may stand there | default | example | |"
+    yield "| key | allowed values | default | example | |"
     yield "|---|---|---|---|---|"
     for name, (annotation, field) in STEP_KEYS.items():
         key = field.alias or name
         example = EXAMPLES.get(key, "")
         shown = f"`{example}`" if example else ""
-        yield f"| `{key}` | {_type(annotation)} | {_default(field)} | {shown} | {field.description or ''} |"
+        yield f"| `{key}` | {allowed_values(annotation)} | {_default(field)} | {shown} | {field.description or ''} |"
     for key, (what, example, purpose) in MORE_STEP_KEYS.items():
         yield f"| `{key}` | {what} | none | `{example}` | {purpose} |"
 
@@ -201,7 +199,7 @@ def _settings(name: str, kind: Any) -> Iterator[str]:
 
 
 def _system(term: glossary.Term) -> Iterator[str]:
-    """A system with the settings that are its own, and a link to those that others have too."""
+    """A system with its own settings, and links to the shared ones."""
     assert term.settings is not None
     shared = next((title for title, kind in SHARED.items() if issubclass(term.settings, kind)), None)
     yield f"### {term.name}"
@@ -214,71 +212,51 @@ def _system(term: glossary.Term) -> Iterator[str]:
 
 
 def _shared_by(kind: type[Settings]) -> type[Settings] | None:
-    """The kind of settings that one of SHARED adds to, if that is another one of them."""
+    """The other class in SHARED that this one extends, or None."""
     return next((other for other in SHARED.values() if other is not kind and issubclass(kind, other)), None)
 
 
 def _rows(rows: Iterable[glossary.SettingRow], *, but: type[Settings] | None = None) -> Iterator[str]:
-    """A table of settings, but for those of a kind that stand elsewhere as they are here."""
+    """A table of settings, without the rows that are identical in the class `but`."""
     elsewhere = set(glossary.settings_rows(but)) if but else set()
     rows = [glossary.brief(row) for row in rows if row not in elsewhere]
     if rows:
-        yield "| key | what may stand there | default | |"
+        yield "| key | allowed values | default | |"
         yield "|---|---|---|---|"
         for row in rows:
-            default = "must be said" if row.default == "must be said" else f"`{row.default}`"
+            default = "required" if row.default == "required" else f"`{row.default}`"
             yield f"| `{row.key}` | {row.what} | {default} | {row.purpose} |"
         yield ""
 
 
-def _type(annotation: Any) -> str:
-    """What a key takes, in words."""
-    if get_origin(annotation) is Annotated:
-        mark = next((mark for mark in annotation.__metadata__ if isinstance(mark, Text)), None)
-        return str(mark.written["description"]) if mark else _type(annotation.__origin__)
-    if get_origin(annotation) in (Union, types.UnionType):
-        return " or ".join(_type(part) for part in get_args(annotation) if part is not type(None))
-    if get_origin(annotation) is Literal:
-        return " or ".join(map(str, get_args(annotation)))
-    if get_origin(annotation) in (list, dict):
-        return WANTED[get_origin(annotation)]
-    if isinstance(annotation, type) and issubclass(annotation, FileModel):
-        return "a mapping"
-    return WANTED[annotation]
-
-
 def _default(key: Key) -> str:
-    if key.is_required:
-        return "must be said"
-    value = key.default if key.written is None else key.written
-    if isinstance(value, bool):
-        return f"`{str(value).lower()}`"
-    return "none" if value in (None, "", []) or isinstance(value, FileModel) else f"`{value}`"
+    text = default_of(key)
+    return text if text in ("required", "none") else f"`{text}`"
 
 
 _CLAIM = "A figure from a text, compared with the median over the runs. The computed verdict must be the declared one."
 
-_SIZE = "What the system takes, worked out by `splitbrain size`; see [sizing.md](sizing.md). A run does not look at it."
+_SIZE = "The resources a system needs, computed by `splitbrain size`; see [sizing.md](sizing.md). A run ignores it."
 
-_HUNT = "What `splitbrain hunt` makes of the file; see [hunt.md](hunt.md). A plain run does not look at it."
+_HUNT = "Settings for `splitbrain hunt`; see [hunt.md](hunt.md). A plain run ignores them."
 
 _CHAOS = """\
-A list of steps, the name of a mix (`chaos: cloud-weather`), or a mapping of both and of what holds for all of them. A
-mix is cut to what the system claims to survive, unless `beyond_fault_model: true`. `splitbrain list conditions`,
+A list of steps, the name of a mix (`chaos: cloud-weather`), or a mapping with both and with settings for all steps. A
+mix is limited to what the system claims to survive, unless `beyond_fault_model: true`. `splitbrain list conditions`,
 `list targets` and `list mixes` print the words below; besides these targets there are a server's name (`n1`), a region,
 `random 3`, `not X`, and lists."""
 
 _LATENCY = """\
 `latency` is a profile's name (`splitbrain list profiles`), or round trips of your own: in the file, or in a CSV file
-beside it, whose numbers then travel with the run's plan.
+beside it, whose numbers are then stored in the run's plan.
 
     latency: {us: {eu: 80ms}, eu: {eu: 1ms}}      # from us to eu and back; inside eu
     latency: rtt.csv                              # a matrix, regions over its columns and before its rows
     latency: {file: pings.csv, provider: aws}     # a table with columns from, to, rtt_ms: the rows of one provider
 
-One direction stands for both where the other is missing, and the trip from a region to itself is the one inside it
+One direction is used for both if the other is missing, and the trip from a region to itself is the one inside it
 (else 0.5 ms). A CSV file may come from any spreadsheet, with semicolons, decimal commas and a title above. Its numbers
-are in ms, unless a cell, the corner or the column's head says another unit. What can be read in two ways is refused."""
+are in ms, unless a cell, the corner or the column's head gives another unit. Ambiguous input is refused."""
 
 _OWN_SYSTEM = "One of your own: `{use: path/to/file.py:ClassName, with: {...}}`; see [own.md](own.md)."
 
@@ -289,8 +267,8 @@ Made from the models in `experiments/spec/` by `make docs`. `splitbrain schema` 
 that an editor completes files; `splitbrain new NAME` writes a first one; `splitbrain validate FILE --plan` shows what
 would run.
 
-Times, rates, sizes and shares carry their unit: `150ms`, `2s`, `200/s`, `4KiB`, `5%`. YAML is read as version 1.2 has
-it: truths are `true` and `false` alone, and JSON is YAML too. Unknown keys are errors that name the nearest right one.
+Times, rates, sizes and shares carry their unit: `150ms`, `2s`, `200/s`, `4KiB`, `5%`. YAML is read as version 1.2:
+the only booleans are `true` and `false`, and JSON is YAML too. Unknown keys are errors that name the nearest right one.
 Files are in UTF-8, or in UTF-16 or UTF-32 as some editors save them.
 
 ## The file
@@ -319,11 +297,11 @@ valid. An expectation without data is unknown, which is not ok.
       batched: {{}}
     matrix:                         # every combination
       cluster.fsync: [0ms, 5ms]
-    extends: base.yaml              # this file is laid over that one
+    extends: base.yaml              # this file overrides that one
 
 Mappings merge, lists and scalars replace; `system` is replaced whole when its name changes, and `nodes` and `regions`
-take each other's place. A variant or a matrix can't
-change {fixed}, which are the whole file's. `--set path=value` does the same from the command line, before all others
+replace each other. A variant or a matrix can't
+change {fixed}, which apply to the whole file. `--set path=value` does the same from the command line, before all others
 (but after a variant that `--variant` chooses);
 `splitbrain sweep --over path=a,b,c` spans a grid over a file from outside."""
 
@@ -338,7 +316,7 @@ def main() -> None:
 
 
 def documents() -> dict[str, str]:
-    """File name -> what should stand in it."""
+    """File name -> its expected content."""
     return {"metrics.md": metrics_md(), "file-format.md": file_format_md(), "store.md": store_md()}
 
 

@@ -1,6 +1,9 @@
 """The keys that an experiment file may have, and what each is for, from the models that read the file."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, get_args
+
+import msgspec
 
 from splitbrain.actors.settings import Settings, file_key
 from splitbrain.actors.systems import SYSTEMS
@@ -8,12 +11,12 @@ from splitbrain.actors.workload import Phase, Retry
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.reference.glossary import settings_rows
 from splitbrain.experiments.spec.file_model import FileModel, fields_of
-from splitbrain.experiments.spec.models import ClaimFile, HuntFile, cluster_model, file_model
+from splitbrain.experiments.spec.models import ClaimFile, HuntFile, ServiceFile, cluster_model, file_model
 from splitbrain.experiments.spec.schedule import chaos_model, step_model
 from splitbrain.experiments.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.workloads import WORKLOADS
 
-PLACES = 6  # of a key, in its explanation
+PLACES = 6  # the most places listed in a key's explanation
 
 KEYS_OF: Mapping[str, Callable[[], type[FileModel]]] = {
     "the file": file_model,
@@ -25,18 +28,18 @@ KEYS_OF: Mapping[str, Callable[[], type[FileModel]]] = {
     "size": lambda: SizeFile,
     "a sum of size": lambda: SumFile,
 }
-"""Where keys stand in a file -> the model that has them."""
+"""Place in a file -> the model that defines its keys."""
 
 BESIDE_THE_MODEL = {
     "variants": "named versions of the experiment; each changes some settings",
     "matrix": "paths with lists of values; every combination is run",
     "extends": "another file, over which this one is laid",
 }
-"""Keys that are gone once a file has been unfolded."""
+"""Keys that no model has, because they are resolved when a file is unfolded."""
 
 
 def key_names() -> set[str]:
-    """All keys, without what they are for."""
+    """The names of all keys."""
     models = (field.name for model in KEYS_OF.values() for field in fields_of(model()).values())
     settings = (file_key(name) for kind in _settings().values() for name in kind.__struct_fields__)
     return {*BESIDE_THE_MODEL, *models, *settings} - set(FAULTS)
@@ -49,7 +52,7 @@ def _settings() -> dict[str, type[Settings]]:
 
 
 def file_keys() -> dict[str, list[str]]:
-    """Key -> what it is for, once for each meaning, with the places where it may stand."""
+    """Key -> its purposes, one per meaning, each with the places where the key is allowed."""
     found: dict[str, dict[str, list[str]]] = {name: {why: ["the file"]} for name, why in BESIDE_THE_MODEL.items()}
     for place, model in KEYS_OF.items():
         for field in fields_of(model()).values():
@@ -65,7 +68,32 @@ def file_keys() -> dict[str, list[str]]:
     return {name: lines for name, lines in purposes.items() if lines}
 
 
+def nested_settings() -> dict[str, type[Settings] | type[FileModel]]:
+    """Key -> the class of its own settings, for the keys that have some: `retry`, `cpu`, `hunt`, ..."""
+    found: dict[str, type[Settings] | type[FileModel]] = {
+        "cluster": cluster_model(),  # the annotations of these three do not name their models
+        "chaos": chaos_model(step_model()),
+        "services": ServiceFile,
+    }
+    annotated = [(field.name, field.annotation) for model in KEYS_OF.values() for field in fields_of(model()).values()]
+    annotated += [
+        (file_key(field.name), field.type) for kind in _settings().values() for field in msgspec.structs.fields(kind)
+    ]
+    for name, annotation in annotated:
+        for kind in _classes_in(annotation):
+            found.setdefault(name, kind)
+    return found
+
+
+def _classes_in(annotation: Any) -> Iterator[type[Settings] | type[FileModel]]:
+    """The classes of settings in an annotation, also inside lists, mappings and unions."""
+    if isinstance(annotation, type) and issubclass(annotation, Settings | FileModel):
+        yield annotation
+    for inner in get_args(annotation):
+        yield from _classes_in(inner)
+
+
 def _some(places: Sequence[str]) -> str:
-    """Where a key may stand; of many places the first few."""
+    """The places where a key is allowed; only the first few if there are many."""
     more = f" and {len(places) - PLACES} more" if len(places) > PLACES else ""
     return f"{', '.join(places[:PLACES])}{more}"

@@ -1,7 +1,7 @@
-"""What splitbrain knows by name: the tables behind `list WHAT` and `explain TERM`, read from docstrings.
+"""The built-in names: the tables behind `list WHAT` and `explain TERM`, read from docstrings.
 
-Each list imports its table when it is asked for, and only what is wanted of it: a word of one fault needs no checker
-and no protocol.
+Each list imports its table on demand, and only the requested rows, so explaining a fault imports no checker and no
+protocol.
 """
 
 import inspect
@@ -21,21 +21,26 @@ from splitbrain.experiments.spec.document import read_tree
 from splitbrain.experiments.spec.written import default_text, purposes, wanted
 
 Names: TypeAlias = Collection[str] | None
-"""Those that are wanted of a list; None: all of them."""
+"""The requested names of a list; None means all."""
 
 
 class Term(NamedTuple):
-    """Something that has a name."""
+    """A named thing with its explanation."""
 
     kind: str  # singular: fault, checker, ...
     name: str
     line: str  # in one sentence
     paragraph: str
     settings: type[Settings] | None = None
+    keys: "tuple[SettingRow, ...]" = ()  # in place of `settings`, for a part of the file such as `cluster`
+
+    def rows(self) -> "list[SettingRow]":
+        """One row for each of its settings."""
+        return list(self.keys if self.settings is None else settings_rows(self.settings))
 
 
 def systems(only: Names = None) -> Iterator[Term]:
-    """What can run on the servers."""
+    """The systems that servers can run."""
     from splitbrain.actors.systems import SYSTEMS
 
     for name in _among(SYSTEMS, only):
@@ -45,7 +50,7 @@ def systems(only: Names = None) -> Iterator[Term]:
 
 
 def faults(only: Names = None) -> Iterator[Term]:
-    """What a schedule can break."""
+    """The faults that a schedule can inject."""
     from splitbrain.chaos.faults import FAULTS
 
     for name in _among(FAULTS, only):
@@ -53,7 +58,7 @@ def faults(only: Names = None) -> Iterator[Term]:
 
 
 def workloads(only: Names = None) -> Iterator[Term]:
-    """What clients can do."""
+    """The workloads that clients can run."""
     from splitbrain.experiments.workloads import WORKLOADS
 
     there = _among(WORKLOADS, only)
@@ -65,7 +70,7 @@ def workloads(only: Names = None) -> Iterator[Term]:
 
 
 def checkers(only: Names = None) -> Iterator[Term]:
-    """What can judge a run."""
+    """The checkers that can judge a run."""
     from splitbrain.experiments.checkers import CHECKERS
 
     for name in _among(CHECKERS, only):
@@ -73,7 +78,7 @@ def checkers(only: Names = None) -> Iterator[Term]:
 
 
 def models(only: Names = None) -> Iterator[Term]:
-    """What the operations on one object may answer, for `linearizable` and for `splitbrain check FILE --model`."""
+    """The sequential models of one object, for `linearizable` and for `splitbrain check FILE --model`."""
     from splitbrain.experiments.checkers.linearizable.models import MODELS
 
     for name in _among(MODELS, only):
@@ -83,7 +88,7 @@ def models(only: Names = None) -> Iterator[Term]:
 
 
 def metrics(only: Names = None) -> Iterator[Term]:
-    """What is measured of a run."""
+    """The metrics of a run."""
     from splitbrain.experiments.metrics import METRICS
 
     for name in _among(METRICS, only):
@@ -98,7 +103,7 @@ def metrics(only: Names = None) -> Iterator[Term]:
 
 
 def profiles(only: Names = None) -> Iterator[Term]:
-    """The latency profiles that come along."""
+    """The built-in latency profiles."""
     for name in _among(profile_names(), only):
         profile = load_profile(name)
         regions = ", ".join(profile.regions)
@@ -148,7 +153,7 @@ def targets(only: Names = None) -> Iterator[Term]:
 
 
 def conditions(only: Names = None) -> Iterator[Term]:
-    """What `when`, `until`, `steady_state` and `stop_when` wait for."""
+    """The conditions that `when`, `until`, `steady_state` and `stop_when` can use."""
     from splitbrain.chaos.conditions import CONDITIONS
 
     for name in _among(CONDITIONS, only):
@@ -166,7 +171,7 @@ def mixes(only: Names = None) -> Iterator[Term]:
 
 
 def anomalies(only: Names = None) -> Iterator[Term]:
-    """What checkers find."""
+    """The anomalies that checkers find."""
     from splitbrain.experiments.reference.anomalies import ANOMALIES
 
     for name in _among(ANOMALIES, only):
@@ -176,22 +181,30 @@ def anomalies(only: Names = None) -> Iterator[Term]:
 
 
 def terms(only: Names = None) -> Iterator[Term]:
-    """The field's words, and the heads of tables."""
+    """Technical terms, and the column heads of tables."""
     for name in _among(TERMS, only):
         yield Term("term", name, TERMS[name], TERMS[name])
 
 
 def keys(only: Names = None) -> Iterator[Term]:
-    """What may stand in an experiment file."""
-    from splitbrain.experiments.reference.file_keys import file_keys, key_names
+    """The keys of an experiment file, each with its own settings if it has any."""
+    from splitbrain.experiments.reference.file_keys import file_keys, key_names, nested_settings
+    from splitbrain.experiments.reference.key_tables import model_rows
 
     meanings = file_keys() if _among(key_names(), only) else {}
+    nested = nested_settings() if meanings else {}
     for name in _among(meanings, only):
-        yield Term("key", name, meanings[name][0], "\n\n".join(meanings[name]))
+        term, kind = Term("key", name, meanings[name][0], "\n\n".join(meanings[name])), nested.get(name)
+        if kind is None:
+            yield term
+        elif issubclass(kind, Settings):
+            yield term._replace(settings=kind)
+        else:
+            yield term._replace(keys=tuple(model_rows(kind)))
 
 
 def _among(names: Iterable[str], only: Names) -> list[str]:
-    """Those names of a list that are wanted."""
+    """Filter names by `only`."""
     return [name for name in names if only is None or name in only]
 
 
@@ -215,7 +228,7 @@ LISTS: Mapping[str, Callable[..., Iterator[Term]]] = {
 
 
 LATE = ("keys", "mutants")
-"""Lists that import all systems for a word, and are read last. No mutant is called like anything else."""
+"""Lists that import all systems for one lookup, and so are searched last. Mutant names are unique across lists."""
 
 KEYS_TOO = {
     *("accounts", "because", "clients", "commit", "group", "keeper", "lag", "lease", "log", "longest", "measured"),
@@ -235,7 +248,7 @@ def find(name: str) -> list[Term]:
 
 
 def named(text: str) -> str:
-    """A name as it is kept, from a text or a column's head: `read repair` is `read-repair`, `p99 ms` is `p99`."""
+    """The stored form of a term or column head: `read repair` is `read-repair`, `p99 ms` is `p99`."""
     return text.strip().removesuffix(" ms").replace(" ", "-")
 
 
@@ -245,7 +258,8 @@ def names() -> list[str]:
 
 
 def shown_by(name: str) -> Iterator[str]:
-    """The catalogue's files that use a name: as a key, a checker, a mutant or a metric; of an anomaly its checkers."""
+    """The catalogue files that use a name as a key, checker, mutant or metric; for an anomaly, also its first
+    checker."""
     from splitbrain.experiments.reference.anomalies import ANOMALIES
 
     wanted = {name, *ANOMALIES[name].checkers[:1]} if name in ANOMALIES else {name}
@@ -253,7 +267,7 @@ def shown_by(name: str) -> Iterator[str]:
 
 
 def _uses(path: Path, wanted: set[str]) -> bool:
-    """Whether one of these words is a key of a file or stands in its texts, and not only in a comment."""
+    """Whether one of these words is a key of the file or occurs in its values; comments don't count."""
     text = path.read_text(encoding="utf-8")
     return any(word in text for word in wanted) and not wanted.isdisjoint(_words(read_tree(path).plain()))
 
@@ -262,7 +276,7 @@ class SettingRow(NamedTuple):
     """One setting as documents show it."""
 
     key: str
-    what: str  # may stand there
+    what: str  # the allowed values
     default: str
     purpose: str
 
@@ -275,7 +289,7 @@ def settings_rows(kind: type[Settings]) -> Iterator[SettingRow]:
 
 
 def brief(row: SettingRow) -> SettingRow:
-    """The row for people: where a system has all settings of another one, that one's own table lists them."""
+    """Shorten a row that holds all settings of another system, since that system's own table lists them."""
     from splitbrain.actors.systems import SYSTEMS
 
     is_system = row.key in SYSTEMS and row.what.startswith("{")

@@ -1,4 +1,4 @@
-"""The README's pictures. `python -m splitbrain.experiments.reference.picture` takes them anew, by Chromium."""
+"""The README's pictures. `python -m splitbrain.experiments.reference.picture` retakes them with Chromium."""
 
 import shutil
 import subprocess
@@ -31,7 +31,7 @@ def main() -> None:
 
 
 def report(browser: "Browser", folder: Path) -> None:
-    """What the report of the README's first experiment draws over time."""
+    """Take a picture of the time panels in the report of the README's first experiment."""
     first = BLOCK.search((DOCS.parent / "README.md").read_text())
     assert first is not None
     (folder / "first.yaml").write_text(first[2])
@@ -42,7 +42,7 @@ def report(browser: "Browser", folder: Path) -> None:
 
 
 def chapter(browser: "Browser", folder: Path) -> None:
-    """What a chapter of the course says and shows, down to the two leaders that it is about."""
+    """Take a picture of a chapter of the course, from its claim to the panel with two leaders."""
     splitbrain(folder, "claims", "--only", "C03", "--report", str(folder / "course"))
     page = opened(browser, folder / "course" / "c03.html", height=2600)
     first, last = page.locator("#says").bounding_box(), page.locator("#panels").bounding_box()

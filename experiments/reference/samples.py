@@ -1,8 +1,8 @@
-"""Samples in documents: each page shows what its commands print today.
+"""Samples in documents: keep the output shown on each page up to date.
 
-A block of YAML or Python whose first line is a comment with a file's name is that file. In a `console` block each line
-that begins with `$ ` is a command; it runs in a folder with the files that stand above it, and what it prints follows.
-`make docs` writes the answers anew. What changes from run to run, such as ids and the wall time, stays as it was.
+A YAML or Python block whose first line is a comment with a file name defines that file. In a `console` block each line
+that begins with `$ ` is a command, followed by its output. It runs in a folder with the files defined above it. `make
+docs` rewrites the output, unless only values that vary from run to run differ, such as ids and the wall time.
 """
 
 import os
@@ -22,7 +22,7 @@ CHANGING = re.compile(r"\b\d{8}-\d{6}\b|\bg?[0-9a-f]{8}\b|\b\d+\.\d+ s(?= \()|, 
 
 
 def with_answers(page: str) -> str:
-    """A page with what its commands print today."""
+    """The page with the current output of its commands."""
     with tempfile.TemporaryDirectory() as folder:
 
         def answered(block: re.Match[str]) -> str:
@@ -35,7 +35,7 @@ def with_answers(page: str) -> str:
 
 
 def _answers(text: str, folder: Path) -> str:
-    """A console's text, each command with its answer."""
+    """A console block with the current output after each command."""
     found = []
     for entry in filter(None, re.split(r"^(?=\$ )", text, flags=re.MULTILINE)):
         command, _, before = entry.partition("\n")

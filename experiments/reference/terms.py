@@ -1,13 +1,13 @@
-"""The field's words and the heads of tables, in two plain sentences each, for `splitbrain explain NAME`."""
+"""Technical terms and column heads, in at most two plain sentences each, for `splitbrain explain NAME`."""
 
 TERMS: dict[str, str] = {
     # what systems do
     "quorum": (
         "The number of servers that must agree before something counts. Any two quorums share a server, so that "
-        "no decision is forgotten; any three of five servers, say."
+        "no decision is forgotten; for example any three of five servers."
     ),
     "leader": (
-        "The server that decides for all at present. In Raft every write goes through it; when it falls silent, "
+        "The server that currently decides for all. In Raft every write goes through it; when it falls silent, "
         "the others elect a new one."
     ),
     "election": (
@@ -20,15 +20,15 @@ TERMS: dict[str, str] = {
     ),
     "log": "The list of commands that a server has taken, in order. Servers with the same log hold the same data.",
     "commit": (
-        "A command is committed once a majority has it on disk. From then on it is never lost, and clients may be "
-        "told that it is done."
+        "A command is committed once a majority has it on disk. From then on it is never lost, and the client may get "
+        "its acknowledgement."
     ),
     "lease": (
-        "For a short time a leader may count on nobody else leading, and answer reads alone. That is right only "
+        "For a short time a leader may assume that no other one leads, and answer reads alone. That is right only "
         "while clocks run at about the same speed."
     ),
     "snapshot": (
-        "The data as it stands at one place of the log, which replaces all commands before it. A server that is "
+        "The data as of one position in the log, which replaces all commands before it. A server that is "
         "far behind is sent a snapshot."
     ),
     "learner": "A server that receives the log but has no vote. New members begin as one, until they have caught up.",
@@ -37,10 +37,10 @@ TERMS: dict[str, str] = {
         "One of the servers that hold a copy of the same data. A store of the Dynamo kind keeps N of them for each key."
     ),
     "preference-list": (
-        "The servers that should hold a key, nearest on the ring first. If some are down, others stand in."
+        "The servers that should hold a key, nearest on the ring first. If some are down, others replace them."
     ),
     "hinted-handoff": (
-        "A server takes a write in the name of one that is down, and hands it over when that one is back."
+        "A server takes a write on behalf of one that is down, and hands it over when that one is back."
     ),
     "read-repair": "A read that finds old copies sends them the newest value. It keeps keys fresh that are read often.",
     "anti-entropy": (
@@ -52,17 +52,17 @@ TERMS: dict[str, str] = {
         "Values of one key that were written at the same time, neither knowing of the other. The store keeps "
         "both, and the next writer merges them."
     ),
-    "gossip": "Each server tells a few others what it knows, again and again. Within a few rounds everybody has heard.",
+    "gossip": "Each server repeatedly sends what it knows to a few others. News reaches all within a few rounds.",
     # what clients and judges see
     "operation": (
         "What a client asks for, from its call to its answer: a read, a write, ... It ends as ok, failed or unknown."
     ),
     "history": "All operations of a run, with the times of their calls and answers. Checkers judge it.",
     "verdict": (
-        "What a checker says of a run: valid, invalid, or unknown if this run can't tell. An unknown verdict says "
+        "A checker's result: valid, invalid, or unknown if the run can't decide it. An unknown verdict says "
         "what would help."
     ),
-    "process": "One client that asks one thing at a time. After an unknown outcome a new process takes its place.",
+    "process": "One client with one operation at a time. After an unknown outcome a new process takes its place.",
     "closed-loop": (
         "Clients without a rate: each waits for its answer before it asks again. In an outage they ask less, "
         "which hides it."
@@ -72,7 +72,7 @@ TERMS: dict[str, str] = {
         "The number from which everything random in a run is drawn. On the simulator the same file and seed give "
         "the same run, bit for bit."
     ),
-    "digest": "One number over all that happened in a simulated run. Two runs with the same digest were the same.",
+    "digest": "A hash of everything that happened in a simulated run. Two runs with the same digest were the same.",
     "fabric": "Where a run takes place: `sim`, the simulator with virtual time, or `ray`, real processes and sockets.",
     "run": "One execution of an experiment, with one seed. Its folder holds the plan, the record and the verdicts.",
     "group": "All runs that one command started together. `@last-group` names the latest.",
@@ -81,8 +81,8 @@ TERMS: dict[str, str] = {
     # heads of tables
     "avail": "Availability: the share of operations that were answered as they should be.",
     "unknown": (
-        "Of operations: no answer came in time, so nobody knows whether they were done. Of verdicts: this run "
-        "can't tell."
+        "Of operations: no answer came in time, so it is unknown whether they were done. Of verdicts: this run "
+        "can't decide it."
     ),
     "unsent": (
         "Operations that were never sent: all clients were busy until the time-out had passed. More clients or a "
@@ -112,7 +112,7 @@ TERMS: dict[str, str] = {
     "what-broke": "Checks that are not valid and expectations that do not hold, each with one run and its reason.",
     "not-valid": "The checks that are invalid or unknown in this run.",
     "judged": "A checker or an expectation of the file.",
-    "because": "What the outcome stands on: the operations that contradict each other, or how many were checked.",
+    "because": "The reason for the outcome: the operations that contradict each other, or how many were checked.",
     "experiment": "A file that says what runs, what breaks and what must hold; also the name in that file.",
     "on": "The fabric that the run took place on: sim or ray.",
     "when": "The local time at which the run began.",
@@ -126,14 +126,14 @@ TERMS: dict[str, str] = {
     "check-or-expectation": "A checker or an expectation that judged runs of both sides.",
     "other-voters": "The regions of the voters beside the leader.",
     "simulated": "What the writes of each client took when this placement ran on the simulator: the median.",
-    "model": "What a history may keep: a level of isolation of its transactions, or that each key is linearizable.",
+    "model": "A guarantee that a history may satisfy: an isolation level, or that each key is linearizable.",
     "outcome": "How the run ended: ok, not ok, unknown, failed or interrupted.",
     "checks": "The checkers that judged the run, each with a sign for its verdict.",
     "nodes-down": "The servers that the fault took down.",
     "what-it-did": "The servers that the fault hit, and what it did to them.",
     # services
     "service": "One of several systems of a file that call one another, by its name under `services`.",
-    "who-asks-whom": "The service that called, or the clients, and the service that was called.",
+    "caller-and-service": "The service that called, or the clients, and the service that was called.",
     "requests": "Operations that the service was asked for. Each ends as ok, failed or unknown.",
     "queue-p99": "99 of 100 requests waited less time than this for a free worker.",
     "in-flight": "The largest number of requests that were open at one time.",
@@ -158,28 +158,28 @@ TERMS: dict[str, str] = {
     ),
     # the live view
     "node": "One server of the cluster.",
-    "state": "Whether the server runs, or what keeps it from that.",
+    "state": "Whether the server runs, is paused or is down.",
     "role": "What the server is in its protocol at present, such as leader or follower.",
     "under": "The faults that hit the server now.",
     "from-\\-to": "The links from the server of the line to the servers of the columns, and the faults on them.",
     # sums and searches
-    "comes-to": "What a sum comes to, with the figures that are given. `splitbrain size` works it out.",
-    "which-is": "How that is worked out: the sum as the file has it.",
-    "expected": "What the same sum comes to for the scaled-down run, which must have measured about as much.",
-    "slow-operations-wait": "What the slowest operations spend more time with than the same ones did before.",
+    "comes-to": "The result of a sum for the given figures, as `splitbrain size` computes it.",
+    "which-is": "The sum's formula, as written in the file.",
+    "expected": "The sum's result for the scaled-down run. The measurement must be close to it.",
+    "slow-operations-wait": "Where the slowest operations spend more time than the same kind did before.",
     "ms": "Milliseconds: a thousandth of a second.",
-    "case": "The file as it stands, or one change of it.",
+    "case": "The unchanged file, or one change to it.",
     "point-of-no-return": (
-        "The smallest trigger from which the service does not come back. A smaller one is over when it is over."
+        "The smallest trigger from which the service does not recover. After a smaller one it recovers by itself."
     ),
     "chapter": "A page of the course that `splitbrain claims --report` writes: a claim of the texts, and its runs.",
     # other tables
     "cost": "What a message or a sync costs on this machine.",
     "ns": "Nanoseconds: a thousand millionth of a second.",
-    "default": "What holds if the file does not set it.",
-    "what": "What it is, or what may stand there.",
+    "default": "The value if the file does not set it.",
+    "what": "What it is, or which values are allowed.",
     "what-it-is": "What the name stands for, in a sentence.",
-    "why": "Why nobody needs it any more.",
+    "why": "Why it is no longer needed.",
     "size": "How much room it takes on the disk.",
 }
 """Names are written with dashes; `explain` takes blanks for them too, and heads of columns with their unit."""

@@ -7,7 +7,7 @@ from splitbrain.experiments.store.origin import commit
 
 
 def version_text() -> str:
-    """The release, the commit, and whether the simulator's compiled parts are at work."""
+    """The release, the commit, and whether the simulator's compiled parts are in use."""
     return (
         f"splitbrain, version {metadata.version('splitbrain')}\n"
         f"commit {commit() or 'not known'}\n"

@@ -125,5 +125,11 @@ class TestFiles:
         assert [row["key"] for row in document["terms"][0]["settings"]][:3] == ["isolate", "halves", "between"]
         assert any("split-brain" in path for path in document["shown_by"])
 
+    def test_explain_lists_the_settings_of_a_key(self) -> None:
+        out = splitbrain("explain", "retry").out
+        assert all(word in out for word in ("attempts", "after", "500ms", "backoff", "jitter", "budget"))
+        (term,) = splitbrain("explain", "hunt", "--json").document["terms"]
+        assert {row["key"]: row["default"] for row in term["settings"]}["calm"] == "0s"
+
     def test_an_unknown_term_is_told_which_comes_near(self) -> None:
         assert "did you mean partition" in refused(splitbrain("explain", "partiton"))

@@ -141,3 +141,29 @@ def test_a_word_is_explained_in_plain_sentences(name: str) -> None:
         assert 20 < len(term.line) < 250
         assert name not in ("settle", "retry") or "{" not in term.line
     assert glossary.find(name)
+
+
+@pytest.mark.parametrize(
+    ("name", "setting"),
+    [
+        ("retry", "attempts"),
+        ("phases", "for"),
+        ("raft", "election_timeout"),
+        ("group", "session"),
+        ("cluster", "fsync"),
+        ("cpu", "cores"),
+        ("services", "nodes"),
+        ("chaos", "stop_when"),
+        ("steps", "sequence"),
+        ("random", "between"),
+        ("steady_state", "timeout"),
+        ("hunt", "calm"),
+        ("claim", "figure"),
+        ("size", "given"),
+        ("sums", "measured"),
+    ],
+)
+def test_a_key_with_settings_of_its_own_lists_them(name: str, setting: str) -> None:
+    (term,) = (term for term in glossary.find(name) if term.kind == "key")
+    assert setting in [row.key for row in term.rows()]
+    assert all(row.what and row.default for row in term.rows())
