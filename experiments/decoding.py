@@ -1,16 +1,16 @@
-"""Bytes of a file that people saved, as text."""
+"""Decoding of text files that users wrote."""
 
 import json
 from typing import Literal
 
 
 def decoded(data: bytes, errors: Literal["strict", "replace"] = "strict") -> str:
-    """Text in UTF-8, UTF-16 or UTF-32, with a byte-order mark or without; the mark is no part of it.
+    """Decode UTF-8, UTF-16 or UTF-32, and remove the byte-order mark if there is one.
 
-    A code page of some countries is never guessed: that would read other letters, and say nothing.
+    Legacy code pages are never guessed, because a wrong guess would silently give other letters.
 
     Args:
-        errors: replace: what can't be decoded becomes U+FFFD, where the text is only shown.
+        errors: replace: undecodable bytes become U+FFFD; for text that is only displayed.
 
     Raises: UnicodeDecodeError.
     """
@@ -18,6 +18,6 @@ def decoded(data: bytes, errors: Literal["strict", "replace"] = "strict") -> str
 
 
 def undecodable(data: bytes, error: UnicodeDecodeError) -> tuple[int, str]:
-    """The line in which a text breaks off that can't be decoded, and what to say of it."""
+    """The line number of the first undecodable byte, and an error message for it."""
     byte = f"byte {error.object[error.start]:#04x} at offset {error.start}"
-    return data[: error.start].count(b"\n") + 1, f"this is no text in UTF-8: {byte}; save the file as UTF-8"
+    return data[: error.start].count(b"\n") + 1, f"this is not text in UTF-8: {byte}; save the file as UTF-8"

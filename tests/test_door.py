@@ -123,7 +123,7 @@ def test_what_may_be_set_beside_the_experiment(tmp_path: Path) -> None:
     [
         (SMALL | {"duration": 5}, InvalidFile, "needs a unit: 5s"),
         (SMALL | {"clutser": {}}, InvalidFile, "did you mean cluster"),
-        (SMALL | {"seed": {1, 2}}, InvalidFile, "a set can't stand in an experiment"),
+        (SMALL | {"seed": {1, 2}}, InvalidFile, "a set is not allowed in an experiment"),
         ({}, InvalidFile, "missing"),
         ("none.yaml", InvalidFile, "No such file"),
         ("@last", StoreError, "there is no run"),

@@ -1,10 +1,14 @@
-"""The experiment file, from its text to a valid `Spec`; `splitbrain.experiments.plan.unfold` makes plans of it.
+"""Reads and validates an experiment file, from its text to a `Spec`. Start with load.py, then models.py.
 
-document   text -> tree that knows its lines          overrides  --set, variants: one tree laid over another
-fields     unit markers -> what may be written        models     the file's keys, with defaults
-messages   errors in our words                        checks     what only shows when parts are seen together
+document   parses YAML into a tree with line numbers
+overrides  applies --set and variants to the tree
+models     the file's keys, with their defaults
+fields     turns unit markers into readers of values
+checks     finds errors that involve several parts of the file
+messages   the wording of errors
 
-`load_spec` is imported when it is first asked for: not every command that can report a mistake reads a file.
+`splitbrain.experiments.plan.unfold` turns a `Spec` into plans. `load_spec` is imported on first use, because some
+commands report errors without reading a file.
 """
 
 from typing import TYPE_CHECKING, Any
@@ -18,7 +22,7 @@ __all__ = ["InvalidFile", "Point", "Problem", "Spec", "load_spec"]
 
 
 def __getattr__(name: str) -> Any:
-    """A name of `load`."""
+    """Import a name from `load` on first use."""
     if name not in __all__:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     from splitbrain.experiments.spec import load

@@ -1,4 +1,4 @@
-"""Files that an experiment file names lie beside it, wherever the command is started; else where it is started."""
+"""Resolves the files that an experiment file names: first in its own folder, else in the current folder."""
 
 import unicodedata
 from pathlib import Path
@@ -10,11 +10,11 @@ from splitbrain.experiments.spec.latency import FILE, names_a_file
 NAMING = ("capacity", "fault", "latency", "model", "mutant", "prices", "system", "use")
 """Keys whose values name a file, or a class in one: path/to/file.py:ClassName."""
 WHOLE = ("capacity", "latency", "model", "prices")
-"""Those that name a whole file; a word such as raft under another one is no file, whatever lies in the folder."""
+"""Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
 
 
 def beside(tree: Tree, folder: Path, key: str = "") -> Tree:
-    """The tree of a file in this folder, with the whole paths of the files that it names, as far as they are there."""
+    """The tree with absolute paths for the named files that exist in this folder."""
     if isinstance(tree.value, dict):
         inside = {name: beside(inner, folder, _naming(key, name)) for name, inner in tree.value.items()}
         return Tree(tree.mark, inside, tree.keys)
@@ -28,14 +28,14 @@ def beside(tree: Tree, folder: Path, key: str = "") -> Tree:
 
 
 def _naming(key: str, name: str) -> str:
-    """The last part of a dotted path; the file of a latency table stands one level below."""
+    """The last part of a dotted path; `latency.file` counts as `latency`."""
     return key if (key, name) == ("latency", FILE) else name.rpartition(".")[2]
 
 
 def file_in(folder: Path, name: str) -> Path | None:
     """The path of a file, or None if it isn't there.
 
-    Names are read with composed letters, and some systems write ö as two signs into a folder.
+    Names are read in Unicode NFC, but some file systems store them decomposed (NFD), so both are tried.
     """
     forms: tuple[Literal["NFC", "NFD"], ...] = ("NFC", "NFD")
     for form in forms:
@@ -43,6 +43,6 @@ def file_in(folder: Path, name: str) -> Path | None:
             path = folder / unicodedata.normalize(form, name)
             if path.resolve().is_file():
                 return path
-        except (OSError, ValueError, RuntimeError):  # a name too long, of signs that no name has, or links in a circle
+        except (OSError, ValueError, RuntimeError):  # name too long, invalid characters, or a symlink loop
             return None
     return None

@@ -1,4 +1,4 @@
-"""The experiments that come along, by name."""
+"""The built-in experiments, by name."""
 
 import os
 from pathlib import Path
@@ -15,7 +15,7 @@ def experiment_file(named: Path) -> Path:
 
 
 def names_of_experiments() -> list[str]:
-    """The experiments that there are."""
+    """The names of the built-in experiments."""
     return [path.stem for path in sorted(CATALOG.glob("*.yaml"))]
 
 

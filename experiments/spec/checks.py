@@ -1,4 +1,4 @@
-"""What only shows when parts of a file are seen together: regions of a profile, targets, functions, metrics.
+"""Checks that involve several parts of a file: regions of a profile, targets, functions, metrics.
 
 Each check yields (path in the file, message).
 """
@@ -40,7 +40,7 @@ from splitbrain.experiments.spec.workload_checks import check_asked, check_workl
 
 
 def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
-    """All that is wrong with a file whose every value can be read."""
+    """All errors in a file whose individual values are valid."""
     yield from check_placement(file)
     wrong_systems = tuple(_systems(file))
     yield from wrong_systems
@@ -55,7 +55,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
         yield from _problems(workload.path, workload.settings)
     if not wrong_systems:
         yield from check_names(file)
-        yield from _untold(file)
+        yield from _missing_metrics(file)
         yield from _unrecorded(file)
         yield from check_asked(file)
     yield from check_schedule(file, topology_of(file))
@@ -83,7 +83,7 @@ def _systems(file: ExperimentFile) -> Iterator[Finding]:
     elif file.services is not None:
         for name, service in file.services.items():
             yield from _system(service, ("services", name))
-            if service.groups is not None:  # beside raft it was taken apart
+            if service.groups is not None:  # for raft, `groups` was already expanded
                 yield ("services", name, "groups"), "only raft can be many groups: groups: 8, raft: {}"
     elif file.system is not None:
         yield from _system(file.system, ("system",))
@@ -101,7 +101,7 @@ def _system(choice: Any, here: Path) -> Iterator[Finding]:
     if choice.with_ is not None and choice.use is None:
         yield (*here, "with"), f"with goes with use; write the settings of {names[0]} under its name"
     if choice.mutant is not None and choice.use is None:
-        yield (*here, "mutant"), f"this mutant goes with use; that of {names[0]} stands among its settings"
+        yield (*here, "mutant"), f"this mutant goes with use; that of {names[0]} belongs in its settings"
     try:
         system = system_in(choice, here)
     except NoSuchClass as error:
@@ -116,7 +116,7 @@ def _system(choice: Any, here: Path) -> Iterator[Finding]:
 
 
 def _mutant(system: str, mutant: str) -> Iterator[str]:
-    """What is wrong with the name of a mutant, or with the place of one of the user's own."""
+    """Errors in the name of a mutant, or in the path of a user's own."""
     from splitbrain.chaos.zoo import MUTANTS, mutant_class  # here: few files name one
 
     try:
@@ -129,7 +129,7 @@ def _mutant(system: str, mutant: str) -> Iterator[str]:
 
 
 def _problems(path: Path, settings: Settings) -> Iterator[Finding]:
-    """What is wrong with settings, and with those inside them."""
+    """Errors in settings, nested ones included."""
     for here, part in settings_within(path, settings):
         for field, message in part.problems():
             yield ((*here, *map(file_key, field.split("."))) if field else here), message
@@ -137,7 +137,7 @@ def _problems(path: Path, settings: Settings) -> Iterator[Finding]:
 
 def _times(file: ExperimentFile) -> Iterator[Finding]:
     if file.duration <= 0:
-        yield ("duration",), "a run must last longer than nothing"
+        yield ("duration",), "a run must last longer than 0s"
     elif file.warm_up >= file.duration:
         yield ("warm_up",), "the warm-up must end before the run does"
     if file.seed[0] + file.repeat > 1 << 63:
@@ -178,7 +178,7 @@ def _checker(path: Path, line: CheckFile) -> Iterator[Finding]:
 
 
 def _answers(file: ExperimentFile) -> Iterator[Finding]:
-    """What a hunt's faults are to answer to."""
+    """Check the conditions under `hunt.answers`."""
     for number, text in enumerate(file.hunt.answers):
         try:
             conditions.parse(text)
@@ -187,7 +187,7 @@ def _answers(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def _sometimes(file: ExperimentFile) -> Iterator[Finding]:
-    """What a hunt must have seen: metrics and numbers."""
+    """Check the expectations under `hunt.sometimes`, and `hunt.calm`."""
     for number, text in enumerate(file.hunt.sometimes):
         yield from _expectation(("hunt", "sometimes", number), text, file, ())
     if file.hunt.calm and file.hunt.calm >= file.duration:
@@ -195,7 +195,7 @@ def _sometimes(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def _unrecorded(file: ExperimentFile) -> Iterator[Finding]:
-    """Checkers that read events of these systems which a history alone doesn't hold."""
+    """Find checkers that need events which the file's `record` level leaves out."""
     kinds = [system.kind for system in systems_of(file).values()]
     left_out = {event for kind in kinds for event in set(kind.events).difference(recorded_events(kind, file.record))}
     for number, name in enumerate(checks_of(file)):
@@ -223,8 +223,8 @@ def _expectation(path: Path, text: str, file: ExperimentFile, variants: tuple[st
     yield from ((path, message) for message in percent_left_out(line))
 
 
-def _untold(file: ExperimentFile) -> Iterator[Finding]:
-    """Expectations on what the system does not have, such as the elections of a store without a leader."""
+def _missing_metrics(file: ExperimentFile) -> Iterator[Finding]:
+    """Find expectations on metrics that the system lacks, such as elections in a leaderless store."""
     systems = systems_of(file).values()
     names = " and ".join(short_name(system.name) for system in systems)
     events = tuple(event for system in systems for event in system.kind.events)
@@ -256,7 +256,7 @@ def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[s
     if variant is not None and variant not in variants:
         yield (*path, "metric"), f"there is no variant {variant!r}; {did_you_mean(variant, variants)}"
     if variant is None and len(variants) > 1:
-        yield (*path, "metric"), f"say of which variant: {variants[0]}.{claim.metric}"
+        yield (*path, "metric"), f"name the variant: {variants[0]}.{claim.metric}"
     if figure.dimension != reference.dimension:
         yield (*path, "figure"), f"{reference.name} is {reference.dimension}, and the figure is {figure.dimension}"
     if is_share(reference):
@@ -268,11 +268,14 @@ def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[s
 
 def _shown(path: Path, claim: ClaimFile, file: ExperimentFile) -> Iterator[Finding]:
     if claim.metric or claim.figure is not None:
-        yield path, "shown_by stands in place of metric and figure"
+        yield path, "shown_by replaces metric and figure; leave them out"
     if claim.shown_by not in file.expect:
         yield (*path, "shown_by"), "no line of expect says that; write it there too"
     if claim.verdict != "holds":
-        yield (*path, "verdict"), "what an expectation shows holds; say what the run shows in place of the text's words"
+        yield (
+            (*path, "verdict"),
+            "a claim with shown_by must have the verdict holds; reword the claim to say what the run shows",
+        )
 
 
 def _labels(path: Path, reference: expect.Reference, file: ExperimentFile) -> Iterator[Finding]:
@@ -282,7 +285,7 @@ def _labels(path: Path, reference: expect.Reference, file: ExperimentFile) -> It
         function for workload in workloads_of(file) for function in (*workload.kind.functions, *mix_of(workload))
     ]
     workloads = [workload.called for workload in workloads_of(file)]
-    if "service=" in reference.labels:  # which is asked by other services too
+    if "service=" in reference.labels:  # other services call it too
         workloads += [caller(name, workloads) for name in placed(file)]
     elif "workload=" in reference.labels and len(workloads) == 1:
         yield path, f"{reference.name}{reference.labels}: there is one workload; leave the label out"

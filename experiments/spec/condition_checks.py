@@ -26,10 +26,10 @@ def never_true(schedule: Schedule, systems: tuple[ChosenSystem, ...]) -> Iterato
         except conditions.MalformedCondition:  # reported by other checks
             continue
         if subject is not None:
-            yield from ((path, message) for message in _unheard(*subject, known, names))
+            yield from ((path, message) for message in _never_emitted(*subject, known, names))
 
 
-def _unheard(event: str, field: str, known: dict[str, type[Event]], system: str) -> Iterator[str]:
+def _never_emitted(event: str, field: str, known: dict[str, type[Event]], system: str) -> Iterator[str]:
     if event not in known:
         yield f"this waits for {event!r}, which {system} never reports; {did_you_mean(event, known)}"
     elif field and field not in known[event].__struct_fields__:

@@ -1,8 +1,8 @@
-"""YAML text to a tree whose every value and key knows its file and line.
+"""Parses YAML text into a tree in which every value and key has its file and line.
 
-The values are those of YAML 1.2's core schema: `on`, `yes`, `1:30` and `010` are texts here, and a field that wants a
-truth, a time or a number says so. Keys that stand twice, and nesting, aliases or sizes beyond the limits, are problems.
-Letters that can be written in two ways, such as ö, are read in the composed one, so that equal names are equal.
+Values follow YAML 1.2's core schema: `on`, `yes`, `1:30` and `010` are strings, and a field that needs a boolean, a
+time or a number reports an error. Duplicate keys are errors, as are nesting, aliases and sizes beyond the limits. Text
+is normalised to Unicode NFC, so that names with letters such as ö compare equal.
 """
 
 import re
@@ -33,7 +33,7 @@ _WORDS: dict[str, Scalar] = {
 
 
 class Mark(NamedTuple):
-    """Where something stands; line 0 is the file as a whole."""
+    """A position in a file; line 0 means the whole file."""
 
     file: str
     line: int
@@ -45,7 +45,7 @@ class Tree:
 
     mark: Mark
     value: "Scalar | list[Tree] | dict[str, Tree]"
-    keys: dict[str, Mark] = field(default_factory=dict)  # where the keys of a mapping stand
+    keys: dict[str, Mark] = field(default_factory=dict)  # the positions of a mapping's keys
 
     def plain(self) -> Any:
         """The value without its marks."""
@@ -56,7 +56,7 @@ class Tree:
         return self.value
 
     def mark_of(self, path: tuple[str | int, ...]) -> Mark:
-        """Where a path stands; where it leads nowhere, the nearest place on the way."""
+        """The position of a path, or of its longest prefix that exists."""
         tree, mark = self, self.mark
         for part in path:
             value = tree.value
@@ -70,7 +70,7 @@ class Tree:
         return mark
 
     def problem(self, path: Iterable[str | int], message: str) -> Problem:
-        """What is wrong at a path, with the line where it stands."""
+        """A `Problem` at a path, with its line."""
         way = tuple(path)
         mark = self.mark_of(way)
         return Problem(mark.file, mark.line, path_text(way), message)
@@ -82,27 +82,27 @@ def read_tree(path: Path) -> Tree:
 
 
 def parse(text: str, file: str) -> Tree:
-    """The tree of a text. Raises InvalidFile with every duplicate key, or with the place where it is no YAML."""
+    """Parse a text. Raises InvalidFile with every duplicate key, or with the position of a syntax error."""
     reader = _Reader(file)
     try:
-        # No-break spaces come along when an example is copied from a page; YAML takes them for letters.
+        # Examples copied from a web page contain no-break spaces, which YAML does not treat as white space.
         tree = reader.read(yaml.parse(text.replace("\u00a0", " "), Loader=_LOADER))
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 0
-        message = f"this is no YAML: {error.problem or error.context or 'it breaks off'}"
+        message = f"this is not valid YAML: {error.problem or error.context or 'it breaks off'}"
         if "cannot start any token" in message and "\t" in text.split("\n")[max(0, line - 1)]:
             message = "a tab can't indent YAML; use blanks"
         if "cannot start any token" in message and "```" in text:
-            message = "``` is no YAML; it frames examples on pages, so leave these lines out"
+            message = "``` is not YAML; it frames examples on pages, so leave these lines out"
         raise InvalidFile([Problem(file, line, reader.path(), message)]) from error
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, error.position) + 1
         raise InvalidFile(
-            [Problem(file, line, "", f"the sign {chr(error.character)!a} can't stand in YAML")]
+            [Problem(file, line, "", f"the character {chr(error.character)!a} is not allowed in YAML")]
         ) from error
     except (yaml.YAMLError, ValueError) as error:
         reason = " ".join(str(error).split())[:200]
-        raise InvalidFile([Problem(file, 0, "", f"this is no YAML: {reason}")]) from error
+        raise InvalidFile([Problem(file, 0, "", f"this is not valid YAML: {reason}")]) from error
     if tree is None:
         raise InvalidFile([Problem(file, 0, "", "the file is empty; `splitbrain new NAME` writes one to start from")])
     if not isinstance(tree.value, dict):
@@ -128,11 +128,11 @@ def tree_of(value: Any, file: str, depth: int = 0) -> Tree:
         return Tree(mark, composed(value))
     if value is None or isinstance(value, int | float | bool):
         return Tree(mark, value)
-    raise InvalidFile([Problem(file, 0, "", f"a {type(value).__name__} can't stand in an experiment")])
+    raise InvalidFile([Problem(file, 0, "", f"a {type(value).__name__} is not allowed in an experiment")])
 
 
 def scalar(text: str) -> Scalar:
-    """What a plain word means: a number, a truth, nothing, or the text itself."""
+    """The value of an unquoted scalar: a number, a boolean, None, or the text itself."""
     if text in _WORDS:
         return _WORDS[text]
     if _INTEGER.fullmatch(text):
@@ -143,12 +143,12 @@ def scalar(text: str) -> Scalar:
 
 
 def composed(text: str) -> str:
-    """The text with each letter and its accents as one sign, where there is one."""
+    """The text in Unicode NFC."""
     return unicodedata.normalize("NFC", text)
 
 
 def text_of(path: Path) -> str:
-    """The file's text. Raises InvalidFile if it can't be one."""
+    """The file's text. Raises InvalidFile if it is unreadable, too large or not text."""
     file = str(path)
     try:
         if path.is_dir():
@@ -171,7 +171,7 @@ def text_of(path: Path) -> str:
 
 
 class _Anchored(NamedTuple):
-    """What an alias stands for."""
+    """The value that an alias refers to."""
 
     tree: Tree
     values: int
@@ -180,11 +180,11 @@ class _Anchored(NamedTuple):
 
 @dataclass(slots=True)
 class _Open:
-    """A collection whose end is still to come."""
+    """A collection that is still being parsed."""
 
     tree: Tree
     anchor: str | None
-    before: int  # values ahead of it
+    before: int  # values counted before it
     key: str | None = None  # of a mapping: the key that waits for its value
     depth: int = 1  # of what it holds, aliases unfolded, itself included
     last: tuple[int, str] = (-1, "")  # of a mapping: where its last plain value ended, and that value
@@ -278,7 +278,7 @@ class _Reader:
             self._refuse(event, "merge keys (<<) are not read; `extends:` and `variants:` merge")
         if key in mapping.keys:
             first = mapping.keys[key].line
-            message = f"the key {key!r} stands here twice, first in line {first}; YAML would drop that one silently"
+            message = f"the key {key!r} appears twice, first in line {first}; YAML would drop that one silently"
             self.problems.append(Problem(self.file, mark.line, self.path(), message))
         mapping.keys[key] = mark
 
@@ -294,7 +294,7 @@ class _Reader:
         return found.tree
 
     def _deepen(self, inside: int, event: Any) -> None:
-        """Take notice that a value so deep stands in the innermost collection."""
+        """Record that the innermost collection holds a value of this depth, and enforce the limit."""
         if len(self.open) + inside > MAX_DEPTH:
             self._refuse(event, TOO_DEEP)
         if self.open:
@@ -322,7 +322,7 @@ class _Reader:
         self._take(ended.tree, event)
 
     def _take(self, tree: Tree, event: Any) -> None:
-        """Put a value where it belongs."""
+        """Add a value to the innermost open collection, or make it the root."""
         if not self.open:
             self.root = tree
             return

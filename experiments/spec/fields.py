@@ -42,7 +42,7 @@ def target(value: Any) -> tuple[str, ...]:
     """One word or a list of words that name nodes."""
     words = value if isinstance(value, list) else [value]
     if not words:
-        raise ValueError("the list names nobody")
+        raise ValueError("the list names no nodes")
     for word in words:
         if not isinstance(word, str) or not word.strip():
             raise ValueError(f"{word!r} names no nodes; write {Unit.TARGET.value.removeprefix('nodes: ')}")
@@ -57,9 +57,9 @@ def target_pair(value: Any) -> tuple[tuple[str, ...], tuple[str, ...]]:
 
 
 def mix(value: Any) -> dict[str, float]:
-    """Shares by function that are 100% together."""
+    """Shares by function that add up to 100%."""
     if not isinstance(value, dict) or not value:
-        raise ValueError(f"{value!r} is no mix; write it as {{read: 50%, write: 50%}}")
+        raise ValueError(f"{value!r} is not a mix; write it as {{read: 50%, write: 50%}}")
     shares = {}
     for name, text in value.items():
         try:
@@ -81,7 +81,7 @@ def halves(value: Any) -> str:
 def name(value: Any) -> str:
     """A word that names something."""
     if not isinstance(value, str):
-        raise ValueError(f"{value!r} is no name")
+        raise ValueError(f"{value!r} is not a name")
     return value
 
 
@@ -92,16 +92,16 @@ def seeds(value: Any) -> tuple[int, ...]:
         raise ValueError("the list is empty; leave it out, or name a seed")
     for seed in found:
         if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed < 1 << 63:
-            raise ValueError(f"{seed!r} is no seed; a seed is a whole number from 0 on")
+            raise ValueError(f"{seed!r} is not a seed; a seed is a whole number from 0 on")
     if len(set(found)) < len(found):
-        raise ValueError("a seed stands twice; the same seed gives the same run")
+        raise ValueError("a seed appears twice; the same seed gives the same run")
     return tuple(found)
 
 
 def capacity(value: Any) -> Capacity:
     """A machine's costs, from the file that holds them."""
     if not isinstance(value, str):
-        raise ValueError(f"{value!r} is no file; `splitbrain calibrate machine.yaml` makes one")
+        raise ValueError(f"{value!r} is not a file; `splitbrain calibrate machine.yaml` makes one")
     try:
         return read_capacity(value)
     except CapacityError as error:
@@ -114,7 +114,7 @@ def figure(value: Any) -> str:
     try:
         quantity(text)
     except MalformedExpectation as error:
-        raise ValueError(f"{value!r} is no figure: {error}") from error
+        raise ValueError(f"{value!r} is not a figure: {error}") from error
     return text
 
 
@@ -225,24 +225,24 @@ def settings_model(kind: type[Settings]) -> type[FileModel]:
 
 
 def file_field(field: msgspec.structs.FieldInfo, purposes: Mapping[str, str]) -> tuple[Any, Key]:
-    """What reads a field of a struct from a file, under the key that the file uses: for `create_model`."""
+    """The type and `Key` that read a struct's field from a file, for `create_model`."""
     purpose = purposes.get(field.name)
     return _type(field.type), Key(_default(field), file_key(field.name), purpose, _written_default(field))
 
 
 def keys_of(kind: type[msgspec.Struct], otherwise: Container[str]) -> dict[str, tuple[Any, Key]]:
-    """The keys of a file that are made from a struct's fields, but for those that files say otherwise."""
+    """The file keys for a struct's fields, except the fields in `otherwise`, which files write differently."""
     fields = {field.name: field for field in msgspec.structs.fields(kind) if field.name not in otherwise}
     return {attribute_of(name): file_field(field, purposes(kind)) for name, field in fields.items()}
 
 
 def said_alike(said: FileModel, kind: type[msgspec.Struct], otherwise: Container[str]) -> dict[str, Any]:
-    """What the keys of `keys_of` say, by the struct's fields."""
+    """The values of the keys from `keys_of`, by the struct's field names."""
     return {name: getattr(said, attribute_of(name)) for name in kind.__struct_fields__ if name not in otherwise}
 
 
 def attribute_of(field: str) -> str:
-    """What a model calls the key of a struct's field: as the file does, as far as Python lets it."""
+    """The model's attribute for a struct's field: the file's key, plus an underscore if that is a keyword."""
     key = file_key(field)
     return f"{key}_" if iskeyword(key) else key
 
@@ -254,7 +254,7 @@ def _written_default(field: msgspec.structs.FieldInfo) -> Any:
 
 
 def _default(field: msgspec.structs.FieldInfo) -> Any:
-    """A field's default; `...` if a file must say it."""
+    """A field's default; `...` if it is required."""
     default: Any = ...
     if field.default is not msgspec.NODEFAULT:
         default = field.default

@@ -1,4 +1,4 @@
-"""Models of the parts of a file: a class has an attribute for each key, whose type says what may stand there.
+"""Models of the parts of a file: a class has an attribute for each key, whose type defines the allowed values.
 
     class CpuFile(FileModel):
         cores: int = key(default=1, ge=1, description="messages that a server works on at once")
@@ -33,7 +33,7 @@ from splitbrain.experiments.spec.kinds import (
 from splitbrain.experiments.spec.messages import not_of, unknown_key
 from splitbrain.experiments.spec.problem import Path
 
-MAX_MISTAKES = 1_000  # of one file: to find the key that each unknown one is like takes its time
+MAX_MISTAKES = 1_000  # per file, because finding a similar key for each unknown one is slow
 
 
 class Unreadable(ValueError):
@@ -47,15 +47,15 @@ class Unreadable(ValueError):
 class Key(NamedTuple):
     """A key of a file."""
 
-    default: Any = ...  # `...`: a file must say it
-    alias: str | None = None  # the key, where the attribute can't be called so
+    default: Any = ...  # `...` if the key is required
+    alias: str | None = None  # the file's key, if it differs from the attribute's name
     description: str | None = None
     written: Any = None  # the default as a file would write it, where that differs
     limits: Limits = Limits()
 
     @property
     def is_required(self) -> bool:
-        """Whether a file must say it."""
+        """Whether a file must set the key."""
         return self.default is ...
 
 
@@ -87,7 +87,7 @@ class Keys(NamedTuple):
     by_name: Mapping[str, tuple[str, Kind]]  # name in the file -> attribute, kind
     required: Sequence[str]  # names in the file
     defaults: dict[str, Any]  # by attribute
-    fresh: Mapping[str, Any]  # those of them that each model needs a copy of
+    fresh: Mapping[str, Any]  # the mutable defaults, which each instance copies
 
     @classmethod
     def of(cls, fields: Mapping[str, Field]) -> "Keys":
@@ -103,7 +103,7 @@ _KEYS: "dict[type[FileModel], Keys]" = {}
 
 
 class FileModel:
-    """A part of a file. No key is unknown, and no value is converted silently."""
+    """A part of a file. Unknown keys are errors, and no value is converted silently."""
 
     model_fields_set: frozenset[str]
     """Attributes that the file gives a value for."""
@@ -155,7 +155,7 @@ class FileModel:
 
     @classmethod
     def _as_mapping(cls, value: Any) -> str:
-        """The remedy for a single value in place of a mapping: what its first key could hold, as in `crash: n1`."""
+        """A hint for a scalar given in place of a mapping, as in `crash: n1`, if it fits the model's first key."""
         if isinstance(value, list) or value is None:
             return ""
         name, (_, kind) = next(iter(_keys_of(cls).by_name.items()), ("name", ("", Anything())))
@@ -164,11 +164,11 @@ class FileModel:
         return "" if wrong or name == "name" else f"; write {{{name}: {value}}}"
 
     def model_copy(self, update: Mapping[str, Any]) -> Self:
-        """The same with other values."""
+        """A copy with some values replaced."""
         return type(self)(**{name: getattr(self, name) for name in self.model_fields_set} | dict(update))
 
     def model_dump(self, *, exclude_none: bool = False) -> dict[str, Any]:
-        """Key -> value, the defaults too, and models inside as mappings; perhaps without what is None."""
+        """Key -> value, including defaults, with nested models as mappings; optionally without None values."""
         found = {}
         for attribute, field in fields_of(type(self)).items():
             value = getattr(self, attribute)
@@ -183,7 +183,7 @@ class FileModel:
         parts: Parts = {}
         whole = _schema_of(cls, parts)
         written: dict[str, Schema] = {}
-        while len(written) < len(parts):  # a part may bring others
+        while len(written) < len(parts):  # a part may add further parts
             written |= {name: _schema_of(model, parts) for model, name in list(parts.items()) if name not in written}
         return {"$defs": dict(sorted(written.items())), **whole}
 
@@ -231,7 +231,7 @@ def fields_of(model: type[FileModel]) -> Mapping[str, Field]:
 
 
 def _keys_of(model: type[FileModel]) -> Keys:
-    """The keys of a model; they are made when they are asked for first."""
+    """The keys of a model, built on first use."""
     if model not in _KEYS:
         types = get_type_hints(model, include_extras=True)
         declared = ((name, kind, getattr(model, name, None)) for name, kind in types.items())
@@ -249,7 +249,7 @@ def _field(attribute: str, annotation: Any, declared: Key) -> Field:
 
 
 def kind_of(annotation: Any) -> Kind:
-    """What reads a value of a type. Raises TypeError for a type that no file can hold."""
+    """The `Kind` that reads a value of this type. Raises TypeError for a type that no file can hold."""
     origin, inner = get_origin(annotation), get_args(annotation)
     if origin is Annotated:
         marks = annotation.__metadata__
@@ -293,7 +293,7 @@ def _schema_of(model: type[FileModel], parts: Parts) -> Schema:
 
 
 def _about(declared: Key) -> Schema:
-    """What a schema says of a key beside the kind of its values."""
+    """A key's default and description, for the schema."""
     default = declared.default if declared.written is None else declared.written
     about: Schema = {} if declared.is_required or isinstance(default, FileModel) else {"default": default}
     return about | ({"description": declared.description} if declared.description else {})

@@ -1,7 +1,7 @@
-"""The chaos of a file, its mixes fitted to what its system claims to survive.
+"""The chaos of a file, with its mixes fitted to the faults that its system claims to survive.
 
-A step of a mix that goes beyond the system's fault model is left out, or its numbers are clipped; what a file says
-itself is never touched.
+A step of a mix that exceeds the system's fault model is left out, or its numbers are clipped. The file's own steps are
+never changed.
 """
 
 from collections.abc import Iterable, Iterator
@@ -14,21 +14,21 @@ from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, chosen, settings_of, systems_of
 from splitbrain.experiments.spec.problem import Path
 
-ALL = ("all", "majority", "random majority")  # targets that are more than a minority by their own words
+ALL = ("all", "majority", "random majority")  # targets that always mean more than a minority
 
 
 class Fitted(NamedTuple):
-    """A step of a mix as a system bears it."""
+    """A step of a mix, fitted to a system."""
 
     step: Any  # None: it is left out
-    clipped: tuple[str, ...] = ()  # what was made smaller, in words
+    clipped: tuple[str, ...] = ()  # descriptions of the values that were reduced
 
 
 def fit(step: Any, systems: Iterable[ChosenSystem], *, beyond: bool = False) -> Fitted:
-    """Cut a step of a mix to what each of these systems with its settings claims to survive.
+    """Limit a step of a mix to what each of these systems with its settings claims to survive.
 
     Args:
-        beyond: cut nothing but what a system can't do at all.
+        beyond: leave out only faults that a system does not support at all.
     """
     names = chosen(step, FAULTS)
     clipped: list[str] = []
@@ -75,7 +75,7 @@ class Schedule(NamedTuple):
     steady: Any  # a SteadyFile, or None
     stop_when: list[str]
     left_out: list[str]  # faults of mixes that the system can't do or does not claim to survive
-    clipped: list[str]  # what of them was made smaller until it does, in words
+    clipped: list[str]  # descriptions of the values that were reduced to fit the system
 
 
 def schedule_of(file: ExperimentFile) -> Schedule:
@@ -109,7 +109,7 @@ def every_step(schedule: Schedule) -> Iterator[tuple[Path, Any]]:
 
 
 def bearing(file: ExperimentFile) -> tuple[ChosenSystem, ...]:
-    """The systems that the chaos of a file is fitted to; () if the file names one wrongly, which others report."""
+    """The systems that a file's chaos is fitted to; () if a system is invalid, which other checks report."""
     try:
         return tuple(systems_of(file).values())
     except (AttributeError, ValueError):

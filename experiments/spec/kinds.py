@@ -1,4 +1,4 @@
-"""What a value of a file may be: each kind reads a value, or says what is wrong with it, and has a JSON Schema."""
+"""The kinds of values in a file. Each kind reads a value or reports what is wrong with it, and has a JSON Schema."""
 
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -23,7 +23,7 @@ class Kind:
     """A kind of value."""
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """The value as the program has it; anything if it is among those that are `wrong`."""
+        """Return the parsed value. On an error, append it to `wrong`; the result is then meaningless."""
         raise NotImplementedError
 
     def schema(self, parts: Parts) -> Schema:
@@ -32,7 +32,7 @@ class Kind:
 
 
 class Anything(Kind):
-    """A value that others look at."""
+    """Any value; it is checked elsewhere."""
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
         """See `Kind.read`."""
@@ -44,7 +44,7 @@ class Anything(Kind):
 
 
 class Plain(Kind):
-    """A truth, a number or a text as YAML has it; only a whole number may stand for any number."""
+    """A YAML boolean, number or string. The only conversion is from int to float."""
 
     SCHEMAS: Mapping[type, str] = {bool: "boolean", int: "integer", float: "number", str: "string"}
 
@@ -65,7 +65,7 @@ class Plain(Kind):
 
 
 class Words(Kind):
-    """One of a few words, numbers or truths."""
+    """One of a few words, numbers or booleans."""
 
     def __init__(self, words: Sequence[str | int]) -> None:
         self.words = words
@@ -163,7 +163,7 @@ class Limits(NamedTuple):
     pattern: str | None = None
 
     def broken_by(self, value: Any) -> Iterator[str]:
-        """What is wrong with a value of the right kind."""
+        """Messages for the limits that a value breaks."""
         if self.ge is not None and value < self.ge:
             yield f"{value} is too small; the limit is {self.ge:,}"
         if self.le is not None and value > self.le:
@@ -173,11 +173,11 @@ class Limits(NamedTuple):
         if self.max_length is not None and len(value) > self.max_length:
             yield f"{len(value):,} entries; {self.max_length:,} are allowed"
         if self.pattern is not None and not re.fullmatch(self.pattern, value):
-            yield f"{shown(value)} is no name; use letters, digits, dots and dashes, 80 at most"
+            yield f"{shown(value)} is not a name; use letters, digits, dots and dashes, 80 at most"
 
 
 class Limited(Kind):
-    """A value within limits, or none where there may be none."""
+    """A value within limits, or None if the inner kind allows that."""
 
     LIMITS = {"ge": "minimum", "le": "maximum", "pattern": "pattern"}
     LENGTHS = {
@@ -207,7 +207,7 @@ class Limited(Kind):
 
 
 class Prepared(Kind):
-    """A value that may be written shorter: a function makes the long form of it first."""
+    """A value with a short form, which a function expands before it is read."""
 
     def __init__(self, prepare: Callable[[Any], Any], inner: Kind) -> None:
         self.prepare = prepare
@@ -223,7 +223,7 @@ class Prepared(Kind):
 
 
 class OneOf(Kind):
-    """A value of the first or the second kind, whichever its type says."""
+    """A value of the first or the second kind, as `is_first` decides."""
 
     def __init__(self, is_first: Callable[[Any], bool], first: Kind, second: Kind) -> None:
         self.is_first = is_first

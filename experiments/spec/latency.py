@@ -1,4 +1,4 @@
-"""What may stand at `cluster.latency`: a profile's name, round trips in the file itself, or a CSV file of them."""
+"""Reads `cluster.latency`: a profile's name, round trips in the file itself, or a CSV file of them."""
 
 from pathlib import Path
 from typing import Any
@@ -10,8 +10,8 @@ from splitbrain.experiments.spec.round_trips import Matrix, read_round_trips
 TABLES = (".csv", ".tsv", ".txt")
 FILE = "file"  # the key of a table whose rows are chosen by the values of its other columns
 HERE = "the experiment file"
-WRITTEN = "written"  # the name of a profile that is none of ours
-INSIDE_REGION_RTT_MS = 0.5  # where round trips are written out, and not this one
+WRITTEN = "written"  # the name of a profile that is not built in
+INSIDE_REGION_RTT_MS = 0.5  # the default if written round trips give none inside a region
 
 
 def latency(value: Any) -> str | Profile:
@@ -29,12 +29,12 @@ def latency(value: Any) -> str | Profile:
 
 
 def names_a_file(text: str) -> bool:
-    """Whether a text means a table of round trips and no profile."""
+    """Whether a text names a file of round trips rather than a profile."""
     return text.lower().endswith(TABLES)
 
 
 def _profile_of_file(name: str, where: dict[str, str]) -> Profile:
-    """The profile of a CSV file, which travels with the plan."""
+    """The profile of a CSV file. It is stored in the plan."""
     path = Path(name)
     return written_profile(read_round_trips(path, where), path.name)
 
@@ -42,7 +42,7 @@ def _profile_of_file(name: str, where: dict[str, str]) -> Profile:
 def written_profile(rtt_ns: Matrix, source: str = HERE) -> Profile:
     """The profile of a file's own round trips.
 
-    One direction stands for both where the other isn't written. From a region to itself is the trip inside it.
+    One direction is used for both if the other is missing. From a region to itself means inside that region.
     """
     regions = tuple(dict.fromkeys((*rtt_ns, *(target for row in rtt_ns.values() for target in row))))
     rtt_ms: dict[str, dict[str, float]] = {region: {} for region in regions}

@@ -18,7 +18,7 @@ from splitbrain.experiments.spec.oddities import oddities
 from splitbrain.experiments.spec.points import Place, places, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
-MAX_EXTENDED = 8  # files on top of one another
+MAX_EXTENDED = 8  # the longest chain of `extends`
 MAX_RUNS = 100_000
 MAX_PROBLEMS = MAX_MISTAKES
 
@@ -28,8 +28,8 @@ class Point(msgspec.Struct, frozen=True, kw_only=True):
 
     variant: str | None
     matrix: dict[str, Any]  # dotted path -> value as written
-    params: dict[str, Any]  # all that is set apart from the file's base
-    file: Any  # the ExperimentFile with everything laid over it
+    params: dict[str, Any]  # every value that overrides the file's base
+    file: Any  # the ExperimentFile with all overrides applied
 
 
 class Spec(msgspec.Struct, frozen=True, kw_only=True):
@@ -37,23 +37,23 @@ class Spec(msgspec.Struct, frozen=True, kw_only=True):
 
     path: Path
     points: tuple[Point, ...]
-    warnings: tuple[Problem, ...] = ()  # what is legal but odd
+    warnings: tuple[Problem, ...] = ()  # settings that are legal but suspicious
 
 
 def load_spec(path: Path, sets: Mapping[str, str] | None = None, *, chosen: str | None = None) -> Spec:
     """Read and validate a file.
 
     Args:
-        sets: dotted path -> value as the file would write it, laid over the file.
-        chosen: the one variant that is to run; `sets` are laid over that too.
+        sets: dotted path -> value as the file would write it, overriding the file.
+        chosen: the one variant that is to run; `sets` override it too.
 
-    Raises: InvalidFile with all that is wrong, line by line.
+    Raises: InvalidFile with all errors and their lines.
     """
     return spec_of(read_extended(path), path, sets or {}, chosen=chosen)
 
 
 def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None) -> Spec:
-    """Validate a tree that stands for a file. Raises InvalidFile."""
+    """Validate the tree of a file. Raises InvalidFile."""
     for where, text in sets.items():
         tree = overrides.merged(tree, overrides.assigned(where, text))
     variants = variant_names(tree)
@@ -81,7 +81,7 @@ def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | No
 
 
 def validate(tree: Tree, variants: tuple[str, ...]) -> tuple[ExperimentFile | None, list[Problem]]:
-    """The file that a tree stands for, and what is wrong with it."""
+    """The file read from a tree, or None if it has errors, and those errors."""
     try:
         file = file_model().model_validate(tree.plain())
     except Unreadable as error:
@@ -96,7 +96,7 @@ def validate(tree: Tree, variants: tuple[str, ...]) -> tuple[ExperimentFile | No
 
 
 def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
-    """A file's tree laid over that of the file that it extends, if it does. Raises InvalidFile."""
+    """A file's tree, merged over the tree of the file that it extends, if any. Raises InvalidFile."""
     tree = beside(read_tree(path), path.parent)
     assert isinstance(tree.value, dict)
     extends = tree.value.get("extends")
@@ -116,7 +116,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
 
 
 def _set_again(place: Place, sets: Mapping[str, str]) -> Place:
-    """A place with those of these values that its variant has replaced."""
+    """Apply again those of `sets` that the place's variant has overridden."""
     own = [f"{path}." for path in place.params if path not in place.matrix]
     for path, text in sets.items():
         if any(one.startswith(f"{path}.") or f"{path}.".startswith(one) for one in own):
@@ -126,7 +126,7 @@ def _set_again(place: Place, sets: Mapping[str, str]) -> Place:
 
 
 def _without_effect(sets: Mapping[str, str], points: list[Point]) -> Iterator[Problem]:
-    """What the command line sets and each variant, or the matrix, sets again."""
+    """Warnings for command-line values that every variant, or the matrix, overrides."""
     for path, text in sets.items():
         if points and all(str(point.params[path]) != text for point in points):
             what = f"{overrides.COMMAND_LINE} {path}={text}"

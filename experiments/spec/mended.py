@@ -1,6 +1,6 @@
-"""What else is wrong with a file that has values which can't be read: those are left out, and the rest is checked.
+"""Finds further errors in a file with unreadable values, by removing those values and checking the rest.
 
-So most mistakes are named in one round. A finding that may follow from what was left out is none.
+So most errors are reported in one round. Findings that may be caused by a removed value are dropped.
 """
 
 from collections.abc import Iterator, Sequence
@@ -12,14 +12,14 @@ from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.problem import Finding, Path
 
 RELIED_ON = ("system", "services")
-"""What many checks look at: without its name nothing can be said of the rest."""
+"""Keys that many checks depend on. If one is unreadable, the rest is not checked."""
 
 
 def found_without(plain: dict[str, Any], wrong: Sequence[Path], variants: tuple[str, ...]) -> Iterator[Finding]:
     """The findings about the rest of a file.
 
     Args:
-        plain: the file's values; those that are wrong are taken out of it.
+        plain: the file's values; the wrong ones are removed in place.
         wrong: the paths of the values that can't be read.
     """
     if any(path[:1] and path[0] in RELIED_ON and len(path) <= 2 for path in wrong):
@@ -38,7 +38,7 @@ def found_without(plain: dict[str, Any], wrong: Sequence[Path], variants: tuple[
 
 
 def _taken_out(plain: Any, path: Path) -> bool:
-    """Take a value out of its mapping; False if it stands in none, for items of lists keep their places."""
+    """Remove a value from its mapping; False if it is not in a mapping. List items stay, to keep their indexes."""
     for part in path[:-1]:
         try:
             plain = plain[part]
@@ -51,12 +51,12 @@ def _taken_out(plain: Any, path: Path) -> bool:
 
 
 def _has_servers(plain: dict[str, Any]) -> bool:
-    """Whether it is still known which servers there are: faults name them."""
+    """Whether the servers are still known; faults refer to them."""
     cluster = plain.get("cluster")
     return isinstance(cluster, dict) and ("nodes" in cluster or "regions" in cluster)
 
 
 def _same_place(one: Path, other: Path) -> bool:
-    """Whether one of two places lies in the other."""
+    """Whether one path is a prefix of the other."""
     shared = min(len(one), len(other))
     return one[:shared] == other[:shared]

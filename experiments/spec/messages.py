@@ -1,4 +1,4 @@
-"""What is wrong with a value of a file, in words, with a remedy."""
+"""Error messages for the values and keys of a file, each with a remedy."""
 
 from collections.abc import Iterable, Sequence
 from typing import Any
@@ -30,18 +30,18 @@ ELSEWHERE = {
     "threads": "clients",
     "users": "clients",
 }
-"""Words that other tools have for keys of ours."""
+"""Other tools' names for our keys."""
 LISTS = {"system": "systems", "workload": "workloads", "chaos": "faults", "check": "checkers"}
-"""Keys under which names of a table stand -> the table, as `splitbrain list` calls it."""
+"""Keys whose values are names from a table -> the table's name in `splitbrain list`."""
 
 
 def not_of(kind: type, given: Any) -> str:
-    """A value of another type than the key's."""
+    """The message for a value of the wrong type."""
     return f"{shown(given)} is not {WANTED[kind]}{_hint(kind, given)}"
 
 
 def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
-    """A key that is not among those that may stand under `parent`."""
+    """The message for a key that is not allowed under `parent`."""
     above, known = [*map(str, parent)], [*known]
     if key.isdecimal():  # from a path such as chaos.3.at, whose list is shorter
         return f"there is no entry {key}; entries count from 0"
@@ -50,9 +50,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
         return f"unknown key {key!r}; did you mean {meant}?"
     if not comes_near(key, known):
         if above == ["chaos"]:
-            return (
-                f"unknown key {key!r}; steps of the schedule stand in a list, as in - {{at: 5s, crash: {{nodes: n1}}}}"
-            )
+            return f"unknown key {key!r}; steps of the schedule go in a list, as in - {{at: 5s, crash: {{nodes: n1}}}}"
         if others := _systems_with(key) if above[:1] == ["system"] and len(above) == 2 else []:
             return f"unknown key {key!r}; it is a setting of {' and '.join(others)}, not of {above[1]}"
     return f"unknown key {key!r}; {did_you_mean(key, known, _shown_by(above))}"
@@ -60,7 +58,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
 
 def _systems_with(key: str) -> list[str]:
     """The systems that have a setting of this name."""
-    from splitbrain.actors.systems import SYSTEMS  # here: to look at them all takes a while
+    from splitbrain.actors.systems import SYSTEMS  # here: importing all systems is slow
 
     return [
         name for name, kind in SYSTEMS.items() if key.lower() in map(file_key, kind.settings_type.__struct_fields__)
@@ -78,7 +76,7 @@ def _shown_by(above: Sequence[str]) -> str:
 
 
 def _hint(kind: type, given: Any) -> str:
-    """The mend for what YAML 1.1 would have read."""
+    """A hint on how to correct a value, for example one that only YAML 1.1 accepts."""
     if kind is bool and isinstance(given, str) and given.lower() in ("yes", "on", "no", "off", "y", "n"):
         return f"; write {'true' if given.lower() in ('yes', 'on', 'y') else 'false'}"
     if kind is list and isinstance(given, dict) and given and all(map(str.isdecimal, given)):

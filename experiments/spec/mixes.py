@@ -13,7 +13,7 @@ FOLDER = Path(chaos.__file__).with_name("mixes")
 
 
 def names() -> list[str]:
-    """The mixes that there are."""
+    """The names of all mixes."""
     return sorted(path.stem for path in FOLDER.glob("*.yaml"))
 
 

@@ -1,7 +1,7 @@
-"""The experiment file as models: what may stand where, with its default.
+"""The experiment file as models: the allowed keys and values, with their defaults.
 
-Tables that grow (systems, workloads, faults) become models with one optional field a row, so that an unknown name is
-an unknown key, wherever it stands.
+Extensible tables (systems, workloads, faults) become models with one optional field per row, so that an unknown name is
+reported as an unknown key.
 """
 
 from collections.abc import Mapping
@@ -57,13 +57,13 @@ OWN_WORKLOAD: dict[str, Any] = {
         str | None,
         key(default=None, description="one of your own: path/to/file.py:ClassName"),
     ),
-    "with_": (dict[str, Any] | None, key(default=None, alias="with", description="its settings, if you like")),
+    "with_": (dict[str, Any] | None, key(default=None, alias="with", description="its settings; optional")),
     "service": (str | None, key(default=None, description="the service that its clients ask; else the first one")),
 }
 
 
 class CpuFile(FileModel):
-    """What handling a message costs a server: each core of its CPU serves one after another."""
+    """The CPU time that a server needs to handle a message. Each core handles one message at a time."""
 
     message: Duration = key(default=0, description="for each message", written="0s")
     byte: Duration = key(default=0, description="for each byte of it, encoded", written="0s")
@@ -76,7 +76,7 @@ class CpuFile(FileModel):
 
 
 class ClusterFile(FileModel):
-    """Where the nodes are, and what joins them, as far as files say it in other words than `ClusterSettings`."""
+    """The keys of `cluster:` that files write differently from the fields of `ClusterSettings`."""
 
     nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="servers, all in one region")
     regions: dict[str, int] | None = key(default=None, description="servers in each region; in place of nodes")
@@ -84,14 +84,14 @@ class ClusterFile(FileModel):
         default=None, description="how long messages travel, see below; else lan, or aws-2025 with regions"
     )
     inside_region: Duration | None = key(default=None, description="round trip inside each region; else the profile's")
-    disk_throughput: Bandwidth | None = key(default=None, description="a sync takes longer by what it writes")
-    cpu: CpuFile | None = key(default=None, description="what handling costs; without it, no time")
+    disk_throughput: Bandwidth | None = key(default=None, description="adds time to a sync for the bytes it writes")
+    cpu: CpuFile | None = key(default=None, description="CPU time to handle a message; by default none")
     capacity: CapacityFile | None = key(
         default=None,
         description="a file that `splitbrain calibrate` wrote: on the simulator all hosts share such a machine",
     )
-    bandwidth: Bandwidth | None = key(default=None, description="of each server's network card; else without end")
-    density: int | None = key(default=None, ge=1, description="nodes a Ray actor; 1 up to 16 nodes")
+    bandwidth: Bandwidth | None = key(default=None, description="of each server's network card; else unlimited")
+    density: int | None = key(default=None, ge=1, description="nodes per Ray actor; else 1 for up to 16 nodes")
 
 
 CLUSTER_OTHERWISE = (
@@ -107,35 +107,35 @@ CLUSTER_OTHERWISE = (
     "bandwidth_bits_s",
     "density",
 )
-"""Fields of `ClusterSettings` that `ClusterFile` says in other words. All others are keys of a file as they are."""
+"""Fields of `ClusterSettings` that `ClusterFile` writes differently. All other fields are used directly as keys."""
 
 
 @cache
 def cluster_model() -> type[ClusterFile]:
     """The model of `cluster:`, with all its keys."""
     keys: Any = keys_of(ClusterSettings, CLUSTER_OTHERWISE)
-    purpose = "Where the nodes are, and what joins them."
+    purpose = "Where the nodes are, and the network between them."
     model: type[ClusterFile] = create_model("ClusterFile", keys, base=ClusterFile, about=purpose)
     return model
 
 
 class ServiceFile(FileModel):
-    """One of several services: where its servers are, and what they run, which the tables add."""
+    """One of several services: where its servers are. The keys for its system are added from the tables."""
 
     nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="its servers, all in one region; else 1")
     regions: dict[str, int] | None = key(default=None, description="its servers in each region; in place of nodes")
-    cpu: CpuFile | None = key(default=None, description="what handling costs its servers; else as the cluster says")
+    cpu: CpuFile | None = key(default=None, description="its servers' CPU time per message; else the cluster's")
     groups: int | None = key(
         default=None, ge=1, description="beside raft: many groups over these servers, each with a range of the keys"
     )
 
 
 PLACED = tuple(fields_of(ServiceFile))
-"""Keys of a service that say nothing of its system."""
+"""Keys of a service that are not about its system."""
 
 
 class ClaimFile(FileModel):
-    """What a text says, held against what is measured."""
+    """A claim from a text, to be compared with the measurement."""
 
     id: str = key(pattern=NAME, description="such as C19")
     says: str = key(description="the text's statement, in short")
@@ -148,7 +148,7 @@ class ClaimFile(FileModel):
         written="10%",
     )
     verdict: Literal["holds", "disagrees", "unjudged"] = key(
-        default="holds", description="what the measurement says; if it says otherwise, the file is not ok"
+        default="holds", description="the expected verdict; if the measurement gives another, the file is not ok"
     )
     because: str = key(default="", description="why it disagrees")
 
@@ -156,13 +156,13 @@ class ClaimFile(FileModel):
 class OptionsFile(FileModel):
     """The options that every checker with options takes."""
 
-    of: str | None = key(default=None, description="the service whose callers it asks, as in: linearizable of db")
+    of: str | None = key(default=None, description="the service whose calls it judges, as in: linearizable of db")
 
 
 class LinearizableFile(OptionsFile):
     """The options of the linearizability checker."""
 
-    model: str | None = key(default=None, description="what to hold operations against; else the workload's model")
+    model: str | None = key(default=None, description="the model to check against; else the workload's model")
 
 
 class WithinFile(OptionsFile):
@@ -176,21 +176,21 @@ class CheckFile(FileModel):
 
 
 class HuntFile(FileModel):
-    """What a hunt may make of the file: `splitbrain hunt` reads it, a plain run does not."""
+    """Settings for `splitbrain hunt`; a plain run ignores them."""
 
     vary: dict[str, list[Any]] = key(
         default={}, max_length=MAX_VARIED, description="dotted paths with the values that are drawn from for each run"
     )
     calm: Duration = key(
         default=0,
-        description="so long before the end nothing new breaks, and all is healed",
+        description="the last part of the run, in which no fault starts and all are healed",
         written="0s",
     )
     outside: list[Any] = key(
         default=[], max_length=MAX_VARIED, description="faults without a time, one of which may last through the calm"
     )
     answers: list[str] = key(
-        default=[], max_length=MAX_VARIED, description="conditions such as leader changes, to which drawn faults answer"
+        default=[], max_length=MAX_VARIED, description="conditions such as leader changes, that trigger drawn faults"
     )
     themes: list[str] = key(
         default=[],
@@ -203,11 +203,11 @@ class HuntFile(FileModel):
 
 
 class ExperimentFile(FileModel):
-    """What does not depend on the tables."""
+    """The keys of a file; `file_model` adds those that depend on the tables."""
 
     name: str = key(pattern=NAME, description="letters, digits, dots, dashes")
     description: str = key(default="", description="what the experiment shows, in a sentence")
-    cluster: ClusterFile = key(description="where the nodes are, and what joins them")
+    cluster: ClusterFile = key(description="where the nodes are, and the network between them")
     system: Any = key(default=None, description="what runs on the servers: a name and its settings")
     services: Any = key(
         default=None, description="several systems that call one another, each with a name; replaces system"
@@ -234,9 +234,7 @@ class ExperimentFile(FileModel):
     record: RecordLevel = key(default="events", description="how much is recorded; each includes those before")
     hunt: HuntFile = key(default=HuntFile(), description="what a hunt draws anew for each run, and must have seen")
     claim: list[ClaimFile] = key(default=[], max_length=MAX_CLAIMS, description="what a text claims")
-    size: SizeFile | None = key(
-        default=None, description="what the system takes, in sums that `splitbrain size` prints"
-    )
+    size: SizeFile | None = key(default=None, description="the resources needed, in sums that `splitbrain size` prints")
 
 
 @cache
@@ -250,7 +248,7 @@ def check_model() -> type[FileModel]:
 
 @cache
 def file_model() -> type[ExperimentFile]:
-    """The model of the whole file, with the systems, workloads and faults that there are."""
+    """The model of the whole file, with all known systems, workloads and faults."""
     systems = {name: choice(partial(_system_model, name)) for name in SYSTEMS}
     system = _one_of("System", systems, OWN_SYSTEM)
     in_service = systems | {"raft": RaftOfService(systems["raft"], systems["multi-raft"])}
@@ -305,7 +303,7 @@ def _one_of(
 def _by_name(model: type[FileModel], own: str = "") -> Kind:
     """The model, or just the name of a choice whose settings all have defaults: `system: raft`.
 
-    `own` is the key under which a class of the user's own stands, if there may be one: `system: store.py:Store`.
+    `own` is the key for a user's own class, if one is allowed: `system: store.py:Store`.
     """
 
     def read(value: Any) -> Any:
@@ -317,7 +315,7 @@ def _by_name(model: type[FileModel], own: str = "") -> Kind:
 
 
 class RaftOfService(Kind):
-    """Raft's settings; beside `groups`, those of many groups, which `groups_apart` takes away before they are read."""
+    """Raft's settings. The schema also allows those of multi-raft, which `groups_apart` moves away before reading."""
 
     def __init__(self, alone: Kind, groups: Kind) -> None:
         self.alone = alone

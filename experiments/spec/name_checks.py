@@ -1,4 +1,4 @@
-"""Whether the settings of systems name what there is: services, functions, servers and regions."""
+"""Checks that the services, functions, servers and regions named in a system's settings exist."""
 
 from collections.abc import Collection, Iterator, Mapping
 
@@ -13,7 +13,7 @@ from splitbrain.experiments.spec.systems import short_name
 
 
 def check_names(file: ExperimentFile) -> Iterator[Finding]:
-    """All names in settings that mean nothing in this file."""
+    """Find all names in settings that don't exist in this file."""
     systems, before = systems_of(file), 0
     for service, system in systems.items():
         yield from _services(system, systems)
@@ -24,7 +24,7 @@ def check_names(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def functions_of(system: ChosenSystem) -> Collection[str] | None:
-    """What a system can be asked for; None if only a run shows it."""
+    """The functions that a system offers; None if they are not known before a run."""
     if issubclass(system.kind, Service):
         return system.kind.functions
     return client_of(system.kind).functions or None
@@ -39,7 +39,7 @@ def _services(system: ChosenSystem, systems: Mapping[str, ChosenSystem]) -> Iter
 
 
 def _functions(system: ChosenSystem, systems: Mapping[str, ChosenSystem]) -> Iterator[Finding]:
-    """The functions that it treats in another way: its own, and those that it asks others for."""
+    """Check the functions under `important` (its own) and `hedged` (those that it calls)."""
     if not issubclass(system.kind, Service):
         return
     from splitbrain.actors.services.overload.service import ProtectedSettings  # here: most files have no services
@@ -63,5 +63,5 @@ def _preferred(system: ChosenSystem, service: str, regions: tuple[str, ...], bef
     numbers = {f"n{number}" for number in range(before + 1, before + len(regions) + 1)}  # among all servers
     for path, settings in settings_within(system.path, system.settings):
         for name in (settings.preferred or ()) if isinstance(settings, RaftSettings) else ():
-            if regions and name not in known and name not in numbers:  # else what is wrong is where its servers are
-                yield (*path, "preferred"), f"{name!r} is no server or region of it; {did_you_mean(name, known)}"
+            if regions and name not in known and name not in numbers:  # without regions the placement is wrong
+                yield (*path, "preferred"), f"{name!r} is not a server or region of it; {did_you_mean(name, known)}"

@@ -31,11 +31,11 @@ from splitbrain.experiments.spec.written import duration_text
 
 Oddity: TypeAlias = tuple[Path, str]
 
-ENOUGH_RUNS = 5  # behind a percentile that a claim or an expectation speaks of
+ENOUGH_RUNS = 5  # runs needed for a percentile that a claim or an expectation uses
 
 
 def oddities(file: ExperimentFile) -> Iterator[Oddity]:
-    """All that is odd about a valid file."""
+    """All warnings for a valid file."""
     for path, step in schedule_of(file).steps:
         start_ns = step.at if step.at is not None else step.every
         if start_ns is not None and start_ns >= file.duration:
@@ -64,7 +64,7 @@ def oddities(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def _too_strong(file: ExperimentFile) -> Iterator[Oddity]:
-    """Faults of the file's own that are stronger than its system claims to survive, unless the file knows that."""
+    """Find the file's own faults that exceed the system's fault model, unless `beyond_fault_model` is set."""
     if not isinstance(file.chaos, list) and file.chaos.beyond_fault_model:
         return
     bounds = [bound for system in systems_of(file).values() for bound in system.kind.bounds(system.settings)]
@@ -79,20 +79,20 @@ def _too_strong(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def _inner_trips(file: ExperimentFile) -> Iterator[Oddity]:
-    """Round trips inside regions that a matrix has and that don't count, or that take no time."""
+    """Find round trips inside a region that `inside_region` overrides, or that are zero."""
     profile, cluster = profile_in(file), file.cluster
     known = {} if profile is None else profile.inside_rtt_ms
     for region in dict.fromkeys(regions_of(file)):
         rtt_ms = known.get(region)
         if rtt_ms is not None and cluster.inside_region not in (None, round(rtt_ms * 1e6)):
-            yield ("cluster", "inside_region"), f"this counts, and not the {rtt_ms:g} ms that latency has for {region}"
+            yield ("cluster", "inside_region"), f"this overrides the {rtt_ms:g} ms that latency has for {region}"
         elif rtt_ms == 0 and cluster.inside_region is None:
             message = f"messages inside {region} take no time; where the matrix says nothing it is"
             yield ("cluster", "latency"), f"{message} {INSIDE_REGION_RTT_MS} ms"
 
 
 def _nowhere(file: ExperimentFile) -> Iterator[Oddity]:
-    """Names in written round trips that no server's region has, and that not even all regions have a trip to."""
+    """Find regions in written round trips that have no server and lack a trip to some used region."""
     profile, used = profile_in(file), set(regions_of(file))
     if profile is None or profile.name != WRITTEN:
         return
@@ -118,7 +118,7 @@ def _unknown_labels(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def idle_mutant(file: ExperimentFile) -> str | None:
-    """That the file's mutant can do nothing wrong there, and the setting that it needs; None if it can, or is none."""
+    """A warning that the file's mutant has no effect here, naming the setting that it needs; else None."""
     system = system_of(file)
     if not getattr(system.settings, "mutant", None):
         return None
@@ -145,7 +145,7 @@ def _closed_loops(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def _never_quiet(file: ExperimentFile) -> Iterator[Oddity]:
-    """Checkers that look at the last reads of each key, where writes go on to the end."""
+    """Find checkers that use the last reads of each key, while writes continue to the end of the run."""
     by_last_reads = [name for name in checks_of(file) if name in CHECKERS and CHECKERS[name].reads_the_end]
     for one in workloads_of(file) if by_last_reads else ():
         settle_ns = getattr(one.settings, "settle_ns", SETTLE_NS)
@@ -155,7 +155,7 @@ def _never_quiet(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def _silent(file: ExperimentFile) -> Iterator[Oddity]:
-    """Checkers that can say nothing of these systems: their verdict is unknown, which is not ok."""
+    """Find checkers that can't judge these systems. Their verdict would be unknown, which is not ok."""
     systems, lines = systems_of(file), enumerate(map(expect.parse, file.expect))
     named: list[tuple[Path, str]] = [(("check", number), name) for number, name in enumerate(checks_of(file))]
     named += [(("expect", number), line.checker) for number, line in lines if line.checker and not line.variants]
@@ -177,7 +177,7 @@ def _endless(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def _lasts(step: Any) -> bool:
-    """Whether a step is a fault that is at work until the run ends."""
+    """Whether a step is a fault that stays active until the run ends."""
     kinds = [FAULTS[name] for name in chosen(step, FAULTS)]
     healed = step.for_ is not None or step.until is not None or (step.random and step.random.heal)
     return any(not (kind.is_momentary or kind.ends_with_its_moves or kind.stays) for kind in kinds) and not healed

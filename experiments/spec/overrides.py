@@ -1,4 +1,4 @@
-"""Changes laid over a file's tree: dotted paths from the command line, variants, and whole files.
+"""Overrides of a file's tree: dotted paths from the command line, variants, and whole files.
 
 Mappings merge, lists and scalars replace, and a choice (`system`) is replaced whole when its name changes. `nodes` and
 `regions` replace one another.
@@ -11,14 +11,14 @@ from splitbrain.experiments.spec.document import MAX_DEPTH, Mark, Tree, composed
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
 CHOICES = ("system",)  # keys whose mapping names one thing
-SETTINGS = "with"  # the key beside a class of the user's own, which names nothing
+SETTINGS = "with"  # the key for the settings of a user's own class
 BESIDE = {SETTINGS, "mutant"}  # keys that choose no other system
-EITHER = {"nodes": "regions", "regions": "nodes"}  # ways to say where servers are: one takes the place of the other
+EITHER = {"nodes": "regions", "regions": "nodes"}  # two ways to place servers; setting one removes the other
 COMMAND_LINE = "--set"
 
 
 def merged(base: Tree, over: Tree) -> Tree:
-    """A tree with another laid over it; neither is changed."""
+    """Merge `over` into `base` and return a new tree; neither is changed."""
     return _merged(base, over, choice=False)
 
 
@@ -43,7 +43,7 @@ def _merged(base: Tree, over: Tree, *, choice: bool) -> Tree:
 
 
 def _places(items: list[Tree], over: dict[str, Tree]) -> bool:
-    """Whether all keys are places in a list, as in chaos.0.for."""
+    """Whether all keys are indexes into the list, as in chaos.0.for."""
     return bool(over) and all(key.isdecimal() and int(key) < len(items) for key in over)
 
 
@@ -65,7 +65,7 @@ def unfolded_paths(tree: Tree) -> Tree:
 
 
 def is_path(path: str) -> bool:
-    """Whether a text is keys joined by dots, no more of them than values may be nested."""
+    """Whether a text is keys joined by dots, at most MAX_DEPTH of them."""
     parts = path.split(".")
     return all(parts) and len(parts) <= MAX_DEPTH
 
@@ -78,7 +78,7 @@ def at_path(path: str, value: Tree, mark: Mark) -> Tree:
 
 
 def assigned(path: str, text: str) -> Tree:
-    """What `--set path=text` says, as a tree. Raises InvalidFile if the text is no YAML value."""
+    """The tree for `--set path=text`. Raises InvalidFile if the text is not a YAML value."""
     where = f"{COMMAND_LINE} {path}={text}"
     path = composed(path)
     if not is_path(path):
@@ -95,7 +95,7 @@ def assigned(path: str, text: str) -> Tree:
 
 
 def _marked(tree: Tree, mark: Mark) -> Tree:
-    """The same tree, standing elsewhere."""
+    """A copy of the tree with every position set to `mark`."""
     value: Any = tree.value
     if isinstance(value, dict):
         value = {key: _marked(inner, mark) for key, inner in value.items()}

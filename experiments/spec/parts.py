@@ -1,4 +1,4 @@
-"""Parts of a file as others need them: which choice was made, with which settings, and where nodes are."""
+"""Extracts the parts of a file: the chosen systems, workloads and faults, their settings, and where nodes are."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
@@ -64,18 +64,18 @@ def model_of(choice: FileModel, name: str) -> FileModel:
 
 
 def settings_of(kind: type[S], model: FileModel) -> S:
-    """The settings that a part of a file stands for."""
+    """Convert a part of a file to a `Settings` object."""
     return kind(**{name: _value(annotation, getattr(model, name)) for name, annotation in _types(kind).items()})
 
 
 @cache
 def _types(kind: type[Settings]) -> dict[str, Any]:
-    """Field -> its annotation, which costs much to ask for again with every step of a schedule."""
+    """Field -> its annotation; cached, because the lookup is too slow to repeat for every step of a schedule."""
     return {field.name: field.type for field in msgspec.structs.fields(kind)}
 
 
 def _value(annotation: Any, value: Any) -> Any:
-    """A field's value, where it is settings of its own or a list of them."""
+    """A field's value, with nested models converted to settings and lists to tuples."""
     if isinstance(value, FileModel):
         return settings_of(annotation, value)
     if isinstance(value, list):
@@ -97,7 +97,7 @@ def settings_within(path: Path, settings: Settings) -> Iterator[tuple[Path, Sett
 
 
 class WrongSettings(ValueError):
-    """What a file gives to a class of the user's own does not fit it: where, and what is wrong."""
+    """The settings that a file gives to a user's own class are invalid. `problems` has the paths and messages."""
 
     def __init__(self, problems: Iterable[tuple[Path, str]]) -> None:
         self.problems = tuple(problems)
@@ -105,7 +105,7 @@ class WrongSettings(ValueError):
 
 
 def own_settings(kind: type[S], given: Mapping[str, Any] | None) -> S:
-    """The settings of a class of the user's own, read as those of the tree's are. Raises WrongSettings."""
+    """The settings of a user's own class, read like those of built-in classes. Raises WrongSettings."""
     try:
         model = settings_model(kind)
         return settings_of(kind, model.model_validate(given or {}))
@@ -123,7 +123,7 @@ class NamedWorkload(NamedTuple):
     kind: type[Workload]
     settings: Workload
     path: Path  # of its settings
-    service: str | None  # whom its clients ask; None: the first service
+    service: str | None  # the service that its clients call; None: the first service
 
 
 def workloads_of(file: ExperimentFile) -> list[NamedWorkload]:
@@ -186,7 +186,7 @@ def system_in(choice: Any, path: Path) -> ChosenSystem:
     Raises: NoSuchClass, WrongSettings for a class of the user's own.
     """
     if choice.use is not None:
-        own_system(choice.use)  # also where a wrong variant takes its place, for a hunt runs both
+        own_system(choice.use)  # even with a mutant, because a hunt runs both
         place = choice.mutant or choice.use
         kind = own_system(place)
         settings = own_settings(kind.settings_type, choice.with_)
@@ -205,7 +205,7 @@ def fault_of_step(step: Any) -> Fault:
 
 
 def latency_of(file: ExperimentFile) -> str | Profile:
-    """The profile of a file's cluster: by name, else a LAN for nodes and measured trips for regions, or as written."""
+    """The cluster's profile: as named or written in the file; by default lan, or aws-2025 if regions are used."""
     latency: str | Profile | None = file.cluster.latency
     in_regions = any(part.regions for part in (file.cluster, *(file.services or {}).values()))
     return latency or ("aws-2025" if in_regions else "lan")
@@ -220,7 +220,7 @@ def profile_in(file: ExperimentFile) -> Profile | None:
 
 
 def placed(file: ExperimentFile) -> dict[str, tuple[str, ...]]:
-    """Service -> the region of each of its servers; () for one where the file doesn't say it rightly.
+    """Service -> the region of each of its servers; () if its placement is invalid.
 
     A file with `system:` has one service, called n.
     """
@@ -236,7 +236,7 @@ def regions_of(file: ExperimentFile) -> tuple[str, ...]:
 
 
 def topology_of(file: ExperimentFile) -> Topology | None:
-    """The servers of a file; None where it doesn't say rightly where they are."""
+    """The servers of a file; None if their placement is invalid."""
     services = placed(file)
     return Topology.of(services) if all(services.values()) else None
 

@@ -1,4 +1,4 @@
-"""Whether a file says rightly where its servers are: how many, in which regions, and what its services are called."""
+"""Checks the placement of servers: how many, in which regions, and the names of their services."""
 
 import re
 from collections.abc import Collection, Iterator
@@ -19,7 +19,7 @@ RESERVED = frozenset(word for words in (*TARGET_WORDS, "not each of c") for word
 
 
 def check_placement(file: ExperimentFile) -> Iterator[Finding]:
-    """All that is wrong with where the servers are."""
+    """All errors in the placement of servers."""
     if file.services is None:
         found = tuple(_counts(("cluster",), file.cluster))
     else:
@@ -59,22 +59,22 @@ def _counts(here: Path, part: ClusterFile | ServiceFile) -> Iterator[Finding]:
 
 
 def _names(file: ExperimentFile) -> Iterator[Finding]:
-    """Names that targets can mean, and nothing else does."""
+    """Check that the services' names are valid, and are not words of targets or names of regions."""
     if not 1 <= len(file.services) <= MAX_SERVICES:
         yield ("services",), f"there are from 1 to {MAX_SERVICES} services, such as web: {{use: shop.py:Web}}"
     profile = profile_in(file)
     for name in file.services:
         here: Path = ("services", name)
         if name in RESERVED:
-            yield here, f"{name!r} means something else among targets; call the service otherwise"
+            yield here, f"{name!r} means something else among targets; rename the service"
         elif profile is not None and name in profile.regions:
-            yield here, f"{name!r} is a region; call the service otherwise"
+            yield here, f"{name!r} is a region; rename the service"
         elif not SERVICE.fullmatch(name):
             yield here, f"{name!r} can't name a service: use small letters, digits and dashes, a letter at both ends"
 
 
 def _not_here(file: ExperimentFile) -> Iterator[Finding]:
-    """What a file with services says of each of them."""
+    """Find keys under `cluster` that a file with services must set for each service."""
     for key in ("nodes", "regions"):
         if getattr(file.cluster, key) is not None:
             yield ("cluster", key), f"each service says where its servers are: write {key} there"

@@ -12,22 +12,22 @@ from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
 FOLDED = ("variants", "matrix")  # keys that say how one file becomes several
 FIXED = ("name", "variants", "matrix", "extends", "repeat", "seed", "expect", "claim", "size")
-"""Keys that are the whole file's: no variant changes them."""
+"""Keys that apply to the whole file; no variant may change them."""
 MAX_POINTS = 10_000
 VARIANT = re.compile(r"(?=.{1,80}\Z)[A-Za-z](?:[A-Za-z0-9_.]|-(?=[A-Za-z0-9]))*")  # what an expectation can name
 
 
 class Place(NamedTuple):
-    """A tree with a variant and a place in the matrix laid over it."""
+    """A tree with one variant and one point of the matrix applied."""
 
     variant: str | None
     matrix: dict[str, Any]  # dotted path -> value as written
-    params: dict[str, Any]  # all that is set apart from the file's base
+    params: dict[str, Any]  # every value that overrides the file's base
     tree: Tree
 
 
 def variant_names(tree: Tree) -> tuple[str, ...]:
-    """The names of a file's variants, as far as it has any."""
+    """The names of a file's variants, if it has any."""
     given = _value(tree, "variants")
     return tuple(given.value) if given is not None and isinstance(given.value, dict) else ()
 
@@ -35,7 +35,7 @@ def variant_names(tree: Tree) -> tuple[str, ...]:
 def places(tree: Tree) -> Iterator[Place]:
     """All places, the variants in their order, the matrix's last key changing fastest.
 
-    Raises: InvalidFile if variants or matrix are not what they should be, or make too many.
+    Raises: InvalidFile if variants or matrix are malformed, or make too many combinations.
     """
     problems: list[Problem] = []
     variants = _variants(tree, problems)
@@ -79,7 +79,9 @@ def _variants(tree: Tree, problems: list[Problem]) -> dict[str | None, Tree | No
 def _variant_problems(tree: Tree, name: str, over: Tree) -> Iterator[Problem]:
     here = ("variants", name)
     if not VARIANT.fullmatch(name):
-        message = f"{name!r} is no name for a variant; use letters first, then digits, dots and dashes too, 80 at most"
+        message = (
+            f"{name!r} is not a name for a variant; use letters first, then digits, dots and dashes too, 80 at most"
+        )
         yield tree.problem(here, message)
     if not isinstance(over.value, dict):
         yield tree.problem(here, "a variant is a mapping of the values that it sets; {} for none")
@@ -115,7 +117,7 @@ def _fixed(tree: Tree, path: tuple[str, ...], keys: dict[str, Tree]) -> Iterator
     for key in keys:
         first = key.partition(".")[0]
         if first in FIXED:
-            yield tree.problem((*path, key), f"{first} is the whole file's; it can't be changed here")
+            yield tree.problem((*path, key), f"{first} applies to the whole file; it can't be changed here")
 
 
 def _value(tree: Tree, key: str) -> Tree | None:

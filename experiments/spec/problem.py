@@ -1,4 +1,4 @@
-"""What is wrong with a file: where it stands, what it is, what would be right."""
+"""Errors in a file: the position, the mistake and the remedy."""
 
 from collections.abc import Iterable
 from typing import TypeAlias
@@ -8,9 +8,9 @@ import msgspec
 MAX_SHOWN = 500  # characters of a path or a message
 
 Path: TypeAlias = tuple[str | int, ...]
-"""Where a value stands in a file: keys, and places in lists."""
+"""The position of a value in a file: keys and list indexes."""
 Finding: TypeAlias = tuple[Path, str]
-"""What a check finds: where, and what is wrong."""
+"""The result of a check: a path and a message."""
 
 
 class Problem(msgspec.Struct, frozen=True):
@@ -31,17 +31,17 @@ class InvalidFile(Exception):
         super().__init__("; ".join(problem.message for problem in self.problems))
 
     def __reduce__(self) -> tuple[type["InvalidFile"], tuple[tuple[Problem, ...]]]:
-        """From a worker's process to ours."""
+        """Support pickling, so that a worker process can return the error."""
         return InvalidFile, (self.problems,)
 
 
 def _sayable(text: str) -> str:
-    """A text without what is no character, such as the bytes of a file's name that is not in UTF-8."""
+    """Escape surrogates, which come from file names that are not in UTF-8."""
     return text.encode("utf-8", "backslashreplace").decode()
 
 
 def _short(text: str) -> str:
-    """A text that a person still reads, of signs that any terminal and JSON can show."""
+    """Shorten a text, and escape its unprintable characters."""
     readable = "".join(sign if sign.isprintable() else ascii(sign)[1:-1] for sign in text[: MAX_SHOWN + 1])
     return readable if len(readable) <= MAX_SHOWN else f"{readable[: MAX_SHOWN // 2]} ... {text[-MAX_SHOWN // 4 :]}"
 

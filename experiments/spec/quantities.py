@@ -57,7 +57,7 @@ def _duration_ns(text: Any) -> int:
     return round(value)
 
 
-_known_ns = lru_cache(maxsize=1 << 14)(_duration_ns)  # a hunt reads the same few thousand times again and again
+_known_ns = lru_cache(maxsize=1 << 14)(_duration_ns)  # a hunt parses the same few thousand durations repeatedly
 
 
 def duration_range_ns(text: Any) -> tuple[int, int]:
@@ -66,19 +66,19 @@ def duration_range_ns(text: Any) -> tuple[int, int]:
         least, _, most = text.partition("..")
         return duration_ns(least.strip()), duration_ns(most.strip())
     if not isinstance(text, str):
-        raise ValueError(f"{shown(text)} is no range of times; write it as 1s..2s")
+        raise ValueError(f"{shown(text)} is not a range of times; write it as 1s..2s")
     value = duration_ns(text)
     return value, value
 
 
 def rate_s(text: Any) -> float:
-    """A rate such as 200/s, a second."""
+    """A rate such as 200/s, per second."""
     match = _RATE.fullmatch(text.strip()) if isinstance(text, str) else None
     if match is None or match[2] not in (None, "ops"):
         if _is_number(text):
             raise ValueError(f"{text} has no unit; did you mean {text}/s?")
         hint = _of_comma(text)
-        raise ValueError(f"{shown(text)} is no rate; write it as 200/s{hint}")
+        raise ValueError(f"{shown(text)} is not a rate; write it as 200/s{hint}")
     value = Fraction(match[1]) * NS["s"] / NS[match[3]]
     if value < 0:
         raise ValueError(f"{text} is negative; a rate can't be")
@@ -94,7 +94,7 @@ def share(text: Any) -> float:
         hint = _of_comma(text)
         if _is_number(text) and 0 <= Fraction(str(text)) <= 1:
             hint = f"; did you mean {float(Fraction(str(text)) * 100):g}%?"
-        raise ValueError(f"{shown(text)} is no share; write it as 5%{hint}")
+        raise ValueError(f"{shown(text)} is not a share; write it as 5%{hint}")
     value = Fraction(match[1]) / 100
     if not 0 <= value <= 1:
         raise ValueError(f"{text} lies outside 0%..100%")
@@ -114,7 +114,7 @@ def bandwidth_bytes_s(text: Any) -> float:
     match = _RATE.fullmatch(text.strip()) if isinstance(text, str) else None
     unit = match[2] if match else None
     if match is None or unit not in BYTES | BITS:
-        raise ValueError(f"{shown(text)} is no bandwidth; write it as 200MB/s or 1Gbit/s{_of_comma(text)}")
+        raise ValueError(f"{shown(text)} is not a bandwidth; write it as 200MB/s or 1Gbit/s{_of_comma(text)}")
     scale = Fraction(BYTES[unit]) if unit in BYTES else Fraction(BITS[unit], 8)
     value = Fraction(match[1]) * scale * NS["s"] / NS[match[3]]
     if value <= 0:
@@ -144,7 +144,7 @@ def _split(text: Any, units: dict[str, int], wanted: str) -> tuple[Fraction, str
 
 
 def _of_comma(text: Any) -> str:
-    """The mend for a comma in a number: 31,5ms, or 1,000/s."""
+    """A hint for a comma in a number: 31,5ms, or 1,000/s."""
     found = re.search(r"(?<![\d,.])(\d+),(\d+)(?![\d,.])", text) if isinstance(text, str) else None
     if found is None:
         return ""

@@ -2,7 +2,7 @@
 
 A matrix has the regions over its columns and before its rows, and the trip from row to column in each cell; one half of
 it is enough. A table has columns named from, to and rtt_ms, whatever else it has. Numbers are in ms, unless a cell, the
-corner or the column's head says another unit. What can be read in two ways is refused.
+corner or the column's head gives another unit. Ambiguous input is refused.
 """
 
 import csv
@@ -22,7 +22,7 @@ FROM = ("from", "source", "src", "origin", "from region", "source region")
 TO = ("to", "target", "destination", "dest", "dst", "to region", "target region", "destination region")
 TRIP = ("rtt", "round trip", "round trip time", "latency", "ping", "ms", "median", "p50", "mean", "avg", "average")
 NOTHING = ("", "-", "\u2013", "\u2014", "x", "n/a", "na", "nan", "null", "none")  # cells without a measurement
-SEPARATORS = (";", "\t", "|")  # a comma parts cells where none of these does
+SEPARATORS = (";", "\t", "|")  # the separator is a comma if none of these is used
 UNITS = {unit: NS[unit] for unit in ("ns", "us", "\u00b5s", "ms", "s")} | {
     "\u03bcs": NS["us"], "microseconds": NS["us"], "milliseconds": NS["ms"], "sec": NS["s"], "seconds": NS["s"],
 }  # fmt: skip
@@ -49,7 +49,7 @@ class Trip(NamedTuple):
 
 
 class Trips(NamedTuple):
-    """What a file holds, and the text that may say the unit of its numbers."""
+    """A file's cells, and the heading that may give their unit."""
 
     head: str
     cells: list[Trip]
@@ -73,15 +73,15 @@ def read_round_trips(path: Path, where: Mapping[str, str] | None = None) -> Matr
 def _rows(text: str) -> list[Row]:
     """The rows that hold anything."""
     lines = unicodedata.normalize("NFC", text).splitlines(keepends=True)
-    said = re.fullmatch(r"sep=(.)\s*", lines[0]) if lines else None  # a line for spreadsheets alone
+    declared = re.fullmatch(r"sep=(.)\s*", lines[0]) if lines else None  # a line for spreadsheets alone
     separator = next((sign for sign in SEPARATORS if sum(sign in line for line in lines) > 1), ",")
-    reader = csv.reader(["", *lines[1:]] if said else lines, delimiter=said[1] if said else separator)
+    reader = csv.reader(["", *lines[1:]] if declared else lines, delimiter=declared[1] if declared else separator)
     rows = [Row(reader.line_num, [" ".join(cell.split()) for cell in cells]) for cells in reader]
     return [row for row in rows if any(row.cells)]
 
 
 def _table(rows: Sequence[Row], where: Mapping[str, str]) -> Trips | None:
-    """The trips of a table with a row for each pair; None if it is none."""
+    """The trips of a table with a row for each pair; None if the file is not such a table."""
     for place, (line, head) in enumerate(rows):
         names = [_plain(cell) for cell in head]
         source, target, trip = (
@@ -90,7 +90,7 @@ def _table(rows: Sequence[Row], where: Mapping[str, str]) -> Trips | None:
         if min(source, target) < 0:
             continue
         if trip < 0:
-            raise ValueError(f"line {line}: no column is called rtt_ms; call the one with the round trips so")
+            raise ValueError(f"line {line}: no column is called rtt_ms; give that name to the one with the round trips")
         for column in where:
             if column not in head:
                 raise ValueError(f"there is no column {column!r}; {did_you_mean(column, head)}")
@@ -108,7 +108,7 @@ def _plain(head: str) -> str:
 
 
 def _matrix(rows: Sequence[Row], where: Mapping[str, str]) -> Trips:
-    """The trips of a matrix, whatever stands above it."""
+    """The trips of a matrix, ignoring any rows above it."""
     if where:
         raise ValueError(f"this is a matrix, and has no column {next(iter(where))!r} to choose rows by")
     names = {row.cells[0] for row in rows} - {""}
@@ -125,7 +125,7 @@ def _matrix(rows: Sequence[Row], where: Mapping[str, str]) -> Trips:
 
 
 def _measured(trips: Trips) -> Matrix:
-    """The trips in ns. Raises ValueError for a cell that is none, and for a pair that stands twice."""
+    """The trips in ns. Raises ValueError for an invalid cell, and for a pair with two different values."""
     unit = _UNIT.search(trips.head)
     unit_ns = UNITS[unit[1].lower()] if unit else NS["ms"]
     cells = [trip for trip in trips.cells if trip.text.lower() not in NOTHING]
@@ -134,7 +134,7 @@ def _measured(trips: Trips) -> Matrix:
     lines: dict[tuple[str, str], int] = {}
     for line, source, target, text in cells:
         if not source or not target:
-            raise ValueError(f"line {line}: {text!r} stands where no region is named")
+            raise ValueError(f"line {line}: {text!r} is in a row or column without a region")
         try:
             value_ns = _trip_ns(text, unit_ns, comma=comma)
         except ValueError as error:
@@ -142,7 +142,7 @@ def _measured(trips: Trips) -> Matrix:
         first = lines.setdefault((source, target), line)
         if matrix.setdefault(source, {}).setdefault(target, value_ns) != value_ns:
             raise ValueError(
-                f"line {line}: the trip from {source} to {target} stands in line {first} too, and is another there; "
+                f"line {line}: the trip from {source} to {target} has another value in line {first}; "
                 "keep one, or choose rows by a column: latency: {file: rtt.csv, COLUMN: VALUE}"
             )
     if not matrix:
@@ -159,7 +159,7 @@ def _is_number(text: str) -> bool:
 
 
 def _has_decimal_commas(texts: Iterable[str]) -> bool:
-    """Whether a comma begins decimals: some number has one that parts no thousands."""
+    """Whether commas are decimal marks: true if some number has a comma that can't be a thousands separator."""
     numbers = filter(None, map(_NUMBER.fullmatch, texts))
     return any(one[2] == "," and (len(one[3]) != 3 or one[1] in ("", "0")) for one in numbers)
 
@@ -168,7 +168,7 @@ def _trip_ns(text: str, unit_ns: int, *, comma: bool) -> int:
     """A cell in ns."""
     number = _NUMBER.fullmatch(text)
     if number is None or not (number[1] or number[3]):
-        raise ValueError(f"{text!r} is no round trip; write it as 20 or 20.5, in ms, or with its unit: 20ms")
+        raise ValueError(f"{text!r} is not a round trip; write it as 20 or 20.5, in ms, or with its unit: 20ms")
     whole, sign, decimals, exponent, unit = number.groups()
     if sign and (sign == ",") != comma:
         raise ValueError(f"{text!r} can mean {whole}{decimals} or {whole}.{decimals}; write one of these")

@@ -1,6 +1,6 @@
-"""The schedule part of a file: what a step may say, as a model; `splitbrain.chaos.schedule` says what it means.
+"""The model of a file's schedule: the keys of a step. `splitbrain.chaos.schedule` defines their meaning.
 
-A step names exactly one fault, or a block of steps, or a wait. Steps stand inside steps: the model names itself.
+A step names exactly one fault, or a block of steps, or a wait. Steps nest, so the model is recursive.
 """
 
 from collections.abc import Callable
@@ -17,7 +17,7 @@ from splitbrain.experiments.spec.kinds import Kind, Maybe, OneOf, Prepared, Seve
 MAX_STEPS = 10_000
 NAME = r"^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$"
 BLOCKS = ("sequence", "together", "one_of", "wait")
-JITTER = "jitter"  # of `every` if it is a time, else the fault
+JITTER = "jitter"  # with a time it is the jitter of `every`, else the fault
 
 
 class RandomTimes(FileModel):
@@ -63,7 +63,7 @@ STEP_OTHERWISE = (
     "sequence",
     "together",
 )
-"""Fields of a `Step` that a file says in other words. All others are keys of a file as they are."""
+"""Fields of a `Step` that a file writes differently. All other fields are used directly as keys."""
 
 STEP_KEYS: dict[str, Any] = {
     "name": (TEXT, key(default=None, pattern=NAME, description="what other steps and the records call it")),
@@ -77,17 +77,17 @@ STEP_KEYS: dict[str, Any] = {
 
 
 MORE_STEP_KEYS = {
-    "jitter": ("a time such as 150ms or 2s", "jitter: 2s", "with every: put each time off by a drawn part of this"),
+    "jitter": ("a time such as 150ms or 2s", "jitter: 2s", "with every: delay each injection by up to this, at random"),
     "sequence": ("a list of steps", "sequence: [{wait: 1s}, {crash: {nodes: n1}, for: 2s}]", "one after another"),
-    "together": ("a list of steps", "together: [{wait: 3s}, {pause: {nodes: n1}}]", "at once, to the last end"),
+    "together": ("a list of steps", "together: [{wait: 3s}, {pause: {nodes: n1}}]", "at once, until all end"),
     "one_of": ("a list of steps", "one_of: [{pause: {nodes: n1}}, {surge: {factor: 3}}]", "one, drawn by the seed"),
 }
-"""Key -> (what may stand there, example, purpose): what the model of a step adds to STEP_KEYS."""
+"""Key -> (allowed values, example, purpose), for the keys that the model of a step adds to STEP_KEYS."""
 
 
 @cache
 def step_model() -> type[FileModel]:
-    """The model of a step, with the faults that there are."""
+    """The model of a step, with all known faults."""
     fields: dict[str, tuple[Any, Any]] = {}
     for name in FAULTS:
         settings = choice(partial(_fault_model, name))
@@ -108,12 +108,12 @@ def _fault_model(name: str) -> type[FileModel]:
 
 
 def choice(model: Callable[[], type[FileModel]]) -> Kind:
-    """The settings behind a name of a table; with nothing behind it, all have their defaults."""
+    """The settings under a name from a table; if there are none, all have their defaults."""
     return Prepared(lambda value: {} if value is None else value, Maybe(Part(model)))
 
 
 def jitter_of(step: Any) -> int | None:
-    """By how much the times of `every` are put off at most, if the step says so."""
+    """The largest delay that `jitter` adds to the times of `every`, in ns; None if it is not set."""
     value = getattr(step, f"{JITTER}_")
     return value if isinstance(value, int) else None
 
@@ -124,7 +124,7 @@ def servers_of(limit: int | str | None, servers: int) -> int | None:
 
 
 class SteadyFile(FileModel):
-    """What must be seen before chaos starts."""
+    """The condition that must hold before chaos starts."""
 
     condition: str = key(description="such as: a leader")
     timeout: Duration = key(default=10_000_000_000, written="10s", description="how long to wait for it")
@@ -135,20 +135,20 @@ def _steady(value: Any) -> Any:
 
 
 class ChaosFile(FileModel):
-    """The steps, and what holds for all of them."""
+    """The steps, and the settings for all of them."""
 
     steps: list[Any] = key(default=[], max_length=MAX_STEPS, description="what is broken, and when")
     mixes: list[str] = key(default=[], description="named schedules, see chaos/mixes")
     steady_state: Annotated[SteadyFile | None, Prepared(_steady, Maybe(Part(lambda: SteadyFile)))] = key(
         default=None,
-        description="a condition that must be seen before chaos starts; if that is late, all steps are put off",
+        description="a condition that must be seen before chaos starts; if that is late, all steps are delayed",
     )
     stop_when: list[str] = key(default=[], description="conditions that end the run early, all healed")
     beyond_fault_model: bool = key(default=False, description="keep what the system does not claim to tolerate")
 
 
 def chaos_model(step: type[FileModel]) -> type[FileModel]:
-    """The model of `chaos:` as a mapping: steps, mixes and what holds for all of them."""
+    """The model of `chaos:` as a mapping: steps, mixes and the settings for all of them."""
     steps: Any = list[step]  # type: ignore[valid-type]
     declared = fields_of(ChaosFile)["steps"].key
     model: type[FileModel] = create_model("Chaos", {"steps": (steps, declared)}, base=ChaosFile)

@@ -1,4 +1,4 @@
-"""What is wrong with a schedule: times that don't go together, targets that can't exist, steps that can't be found."""
+"""Checks a schedule for conflicting times, targets that can't exist and references to unknown steps."""
 
 import re
 from collections import Counter
@@ -32,7 +32,7 @@ NEEDS = {"jitter": ("every",), "count": ("every", "random", "when"), "timeout": 
 
 
 def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[Finding]:
-    """All that is wrong with the chaos of a file."""
+    """All errors in the chaos of a file."""
     try:
         schedule = schedule_of(file)
     except LookupError as error:
@@ -49,11 +49,11 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
         yield from _start(path, step, file.duration)
         yield from _step(path, step, file.duration, topology)
         if systems:
-            yield from _unheard(path, step, systems)
+            yield from _unsupported(path, step, systems)
             if topology is not None:
                 yield from _misdirected(path, step, dict(zip(topology.services, systems, strict=True)), topology)
         if step.when is None:
-            yield from _no_teller(path, step)
+            yield from _sender_without_event(path, step)
         if step.after is not None:
             yield from _after((*path, "after"), step, names)
     given = Counter(step.name for _, step in named)
@@ -69,7 +69,7 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
 
 
 def check_outside(file: ExperimentFile, topology: Topology | None) -> Iterator[Finding]:
-    """All that is wrong with the faults that a hunt may let last through the calm: steps without a time."""
+    """All errors in `hunt.outside`: steps without a time, which a hunt may let last through the calm."""
     for place, written in enumerate(file.hunt.outside):
         path: Path = ("hunt", "outside", place)
         try:
@@ -84,7 +84,7 @@ def check_outside(file: ExperimentFile, topology: Topology | None) -> Iterator[F
 
 
 def _after(path: Path, step: Any, names: Mapping[str, Any]) -> Iterator[Finding]:
-    """What a step waits for: another one, which does not wait for this one in its turn."""
+    """Check that the step named by `after` exists, and that steps don't wait for each other in a cycle."""
     if step.after not in names:
         there = did_you_mean(step.after, names) if names else "none of them has a name: ..."
         yield path, f"no step is called {step.after!r}; {there}"
@@ -96,7 +96,7 @@ def _after(path: Path, step: Any, names: Mapping[str, Any]) -> Iterator[Finding]
 
 
 def _injections(step: Any, duration_ns: int) -> int:
-    """How many injections a step makes, about as many for one at random; one that waits for others counts once."""
+    """The number of injections of a step, estimated for a random one. A step that waits for others counts once."""
     every_ns = step.every or (step.random and step.random.between)
     times = duration_ns // every_ns if every_ns else 1
     inside = sum(_injections(child, duration_ns) for child in (*(step.sequence or ()), *(step.together or ())))
@@ -104,11 +104,11 @@ def _injections(step: Any, duration_ns: int) -> int:
 
 
 def _start(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
-    """When a step on the top level begins."""
+    """Check the start of a top-level step."""
     given = [name for name in STARTS if getattr(step, name) is not None]
     if len(given) != 1:
-        said = f"here are {' and '.join(given)}" if given else "such as at: 10s or every: 20s"
-        yield path, f"say when, by one of {', '.join(STARTS)}; {said}"
+        hint = f"here are {' and '.join(given)}" if given else "such as at: 10s or every: 20s"
+        yield path, f"say when, by one of {', '.join(STARTS)}; {hint}"
     for key, needed in NEEDS.items():
         if _given(step, key) and not set(needed) & set(given):
             yield (*path, key), f"{key} goes with {' or '.join(needed)}"
@@ -129,12 +129,12 @@ def _start(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
 
 
 def _step(path: Path, step: Any, duration_ns: int, topology: Topology | None) -> Iterator[Finding]:
-    """What a step does, and for how long; and the steps inside it."""
+    """Check a step's action and end, and the steps inside it."""
     yield from _end(path, step, duration_ns)
     given = [*chosen(step, FAULTS), *(name for name in (*BLOCKS, "fault") if getattr(step, name) is not None)]
     if len(given) != 1:
-        said = f"here are {' and '.join(given)}" if given else f"there are {', '.join(FAULTS)}"
-        yield path, f"name exactly one fault, or one of {', '.join(BLOCKS)}; {said}"
+        hint = f"here are {' and '.join(given)}" if given else f"there are {', '.join(FAULTS)}"
+        yield path, f"name exactly one fault, or one of {', '.join(BLOCKS)}; {hint}"
         return
     if given[0] in BLOCKS:
         yield from _block(path, step, given[0], duration_ns, topology)
@@ -171,7 +171,7 @@ def _end(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
 
 def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topology | None) -> Iterator[Finding]:
     if step.max_affected is not None:
-        yield (*path, "max_affected"), f"a {kind} takes nobody down itself; say max_affected in the steps that do"
+        yield (*path, "max_affected"), f"a {kind} takes no server down itself; say max_affected in the steps that do"
     for key in ("for_", "until"):
         if getattr(step, key) is not None:
             yield (*path, key.rstrip("_")), f"a {kind} ends with what is in it; say {key.rstrip('_')} there"
@@ -183,8 +183,8 @@ def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topolog
         yield from _step(here, child, duration_ns, topology)
 
 
-def _unheard(path: Path, step: Any, systems: tuple[ChosenSystem, ...]) -> Iterator[Finding]:
-    """Steps with commands that no system of the servers knows, such as new members for one without members."""
+def _unsupported(path: Path, step: Any, systems: tuple[ChosenSystem, ...]) -> Iterator[Finding]:
+    """Find faults that no system in the file supports, such as a change of members where membership is fixed."""
     for name in chosen(step, FAULTS):
         fault = settings_of(FAULTS[name], model_of(step, name))
         reasons = [fault.lacks(system.kind) for system in systems]
@@ -196,11 +196,11 @@ def _unheard(path: Path, step: Any, systems: tuple[ChosenSystem, ...]) -> Iterat
     for kind in BLOCKS:
         children = getattr(step, kind)
         for place, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _unheard((*path, kind, place), child, systems)
+            yield from _unsupported((*path, kind, place), child, systems)
 
 
 def _misdirected(path: Path, step: Any, systems: Mapping[str, ChosenSystem], topology: Topology) -> Iterator[Finding]:
-    """Commands to a service that does not know them, beside one that does."""
+    """Find faults aimed at a service that does not support them, while another service does."""
     for name in chosen(step, FAULTS):
         fault = settings_of(FAULTS[name], model_of(step, name))
         is_known_to_one = any(fault.lacks(system.kind) is None for system in systems.values())
@@ -215,7 +215,7 @@ def _misdirected(path: Path, step: Any, systems: Mapping[str, ChosenSystem], top
             yield from _misdirected((*path, kind, place), child, systems, topology)
 
 
-def _no_teller(path: Path, step: Any) -> Iterator[Finding]:
+def _sender_without_event(path: Path, step: Any) -> Iterator[Finding]:
     """Steps whose target is the sender of the awaited event, but which await none."""
     for name in chosen(step, FAULTS):
         fault = settings_of(FAULTS[name], model_of(step, name))
@@ -224,11 +224,11 @@ def _no_teller(path: Path, step: Any) -> Iterator[Finding]:
     for kind in BLOCKS:
         children = getattr(step, kind)
         for place, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _no_teller((*path, kind, place), child)
+            yield from _sender_without_event((*path, kind, place), child)
 
 
 def _never(path: Path, fault: Fault, systems: tuple[ChosenSystem, ...]) -> Iterator[Finding]:
-    """Roles that no server has in these systems: they elect no leader."""
+    """Find leader targets in a file whose systems elect no leader."""
     if any(RoleChanged in system.kind.events for system in systems):
         return
     for field, word in targets_in(fault):

@@ -12,10 +12,10 @@ DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
 
 def json_schema() -> dict[str, Any]:
-    """The schema. It is a little wider than the reader: what takes several parts of a file to see is left out."""
+    """The schema. It accepts a little more than the reader, because checks across parts of a file are left out."""
     schema = file_model().model_json_schema()
     properties = schema["properties"]
-    properties["extends"] = {"type": "string", "description": "a file that this one is laid over"}
+    properties["extends"] = {"type": "string", "description": "a file that this one overrides"}
     overrides = {"type": "object", "description": "dotted paths, or nested mappings, and their values"}
     properties["variants"] = {
         "type": "object",
@@ -33,12 +33,12 @@ def json_schema() -> dict[str, Any]:
         properties["chaos"]["oneOf"].append({"enum": mixes.names()})
     schema["title"] = "A splitbrain experiment"
     schema["$schema"] = DIALECT
-    # What a file leaves out may stand in the one that it extends, or in each of its variants.
+    # A required key may be set in the file that this one extends, or in each of its variants.
     del schema["required"]
     schema["anyOf"] = [{"required": ["name"]}, {"required": ["extends"]}]
     return schema
 
 
 def _or_a_name(schema: dict[str, Any], names: Iterable[str]) -> dict[str, Any]:
-    """What may also be just the name of a choice: `system: raft`."""
+    """Extend a schema to accept just the name of a choice: `system: raft`."""
     return {"anyOf": [{"$ref": schema.pop("$ref")}, {"enum": list(names)}], **schema}

@@ -1,18 +1,18 @@
-"""What settings are for that carry no comment in their class, in one plain sentence each."""
+"""One-sentence descriptions of the settings that have no comment in their class."""
 
 SHARED = {
     "nodes": "the servers that it hits",
     "direction": "both directions, only messages to these servers (in), or only messages from them (out)",
-    "peers": "hit only the links to these servers; without it, the links to everybody",
+    "peers": "hit only the links to these servers; without it, all their links",
     "share": "how many of the messages it hits",
     "down": "how long each server stays down",
     "pause": "the time between one server's restart and the next crash",
     "mutant": "run a version with a known mistake in it, to see whether checkers find it",
-    "timeout": "how long a client waits for an answer; after that nobody knows whether the operation was done",
+    "timeout": "how long a client waits for an answer; after that the operation's outcome is unknown",
     "retry": "how often a client sends an operation again that got no answer, and when",
     "keys": "how many keys there are; with fewer keys, more clients meet on the same one",
     "mix": "which functions clients call, and how often each",
-    "settle": "the last part of the run, in which clients only read; so it shows in the end what was lost",
+    "settle": "the last part of the run, in which clients only read; so that lost writes show up",
     "w": "how many copies must confirm a write; without it, as many as the system says",
 }
 """Key -> what it is for, wherever it stands."""
@@ -22,7 +22,7 @@ OWN = {
     "LimitSettings.algorithm": "how requests are counted",
     "WebSettings.cure": "what keeps the servers from asking the database all at once when a value is gone",
     "Bandwidth.rate": "how much each link carries",
-    "Bandwidth.buffer": "how much may wait for a link; what comes on top is lost",
+    "Bandwidth.buffer": "how much may wait for a link; any more is dropped",
     "BoundedInbox.messages": "how many messages may wait for each server; more are dropped",
     "BoundedInbox.time": "how long a server needs for each message",
     "Buggify.point": "the place in the protocol's code that fails, by its name",
@@ -78,7 +78,7 @@ OWN = {
     "DynamoSettings.hint_lifetime": "how long it keeps them",
     "DynamoSettings.anti_entropy": "how servers compare their copies in the background: by trees of hashes, or in full",
     "DynamoSettings.anti_entropy_every": "how often they do",
-    "DynamoSettings.siblings_warn": "from how many values of one key on the store reports it",
+    "DynamoSettings.siblings_warn": "the number of values of one key from which the store warns",
     "DynamoSettings.detector": "how servers find out that one is down",
     "DynamoSettings.phi_threshold": "how sure the phi detector must be; higher is slower and errs less often",
     "DynamoSettings.partitions": "into how many parts the keys are divided",
@@ -92,5 +92,5 @@ OWN = {
 
 
 def purpose_of(kinds: list[str], key: str) -> str:
-    """What a key is for in a class, given with the classes that it is made from, the nearest first."""
+    """A key's purpose. `kinds` names its class and that class's bases, the nearest first."""
     return next((OWN[f"{kind}.{key}"] for kind in kinds if f"{kind}.{key}" in OWN), SHARED.get(key, ""))

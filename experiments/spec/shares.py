@@ -11,7 +11,7 @@ ABOVE_ONE = ("fullest_server", "keys_moved_share")
 
 
 def percent_left_out(line: expect.Expectation) -> Iterator[str]:
-    """What is wrong with a comparison of a share with a plain number that no share reaches."""
+    """Error messages for a comparison of a share with a plain number that no share reaches."""
     if not isinstance(line.claim, expect.Comparison):
         return
     for one, other in ((line.claim.left, line.claim.right), (line.claim.right, line.claim.left)):
@@ -20,7 +20,7 @@ def percent_left_out(line: expect.Expectation) -> Iterator[str]:
 
 
 def beyond_shares(number: Number) -> Iterator[str]:
-    """What is wrong with a number that stands for a share."""
+    """An error message if a number without a unit is too large for a share."""
     if not number.unit and number.value > 1:
         yield f"a share lies between 0 and 1, or 0% and 100%; write {number.value:g}%"
 

@@ -1,4 +1,4 @@
-"""The section `size:` of a file: what a system takes, in sums with units. `experiments/size` works them out."""
+"""The section `size:` of a file: the resources a system needs, as sums with units. `experiments/size` computes them."""
 
 from decimal import Decimal
 from typing import Annotated, Any, TypeAlias
@@ -12,7 +12,7 @@ MAX_SUMS = 200
 
 def _text(value: Any) -> str:
     if isinstance(value, bool) or not isinstance(value, int | float | str):
-        raise ValueError(f"{value!r} is no figure; write one such as 20000/s or 200 B")
+        raise ValueError(f"{value!r} is not a figure; write one such as 20000/s or 200 B")
     return value if isinstance(value, str) else f"{Decimal(str(value)):f}"  # and not 1e-05
 
 
@@ -27,19 +27,19 @@ Line: TypeAlias = Annotated[
 
 
 class SumFile(FileModel):
-    """One sum, with what a text says of it and what a run measures of it."""
+    """One sum, with the figure that a text gives for it and the metric that measures it."""
 
     sum: Line = key(description="numbers, figures and other sums, with + - * / and brackets")
     says: Written | None = key(default=None, description="the text's own figure, or a range such as 4000 USD..5500 USD")
     because: str = key(default="", description="what is wrong in the text's figure, or why a run measures another")
     measured: str | None = key(
-        default=None, description="metrics that must come to the same in the scaled-down run; variant.metric"
+        default=None, description="metrics that must match the sum in the scaled-down run; variant.metric"
     )
-    within: Share = key(default=0.1, description="how far off is still the same", written="10%")
+    within: Share = key(default=0.1, description="the tolerance for a match", written="10%")
 
 
 def _sum_alone(value: Any) -> SumFile:
-    """A sum with nothing beside it."""
+    """A sum given as a plain formula."""
     return SumFile(sum=_text(value))
 
 
@@ -51,13 +51,13 @@ _SUM = OneOf(
 
 
 class SizeFile(FileModel):
-    """What a system takes: `splitbrain size` prints it."""
+    """The resources a system needs; `splitbrain size` prints them."""
 
     prices: str | None = key(
-        default=None, description="a price list that comes along, or a file of yours: its prices are given too"
+        default=None, description="a built-in price list, or a file of yours; sums can use its prices"
     )
     given: dict[str, Written] = key(default={}, max_length=MAX_SUMS, description="the figures that the sums begin with")
     sums: dict[str, Annotated[SumFile, _SUM]] = key(
-        max_length=MAX_SUMS, description="name: what to work out; or a mapping, see below"
+        max_length=MAX_SUMS, description="name: formula; or a mapping, see below"
     )
-    run: dict[str, Written] = key(default={}, description="given figures that the scaled-down run has in their place")
+    run: dict[str, Written] = key(default={}, description="the given figures' values in the scaled-down run")

@@ -33,7 +33,7 @@ def recorded_events(system: type[Actor], record: str) -> tuple[type[Event], ...]
 
 
 def mistake_of_the_user(error: Exception, system: str) -> InvalidFile | None:
-    """What went wrong in a file of the user's, with its line; None if the error is of our own making.
+    """An error raised in a user's file as an InvalidFile with its line; None if it comes from splitbrain itself.
 
     Args:
         system: the name of the run's system.

@@ -1,4 +1,4 @@
-"""Whether the workloads of a file ask for what the service understands that they ask."""
+"""Checks that each workload calls only functions that its service offers."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -25,7 +25,7 @@ def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
     for place in range(len(file.workload) if isinstance(file.workload, list) else 0):
         if [workload.path[1] for workload in workloads].count(place) != 1:
             yield ("workload", place), f"name exactly one workload; {THERE_ARE}"
-    if not workloads and not file.services:  # a service may ask others by itself
+    if not workloads and not file.services:  # a service may call others without any client
         yield ("workload",), f"name a workload; {THERE_ARE}"
     names = [workload.called for workload in workloads]
     for workload in workloads:
@@ -39,7 +39,7 @@ def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def check_asked(file: ExperimentFile) -> Iterator[Finding]:
-    """Whether the service that each workload asks is there, and has the functions that are asked for."""
+    """Check that each workload's service exists and has the functions that the workload calls."""
     systems = systems_of(file)
     for workload in workloads_of(file):
         name = workload.service or next(iter(systems), ALONE)

@@ -1,7 +1,7 @@
-"""Settings as a file would write them: the inverse of `quantities`, and what each setting is for.
+"""Settings as a file would write them: the inverse of `quantities`, and the purpose of each setting.
 
-What a setting is for stands behind it in its class, as a comment, or in `setting_purposes`; documents and `explain`
-read it there.
+A setting's purpose is the comment behind its field, or else its entry in `setting_purposes`. The generated documents
+and `explain` show it.
 """
 
 import inspect
@@ -83,7 +83,7 @@ def _words(target: tuple[str, ...]) -> str:
 
 
 def wanted(annotation: Any) -> str:
-    """What may stand there, in words."""
+    """The allowed values of a type, in words."""
     unit = unit_of(annotation)
     if unit is not None:
         return unit.value
@@ -101,7 +101,7 @@ def wanted(annotation: Any) -> str:
 def default_text(field: msgspec.structs.FieldInfo) -> str:
     """A setting's default as a file would write it."""
     if field.required:
-        return "must be said"
+        return "required"
     factory = field.default_factory
     value = field.default if factory is msgspec.NODEFAULT else factory()
     return value_text(value, field.type)
@@ -109,7 +109,7 @@ def default_text(field: msgspec.structs.FieldInfo) -> str:
 
 @cache
 def purposes(kind: type[msgspec.Struct]) -> dict[str, str]:
-    """What each field is for: the comment behind it in its class, or in that it comes from; else the table's."""
+    """Each field's purpose: the comment behind it in its class or a base class, else from `setting_purposes`."""
     bases = [one for one in kind.__mro__ if one is not msgspec.Struct and issubclass(one, msgspec.Struct)]
     names = [one.__name__ for one in bases]
     known = {field: purpose_of(names, file_key(field)) for field in kind.__struct_fields__}
@@ -124,7 +124,7 @@ def purposes(kind: type[msgspec.Struct]) -> dict[str, str]:
 
 @cache
 def _classes_in(path: str) -> dict[str, list[str]]:
-    """Class -> the lines of its body, of all in a file. `inspect.getsource` would parse the file for each of them."""
+    """Class -> the lines of its body, for all classes in a file. `inspect.getsource` would parse it once per class."""
     found: dict[str, list[str]] = {}
     body: list[str] = []
     for line in linecache.getlines(path):

@@ -99,7 +99,7 @@ def test_byte_order_marks_and_the_line_ends_of_other_systems_change_nothing(tmp_
 @pytest.mark.parametrize(
     ("text", "line", "path", "says"),
     [
-        ("a: 1\nb: 2\na: 3\n", 3, "a", "'a' stands here twice, first in line 1"),
+        ("a: 1\nb: 2\na: 3\n", 3, "a", "'a' appears twice, first in line 1"),
         ("a:\n  b: 1\n  b: 2\n", 3, "a.b", "twice, first in line 2"),
         ("a:\n- {b: 1}\n- {b: 1, b: 2}\n", 3, "a[1].b", "twice"),
         ("a: 1\n---\nb: 2\n", 2, "", "second document"),
@@ -114,13 +114,13 @@ def test_byte_order_marks_and_the_line_ends_of_other_systems_change_nothing(tmp_
         ("just words\n", 1, "", "must be a mapping"),
         ("", 0, "", "splitbrain new NAME"),
         ("# nothing but a comment\n", 0, "", "splitbrain new NAME"),
-        ("a: [1, 2\nb: 3\n", 2, "a[2]", "this is no YAML"),
-        ("a: 1\n\tb: 2\n", 2, "a", "this is no YAML"),
-        ("a: 'open\n", 2, "a", "this is no YAML"),
+        ("a: [1, 2\nb: 3\n", 2, "a[2]", "this is not valid YAML"),
+        ("a: 1\n\tb: 2\n", 2, "a", "this is not valid YAML"),
+        ("a: 'open\n", 2, "a", "this is not valid YAML"),
         ("a: {b: 1,\n  c: 31,5ms}\n", 2, "a.5ms", "31,5ms is two entries for YAML; write decimals with a point: 31.5"),
         ("```yaml\na: 1\n```\n", 1, "", "leave these lines out"),
-        ("a: 1\nb: \x00\n", 2, "", "the sign '\\x00' can't stand in YAML"),
-        ("%YAML 3.0\n---\na: 1\n", 1, "", "this is no YAML"),
+        ("a: 1\nb: \x00\n", 2, "", "the character '\\x00' is not allowed in YAML"),
+        ("%YAML 3.0\n---\na: 1\n", 1, "", "this is not valid YAML"),
         ("a: " + "[" * (MAX_DEPTH + 1) + "]" * (MAX_DEPTH + 1), 1, None, f"more than {MAX_DEPTH} deep"),
     ],
 )  # fmt: skip
@@ -180,7 +180,7 @@ def test_a_python_value_that_holds_itself_is_refused() -> None:
     value["value"] = value
     with pytest.raises(InvalidFile, match="nested more than"):
         tree_of(value, "<mapping>")
-    with pytest.raises(InvalidFile, match="a set can't stand in an experiment"):
+    with pytest.raises(InvalidFile, match="a set is not allowed in an experiment"):
         tree_of({"a": {1, 2}}, "<mapping>")
 
 
@@ -211,7 +211,7 @@ class TestFiles:
         path = tmp_path / "binary.yaml"
         path.write_bytes(data)
         problem = self.refused(path)
-        assert "no text in UTF-8" in problem.message
+        assert "not text in UTF-8" in problem.message
         assert "save the file as UTF-8" in problem.message
         assert problem.line == line
 

@@ -48,7 +48,7 @@ def test_a_server_may_be_named_by_its_number_among_all(tmp_path):
         ("  inbox: {inbox: {}}\n", "", "services.consumer", "worker calls a service 'inbox'"),
         ("important: [read]", "important: [raed]", "services.web.web.important[0]", "'raed'; did you mean read?"),
         ("hedged: [look, read]", "hedged: [look, raed]", "services.web.web.hedged[1]", "'raed'; did you mean read?"),
-        ("accounts2", "n2", "services.accounts.accounts.raft.preferred", "'n2' is no server or region of it"),
+        ("accounts2", "n2", "services.accounts.accounts.raft.preferred", "'n2' is not a server or region of it"),
     ],
 )
 def test_others_are_told(tmp_path, right, wrong, path, says):

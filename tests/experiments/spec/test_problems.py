@@ -68,7 +68,7 @@ WRONG = [
     Wrong("chaos", "[{At: 1s, crash: {nodes: n1}}]", 6, "chaos[0].At", "did you mean at or"),
     Wrong("chaos", "[{at: 1s, kill: {nodes: n1}}]", 6, "chaos[0].kill", "did you mean crash?"),
     Wrong("chaos", "[{at: 1s, crash: {nodes: n1}, duration: 1s}]", 6, "chaos[0].duration", "did you mean for?"),
-    Wrong("chaos", "{crash: {nodes: n1}}", 6, "chaos.crash", "stand in a list, as in - {at: 5s"),
+    Wrong("chaos", "{crash: {nodes: n1}}", 6, "chaos.crash", "go in a list, as in - {at: 5s"),
     Wrong("nemesis", "[]", 9, "nemesis", "did you mean chaos?"),
     Wrong("system", "{etcd: {}}", 3, "system.etcd", "`splitbrain list systems` shows them"),
     Wrong("system", "{raft: {ballot: 2}}", 3, "system.raft.ballot", "`splitbrain explain raft` shows them"),
@@ -86,7 +86,7 @@ WRONG = [
     Wrong("duration", "010", 5, "duration", "is not a time"),
     # kinds
     Wrong("name", "5", 1, "name", "5 is not a text"),
-    Wrong("name", "a b", 1, "name", "'a b' is no name; use letters, digits, dots and dashes"),
+    Wrong("name", "a b", 1, "name", "'a b' is not a name; use letters, digits, dots and dashes"),
     Wrong("cluster", "5", 2, "cluster", "5 is not a mapping; write {nodes: 5}"),
     Wrong("chaos", "[{at: 1s, crash: leader}]", 6, "chaos[0].crash", "write {nodes: leader}"),
     Wrong("chaos", "[{at: 1s, partition: n1}]", 6, "chaos[0].partition", "write {isolate: n1}"),
@@ -102,7 +102,7 @@ WRONG = [
     Wrong("duration", "10", 5, "duration", "it needs a unit: 10s?"),
     Wrong("duration", "10sec", 5, "duration", "there is no unit 'sec' here"),
     Wrong("duration", "-10s", 5, "duration", "-10s is negative"),
-    Wrong("duration", "0s", 5, "duration", "longer than nothing"),
+    Wrong("duration", "0s", 5, "duration", "longer than 0s"),
     Wrong("duration", "2000d", 5, "duration", "longer than a year"),
     Wrong("warm_up", "10s", 9, "warm_up", "must end before the run does"),
     Wrong("workload", "{register: {rate: 10}}", 4, "workload.register.rate", "did you mean 10/s?"),
@@ -120,9 +120,9 @@ WRONG = [
         "system.raft.mutant",
         "did you mean commit-without-majority",
     ),
-    Wrong("seed", "-1", 9, "seed", "-1 is no seed"),
-    Wrong("seed", "[1, 1]", 9, "seed", "a seed stands twice"),
-    Wrong("seed", "99999999999999999999", 9, "seed", "is no seed"),
+    Wrong("seed", "-1", 9, "seed", "-1 is not a seed"),
+    Wrong("seed", "[1, 1]", 9, "seed", "a seed appears twice"),
+    Wrong("seed", "99999999999999999999", 9, "seed", "is not a seed"),
     Wrong("repeat", "0", 9, "repeat", "0 is too small; the limit is 1"),
     Wrong("repeat", "1000000", 9, "repeat", f"the limit is {MAX_REPEATS:,}"),
     # clusters
@@ -153,7 +153,7 @@ WRONG = [
     Wrong("chaos", "[{at: 1s, crash: {nodes: leadr}}]", 6, "chaos[0].crash.nodes", "did you mean leader"),
     Wrong("chaos", "[{at: 1s, crash: {nodes: teller}}]", 6, "chaos[0].crash.nodes", "teller goes with when"),
     Wrong("chaos", "[{at: 1s, crash: {nodes: eu-west-1}}]", 6, "chaos[0].crash.nodes", "can mean no server here"),
-    Wrong("chaos", "[{at: 1s, crash: {nodes: []}}]", 6, "chaos[0].crash.nodes", "the list names nobody"),
+    Wrong("chaos", "[{at: 1s, crash: {nodes: []}}]", 6, "chaos[0].crash.nodes", "the list names no nodes"),
     Wrong("chaos", "[{at: 1s, partition: {}}]", 6, "chaos[0].partition", "exactly one of isolate, halves, between"),
     Wrong(
         "chaos", "[{at: 1s, partition: {halves: thirds}}]", 6, "chaos[0].partition.halves", "write random or regions"

@@ -100,15 +100,15 @@ def test_a_table_of_pairs_is_read_by_the_names_of_its_columns(tmp_path: Path) ->
 @pytest.mark.parametrize(
     ("text", "says"),
     [
-        (PAIRS, "line 4: the trip from us to eu stands in line 2 too, and is another there"),
+        (PAIRS, "line 4: the trip from us to eu has another value in line 2"),
         ("from,to,hops\na,b,3\n", "line 1: no column is called rtt_ms"),
         (",a,b\na,1,\"1,234\"\n", "line 2: '1,234' can mean 1234 or 1.234"),
         (";a;b\na;0,5;1.234\n", "line 2: '1.234' can mean 1234 or 1.234"),
-        (",a,b\na,1,fast\n", "line 2: 'fast' is no round trip"),
-        (",a,b\na,1,-5\n", "line 2: '-5' is no round trip"),
+        (",a,b\na,1,fast\n", "line 2: 'fast' is not a round trip"),
+        (",a,b\na,1,-5\n", "line 2: '-5' is not a round trip"),
         (",a,b\na,1,5parsecs\n", "there is no unit 'parsecs'"),
         (",a,b\na,1,2,3\n", "line 2: there are more cells than regions in line 1"),
-        (",a,\na,1,2\n", "line 2: '2' stands where no region is named"),
+        (",a,\na,1,2\n", "line 2: '2' is in a row or column without a region"),
         ("1,2\n3,4\n", "no regions are named"),
         (",A,b\na,1,2\nb,2,1\n", "a and A are two regions"),
         (",a,b\na,,\n", "no round trips are in it"),
@@ -124,7 +124,7 @@ def test_what_cannot_be_read_in_one_way_is_named_with_its_line(tmp_path: Path, t
 def test_a_file_in_another_code_page_is_named_and_not_guessed(tmp_path: Path) -> None:
     path = tmp_path / "rtt.csv"
     path.write_bytes(",a,b\na,1,2\nMalmö,3,4\n".encode("cp1252"))
-    with pytest.raises(ValueError, match=r"no text in UTF-8.*save the file as UTF-8"):
+    with pytest.raises(ValueError, match=r"not text in UTF-8.*save the file as UTF-8"):
         read_round_trips(path)
 
 
@@ -194,7 +194,7 @@ class TestInsideRegions:
     @pytest.mark.parametrize(
         ("cluster", "says"),
         [
-            ("{regions: {a: 3}, latency: {a: {a: 50ms}}, inside_region: 2ms}", "this counts, and not the 50 ms"),
+            ("{regions: {a: 3}, latency: {a: {a: 50ms}}, inside_region: 2ms}", "this overrides the 50 ms"),
             ("{regions: {a: 3}, latency: {a: {a: 0ms}}}", "messages inside a take no time"),
         ],
     )
