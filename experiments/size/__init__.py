@@ -1,1 +1,4 @@
-"""Sums of what a system takes (`size:` in a file), beside what a scaled-down run of it measured."""
+"""Sizing: computes the sums under `size:` in a file, and compares them with a scaled-down run.
+
+Start with `sizing.py`. `section.py` reads the section, `sums.py` evaluates the formulas, `units.py` handles units.
+"""

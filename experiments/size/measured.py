@@ -1,4 +1,4 @@
-"""What the last runs of an experiment measured, for sums to stand beside."""
+"""The measurements of an experiment's last runs, to compare sums with."""
 
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
@@ -15,7 +15,7 @@ from splitbrain.experiments.store.naming import find_group
 
 
 def last_runs(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Sequence[StoredRun]:
-    """The runs of this experiment that one command started last and that have ended; none if there are none.
+    """The finished runs of this experiment's latest group; empty if there are none.
 
     Args:
         own: what the variants and the matrix of the file set. Runs with other settings, of a command's `--set` or of a
@@ -33,7 +33,7 @@ def _without_seeds(params: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def measured(expression: Expression, runs: Sequence[StoredRun]) -> Quantity | None:
-    """What an expression of metrics comes to, by the median of each over the runs of its variant; None without data."""
+    """The value of an expression over each metric's median in the runs of its variant; None without data."""
 
     def median_of(metric: expect.Reference) -> float | None:
         summaries = [run.summary for run in runs if run.summary and metric.variant in (None, run.plan.variant)]
@@ -46,7 +46,7 @@ def measured(expression: Expression, runs: Sequence[StoredRun]) -> Quantity | No
 
 
 def unit_of(expression: Expression) -> Quantity:
-    """The unit in which an expression of metrics is worked out, as a quantity of 1."""
+    """The unit of an expression of metrics, as a quantity of 1."""
     time, size = expression.dimension
     units = registry()
     return units.Quantity(1.0, "ms") ** time * units.Quantity(1.0, "B") ** size

@@ -18,7 +18,7 @@ PRICES = Path(__file__).parent / "prices"
 def _price(value: Any) -> str:
     """A figure as a file has it."""
     if not isinstance(value, str):
-        raise ValueError(f"{value!r} is no price; write one such as 0.02 USD/GB")
+        raise ValueError(f"{value!r} is not a price; write one such as 0.02 USD/GB")
     figure(value)
     return value
 
@@ -40,7 +40,7 @@ class PriceFile(FileModel):
 
 
 def price_list(name: str) -> PriceFile:
-    """The list of this name that comes along, or that in a file of the user's.
+    """The built-in price list of this name, or the one in a user's file.
 
     Raises: MalformedExpectation if there is none; InvalidFile with its mistakes.
     """

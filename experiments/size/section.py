@@ -1,4 +1,4 @@
-"""The section `size:` of a file, read and checked: its figures, its sums, and what is held against them."""
+"""Reads and checks the section `size:` of a file: its figures, its sums, and what they are compared with."""
 
 import re
 from collections.abc import Callable, Iterator, Mapping
@@ -24,30 +24,30 @@ Finding = tuple[tuple[str, ...], str]  # where in the section, what is wrong
 
 
 class Said(NamedTuple):
-    """A text's own figure: from one to another, which are most often the same."""
+    """The figure that a text gives, as a range; usually both ends are equal."""
 
     least: Quantity
     most: Quantity
 
     def holds(self, found: Quantity, within: float) -> bool:
-        """Whether a figure lies there, or as near as this share of it."""
+        """Whether a value is in the range, widened by the share `within`."""
         return bool(self.least * (1 - within) <= found <= self.most * (1 + within))
 
 
 class Section(NamedTuple):
-    """What the section says."""
+    """The parsed section."""
 
     written: SizeFile
     prices: PriceFile | None
     given: Figures  # its prices too
-    run: Figures  # what the scaled-down run has in the place of given figures
-    results: Figures  # what the sums come to for the file's own figures, and these
+    run: Figures  # the scaled-down run's values for given figures
+    results: Figures  # the given figures, and the sums computed from them
     said: Mapping[str, Said]  # by sum
     measures: Mapping[str, Expression]  # by sum
 
 
 def section_of(tree: Tree) -> Section:
-    """Read the section of a file. Raises InvalidFile with all that is wrong in it."""
+    """Read the section of a file. Raises InvalidFile with all its errors."""
     assert isinstance(tree.value, dict)
     if SECTION not in tree.value:
         message = "there is no section size:, whose sums this command works out; see docs/sizing.md"
@@ -63,7 +63,7 @@ def section_of(tree: Tree) -> Section:
     run = replaced(given, written.run, lambda name, message: wrong.append((("run", name), message)))
     results = work_out({name: one.sum for name, one in written.sums.items()}, given, written.given.keys() - given)
     wrong += [(("sums", name), message) for name, message in results.wrong.items()]
-    said = _said(written, results.figures, wrong)
+    said = _claimed(written, results.figures, wrong)
     measures = _measures(written, results.figures, variant_names(tree), wrong)
     if wrong:
         raise InvalidFile(tree.problem((SECTION, *where), message) for where, message in wrong)
@@ -75,9 +75,9 @@ def _names(written: SizeFile) -> Iterator[Finding]:
     for part, names in (("given", written.given), ("sums", written.sums)):
         for name in names:
             if not re.fullmatch(NAME, name):
-                yield (part, name), f"{name!r} is no name for a figure; use letters, then digits and underscores too"
+                yield (part, name), f"{name!r} is not a name for a figure; use letters, then digits and underscores too"
     for name in written.given.keys() & written.sums.keys():
-        yield ("sums", name), f"{name} is given already; call the sum otherwise"
+        yield ("sums", name), f"{name} is given already; rename the sum"
 
 
 def _prices(name: str | None, wrong: list[Finding]) -> PriceFile | None:
@@ -100,10 +100,10 @@ def _given(written: Mapping[str, str], wrong: list[Finding]) -> dict[str, Quanti
 
 
 def replaced(given: Figures, texts: Mapping[str, str], refuse: Callable[[str, str], None]) -> Figures:
-    """The figures that stand in the place of given ones.
+    """Parse figures that replace given ones.
 
     Args:
-        refuse: is told the name of each that can't, and why.
+        refuse: called with the name and the reason for each invalid one.
     """
     found = {}
     for name, text in texts.items():
@@ -122,8 +122,8 @@ def replaced(given: Figures, texts: Mapping[str, str], refuse: Callable[[str, st
     return found
 
 
-def _said(written: SizeFile, results: Figures, wrong: list[Finding]) -> Mapping[str, Said]:
-    """The text's figures. One that is not what its sum comes to needs a reason."""
+def _claimed(written: SizeFile, results: Figures, wrong: list[Finding]) -> Mapping[str, Said]:
+    """The text's figures. One that differs from its sum needs a reason."""
     found = {}
     for name, one in written.sums.items():
         if one.says is None or name not in results:
@@ -149,7 +149,7 @@ def _said(written: SizeFile, results: Figures, wrong: list[Finding]) -> Mapping[
 def _measures(
     written: SizeFile, results: Figures, variants: tuple[str, ...], wrong: list[Finding]
 ) -> Mapping[str, Expression]:
-    """What metrics each sum is held against."""
+    """The metrics that each sum is compared with."""
     found = {}
     for name, one in written.sums.items():
         if one.measured is None:
@@ -162,7 +162,7 @@ def _measures(
             continue
         for variant in (metric.variant for metric in expect.references(found[name])):
             if variant is None and len(variants) > 1:
-                wrong.append((where, f"say of which variant, such as {variants[0]}.latency_p50_ms"))
+                wrong.append((where, f"name the variant, such as {variants[0]}.latency_p50_ms"))
             elif variant not in (None, *variants):
                 wrong.append((where, f"there is no variant {variant!r}; {did_you_mean(variant or '', variants)}"))
         if name in results and not results[name].is_compatible_with(unit_of(found[name])):

@@ -1,4 +1,4 @@
-"""What a system takes: for the figures of a user, and for those of a scaled-down run beside what it measured."""
+"""Computes a file's sums for the user's figures and for a scaled-down run, and compares with that run."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -18,16 +18,16 @@ from splitbrain.experiments.store.folder import StoredRun
 
 
 class Sum(NamedTuple):
-    """One sum, worked out for the figures of the user."""
+    """One sum, computed for the user's figures."""
 
     name: str
     written: SumFile
-    figure: Quantity  # in the unit of the text's
+    figure: Quantity  # in the unit of the text's figure, if there is one
     is_as_said: bool | None  # whether the text's figure is right for the file's own figures; None if there is none
 
 
 class Held(NamedTuple):
-    """One sum, worked out for the figures of the scaled-down run, and held against it."""
+    """One sum, computed for the scaled-down run's figures, with that run's measurement."""
 
     name: str
     written: SumFile
@@ -43,27 +43,27 @@ class Held(NamedTuple):
 
 
 class Sizing(NamedTuple):
-    """What a system takes."""
+    """The result of sizing a system."""
 
     experiment: str
     prices: PriceFile | None
     given: Figures  # its prices too
     sums: Sequence[Sum]
-    run: Figures  # what the scaled-down run has in the place of given figures
-    scale: Mapping[str, float]  # how many times as much the file gives
+    run: Figures  # the scaled-down run's values for given figures
+    scale: Mapping[str, float]  # the file's figure divided by the run's
     held: Sequence[Held]
-    runs: Sequence[StoredRun]  # that measured
+    runs: Sequence[StoredRun]  # the runs that the measurements come from
 
 
 def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | None = None) -> Sizing:
-    """Work out the sums of a file.
+    """Compute the sums of a file.
 
     Args:
         store: where runs of the file may be.
-        sets: figures that the user gives in the place of the file's.
-        prices: a price list that the user names in the place of the file's.
+        sets: figures that the user gives in place of the file's.
+        prices: a price list that the user names in place of the file's.
 
-    Raises: InvalidFile with all that is wrong; StoreError if the store can't be read.
+    Raises: InvalidFile with all errors; StoreError if the store can't be read.
     """
     tree = read_extended(path)
     section = section_of(tree)
@@ -103,7 +103,7 @@ def _held(section: Section, runs: Sequence[StoredRun]) -> Iterator[Held]:
 
 
 def _results(section: Section, given: Figures, whose: str) -> Figures:
-    """What the sums come to for other figures than the file's. Raises InvalidFile, such as for a division by 0."""
+    """The sums for figures other than the file's. Raises InvalidFile, for example on a division by 0."""
     results = work_out({name: one.sum for name, one in section.written.sums.items()}, given)
     if results.wrong:
         raise InvalidFile(Problem(whose, 0, name, message) for name, message in results.wrong.items())

@@ -1,4 +1,4 @@
-"""Work out sums that use one another, each a line such as `writes * record`."""
+"""Evaluates sums that use one another, each a formula such as `writes * record`."""
 
 import math
 import operator
@@ -13,19 +13,19 @@ from splitbrain.experiments.size.units import FIGURE, Quantity, amount, is_unit,
 
 NAME = r"[A-Za-z][A-Za-z0-9_]{0,79}"
 MAX_POWER = 9  # of a unit
-ROUNDING = 1e-12  # as a share: what several steps in floats may be off
+ROUNDING = 1e-12  # the relative error allowed for several floating-point steps
 CEIL = "ceil"  # the only function: servers and disks are whole
 
 
 class Results(NamedTuple):
-    """What sums came to."""
+    """The results of the sums."""
 
     figures: dict[str, Quantity]  # those given too
-    wrong: dict[str, str]  # name of a sum -> why it could not be worked out
+    wrong: dict[str, str]  # name of a sum -> why it could not be computed
 
 
 def work_out(lines: Mapping[str, str], given: Mapping[str, Quantity], unknown: Collection[str] = ()) -> Results:
-    """Work out sums, each after those that it uses. One that uses a wrong one is left out.
+    """Evaluate sums, each after those that it uses. One that uses a wrong one is left out.
 
     Args:
         unknown: names of given figures that could not be read.
@@ -61,7 +61,7 @@ def work_out(lines: Mapping[str, str], given: Mapping[str, Quantity], unknown: C
 
 
 class _Reader(ArithmeticReader[Quantity]):
-    """Works out a line while reading it."""
+    """Evaluates a formula while parsing it."""
 
     token = re.compile(rf"\s*(?:{FIGURE.pattern}|(?P<name>{NAME})|(?P<sign>[+\-*/()]))")
     example = "writes * record"
@@ -74,7 +74,7 @@ class _Reader(ArithmeticReader[Quantity]):
         return {match["name"] for _, match in self.tokens if match["name"]}
 
     def result(self, known: Mapping[str, Quantity]) -> Quantity:
-        """What the line comes to. Raises MalformedExpectation."""
+        """The formula's value. Raises MalformedExpectation."""
         self.known = known
         return self.whole()
 
@@ -83,7 +83,9 @@ class _Reader(ArithmeticReader[Quantity]):
         unit = match["unit"] or ""
         for word in unit.split("/"):
             if word in self.known and not is_unit(word):
-                raise MalformedExpectation(f"{word!r} is no unit but a figure; write * or / before it, between blanks")
+                raise MalformedExpectation(
+                    f"{word!r} is not a unit but a figure; write * or / before it, between blanks"
+                )
         return amount(match["number"], unit)
 
     def name(self, match: re.Match[str]) -> Quantity:
@@ -112,7 +114,7 @@ class _Reader(ArithmeticReader[Quantity]):
 
 
 def rounded_up(quantity: Quantity) -> Quantity:
-    """The next whole number. Raises MalformedExpectation for anything else than a number."""
+    """Round up to a whole number. Raises MalformedExpectation for a quantity with a unit."""
     if not quantity.dimensionless:
         raise MalformedExpectation(f"{CEIL} takes a number without a unit, and not {text_of(readable(quantity))}")
     number = quantity.m_as("")

@@ -1,4 +1,4 @@
-"""Figures with units: how files write them, and how people read them. The arithmetic on them is pint's."""
+"""Parses and formats figures with units. pint does the arithmetic."""
 
 import math
 import re
@@ -17,7 +17,7 @@ PREFIXES = {"k": 10**3, "K": 10**3, "M": 10**6, "G": 10**9, "T": 10**12, "P": 10
 TIMES = {"ns": "1e-9", "us": "1e-6", "ms": "1e-3", "min": "60", "h": "3600", "day": "86400", "week": "604800"}
 CALENDAR = {"month": "2628000", "year": "31536000"}  # a twelfth of 365 days: the 730 hours that clouds bill
 CURRENCIES = ("USD", "EUR", "GBP", "CHF", "CNY", "INR", "JPY")
-"""None is converted into another, for no rate lasts."""
+"""Currencies are never converted, because exchange rates change."""
 
 UNIT = r"(?:[A-Za-z\u00b5\u03bc%]+(?:/[A-Za-z\u00b5\u03bc]+)*|(?:/[A-Za-z\u00b5\u03bc]+)+)"
 FIGURE = re.compile(rf"(?P<number>[0-9]{{1,30}}(?:\.[0-9]{{1,30}})?)\s*(?P<unit>{UNIT})?")
@@ -35,7 +35,7 @@ DIGITS = 4  # that are shown at least
 
 @cache
 def registry() -> "UnitRegistry[Any]":
-    """The units that there are, which are few: so that `m` is not taken for a metre, nor a misspelt name for a unit."""
+    """The unit registry. It is small, so that `m` is not taken for a metre, nor a misspelt name for a unit."""
     from pint import UnitRegistry  # here: it takes a third of a second
 
     units: UnitRegistry[Any] = UnitRegistry(None)
@@ -59,7 +59,7 @@ def figure(text: str) -> Quantity:
     """A number with or without a unit, such as 20000/s, 200 B or 0.02 USD/GB. Raises MalformedExpectation."""
     match = FIGURE.fullmatch(text.strip())
     if match is None:
-        raise MalformedExpectation(f"{text!r} is no figure; write one such as 20000/s, 200 B or 0.02 USD/GB")
+        raise MalformedExpectation(f"{text!r} is not a figure; write one such as 20000/s, 200 B or 0.02 USD/GB")
     return amount(match["number"], match["unit"] or "")
 
 
@@ -95,7 +95,7 @@ def is_unit(word: str) -> bool:
 
 
 def readable(quantity: Quantity) -> Quantity:
-    """The same in the unit that people would choose."""
+    """The quantity converted to the unit that is easiest to read."""
     for units in SHOWN_IN:
         known = [units_named(unit) for unit in units]
         if quantity.is_compatible_with(known[0]):

@@ -88,7 +88,7 @@ def test_a_price_list_is_named_with_its_mistakes(tmp_path):
         ("writes", "name=figure"),
         ("writs=5/s", "did you mean writes?"),
         ("writes=5 B", "of another kind"),
-        ("writes=x", "no figure"),
+        ("writes=x", "not a figure"),
     ],
 )
 def test_a_figure_of_the_user_must_fit(option, wrong, tmp_path):
