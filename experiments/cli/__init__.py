@@ -1,6 +1,7 @@
-"""The command `splitbrain`: one file a command, imported only when it is asked for.
+"""The `splitbrain` command line. Each command has its own file, which is imported only when it is called.
 
-To add one: its file, its line in COMMANDS, its line in HELP, and its name in a section.
+Start with `output.py` (results, errors and exit codes of all commands), then `run.py`.
+To add a command: write its file, and add it to COMMANDS, HELP and SECTIONS.
 """
 
 import atexit
@@ -49,13 +50,13 @@ COMMANDS = {
     "calibrate": "splitbrain.experiments.cli.calibrate:calibrate",
 }
 
-HELP = {  # stands here too, so that --help imports none of them
+HELP = {  # kept here, so that --help need not import the commands
     "run": "Run an experiment, record it and judge it.",
     "check": "Judge a recorded run again, or the history in a file.",
     "export": "Write runs as CSV or Parquet, or a history as EDN or JSON Lines.",
     "compare": "Compare runs or groups: what changed, and is it more than noise?",
     "report": "Make one HTML page of a run, a group or a comparison.",
-    "list": "List runs, or what there is by name: list experiments, list faults.",
+    "list": "List runs, or built-in names: list experiments, list faults.",
     "trace": "Write where the time of each operation went, for Perfetto or OpenTelemetry.",
     "grafana": "Show runs in Grafana: a dashboard, and an annotation for each fault.",
     "prometheus": "Write runs as OpenMetrics, to be backfilled into Prometheus.",
@@ -65,17 +66,17 @@ HELP = {  # stands here too, so that --help imports none of them
     "sql": "Query all runs with SQL.",
     "rm": "Remove runs.",
     "gc": "Remove runs that were cut off, or that are old.",
-    "hunt": "Search schedules and seeds for a run that breaks a promise.",
+    "hunt": "Search schedules and seeds for a run that violates a property.",
     "mystery": "Show how a system with a mistake in it fails; find the mistake.",
-    "replay": "Run it again up to a moment, and look into its nodes.",
-    "why": "Run it again without each fault, and show what each one caused.",
+    "replay": "Replay a run up to a given time, and inspect its nodes.",
+    "why": "Repeat a run without each fault, and show what each one caused.",
     "validate": "Check an experiment file, and list all its mistakes.",
     "sweep": "Run an experiment over a grid of parameters and seeds.",
-    "tip": "Find the smallest trigger after which a service does not come back.",
+    "tip": "Find the smallest trigger after which a service does not recover.",
     "place": "Find the regions where the voters of a replicated log should be.",
-    "size": "Work out what a system takes, beside what a small run of it measured.",
-    "claims": "Run what texts on distributed systems say, and show what was measured.",
-    "new": "Write a first experiment file, with comments, that runs.",
+    "size": "Estimate the resources a system needs, and compare with a small run.",
+    "claims": "Test common claims about distributed systems, and show the results.",
+    "new": "Write a first experiment file, commented and ready to run.",
     "explain": "Explain a fault, a checker, a metric, a column, a key, ...",
     "schema": "Print the JSON Schema of experiment files.",
     "bench": "Measure splitbrain itself on this machine.",
@@ -94,7 +95,7 @@ SECTIONS = {
 
 INTERRUPTED = 130
 AFTER_IMPORTS = 250_000
-"""New objects after which the garbage collector looks at them: most commands end before."""
+"""The garbage collector's threshold, in new objects. Most commands end before they reach it."""
 
 
 class Commands(click.Group):
@@ -131,7 +132,7 @@ class Commands(click.Group):
 
 
 def show_version(context: click.Context, _: click.Parameter, wanted: bool) -> None:
-    """Print the version and end, if that was asked for."""
+    """Print the version and exit, if --version was given."""
     if wanted:
         from splitbrain.experiments.reference.version import version_text
 
@@ -153,11 +154,11 @@ def cli() -> None:
 
 
 def main() -> None:
-    """The console script. Exits 0 if all that was asked for holds, 1 if not, 2, 3 or 130 as `output` says."""
-    gc.set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and throws none of them away
-    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # else NumPy starts threads that spin, and no matrix needs them
-    atexit.register(gc.freeze)  # else the interpreter looks through all of them for cycles once more before it ends
-    if isinstance(sys.stdout, io.TextIOWrapper):  # where the locale has no sign for a user's text, its number is shown
+    """The console script. Exits with 0 if everything holds, 1 if not; see `output` for the codes 2, 3 and 130."""
+    gc.set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and frees none of them
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # else NumPy starts busy-waiting threads that nothing here needs
+    atexit.register(gc.freeze)  # else the interpreter searches all objects for cycles once more at exit
+    if isinstance(sys.stdout, io.TextIOWrapper):  # escape characters that the locale can't encode
         sys.stdout.reconfigure(errors="backslashreplace")
     try:
         cli(standalone_mode=False)
@@ -168,6 +169,6 @@ def main() -> None:
         sys.exit(error.exit_code)
     except (KeyboardInterrupt, click.Abort):
         sys.exit(INTERRUPTED)
-    except BrokenPipeError:  # whoever read our output has gone, as `head` does
+    except BrokenPipeError:  # the reader has closed the pipe, as `head` does
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         sys.exit(1)

@@ -18,14 +18,14 @@ from splitbrain.experiments.cli.output import Answer, answering, console, plain_
 def calibrate(file: Path) -> Answer:
     """Measure what messages, handlers and syncs cost on this machine, and write that to FILE (machine.yaml).
 
-    An experiment that names the file then has its hosts share such a machine on the simulator; on Ray they do anyway:
+    If an experiment names the file, its simulated hosts share one such machine, as real hosts do on Ray:
 
     \b
     splitbrain calibrate machine.yaml
     splitbrain run FILE --set cluster.capacity=machine.yaml
     """
     if file.is_dir() or not file.absolute().parent.is_dir():
-        raise BadRequest(f"{file} can't be written: name a file in a folder that there is")
+        raise BadRequest(f"{file} can't be written: name a file in an existing folder")
     from splitbrain.benchmarks.calibration import as_figures, measure
 
     stderr = console(sys.stderr)

@@ -1,4 +1,4 @@
-"""`splitbrain check`: judge a recorded run again, or a history that anybody recorded."""
+"""`splitbrain check`: judge a recorded run again, or a history recorded by another tool."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ from splitbrain.experiments.store import StoreError, find_run, load_recording
 DURATION = re.compile(r"(\d+(?:\.\d+)?)(ms|s|m|min|h)?")
 UNITS_S = {None: 1.0, "ms": 1e-3, "s": 1.0, "m": 60.0, "min": 60.0, "h": 3600.0}
 SHOWN_SKIPS = 5
-TIMEOUT_S = 60.0  # of judging, where nobody says
-GRACE_S = 0.4  # in which a checker may say by itself how far it came
+TIMEOUT_S = 60.0  # for judging, without --timeout
+GRACE_S = 0.4  # extra time in which a checker can report how far it got
 PLAN = "plan.json"  # in the folder of a run
 OF_JEPSEN = ("history.edn", "history.jsonl", "history.json", "history.txt")
 
@@ -42,7 +42,7 @@ OF_JEPSEN = ("history.edn", "history.jsonl", "history.json", "history.txt")
 @click.argument("target", metavar="RUN|FILE")
 @click.option("--model", metavar="MODEL", help="The model that the history must follow: a name, or file.py:ClassName.")
 @click.option("--format", "format_name", metavar="|".join(FORMATS), help="The file's format; default: by content.")
-@click.option("--initial", metavar="VALUE", help="What an object holds at first, as JSON or a text. Default: nothing.")
+@click.option("--initial", metavar="VALUE", help="An object's initial value, as JSON or text. Default: nothing.")
 @click.option(
     "--failed", metavar="dropped|observed", help="Whether a failed compare shows the state: observed, or dropped."
 )
@@ -50,15 +50,17 @@ OF_JEPSEN = ("history.edn", "history.jsonl", "history.json", "history.txt")
 @click.option("--timeout", metavar="TIME", help="Give up after this long, reading included. Default: 60s of judging.")
 @click.option("--independent/--not-independent", default=None, help="Whether values are [key value].")
 @click.option("--lenient", is_flag=True, help="Leave out lines that can't be read, and count them.")
-@click.option("--svg", type=click.Path(path_type=Path, dir_okay=False), help="Draw what is wrong into this file.")
+@click.option(
+    "--svg", type=click.Path(path_type=Path, dir_okay=False), help="Draw the first anomaly into this SVG file."
+)
 @store_option
 @answering
 def check(target: str, store: Path, svg: Path | None, **asked: Any) -> Answer:
     """Judge a recorded run again, or the history in a file.
 
     RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is judged by what it recorded.
-    FILE is a history in JSON, EDN, CSV or a Jepsen log, also packed, a pipe, - or a folder of Jepsen's store; it needs
-    a --model.
+    FILE is a history in JSON, EDN, CSV or a Jepsen log, which may be compressed. It can also be a pipe, - or a folder
+    of Jepsen's store. It needs a --model.
     """
     file = history_file(Path(target))
     if file is not None or asked["model"] is not None:
@@ -80,17 +82,17 @@ def history_file(path: Path) -> Path | None:
 
 
 class Read(NamedTuple):
-    """A history, and what there is to say of how it was read."""
+    """A parsed history, with notes on how it was read."""
 
     history: Columns
     options: Options
     skipped: Skipped
     notes: tuple[str, ...] = ()
-    lines: Ints | None = None  # in which the operations begin, of a file
+    lines: Ints | None = None  # for a file: the line where each operation begins
 
 
 def _judge_history(target: str, source: _File | _Run, svg: Path | None, asked: dict[str, Any]) -> Answer:
-    """Hold a history against a model."""
+    """Check a history against a model."""
     model = asked["model"]
     if model is None:
         raise BadRequest(f"{target} is a file; name the model that it must follow: --model {'|'.join(models())}")
@@ -125,7 +127,7 @@ def _judge_history(target: str, source: _File | _Run, svg: Path | None, asked: d
 
 
 def _judged(read: Read, model: str, target: str) -> Verdict:
-    """The verdict. Raises BadRequest if the model can't judge this, for a reason of the user's."""
+    """The verdict. Raises BadRequest if the user's history or model makes judging impossible."""
     try:
         verdict = foreign.judge(read.history, model, read.options)
     except BadOperation as error:
@@ -148,7 +150,7 @@ def _judged(read: Read, model: str, target: str) -> Verdict:
 
 
 def _name_lines(verdict: Verdict, lines: Ints) -> None:
-    """Say of each operation that is shown in which line it begins."""
+    """Add its line number to each operation in the evidence."""
     found = verdict.evidence.get("anomalies")
     shown = [one for case in found for one in (case["operation"], *case["window"])] if isinstance(found, list) else []
     for one in (*shown, *verdict.evidence.get("window", ())):
@@ -156,7 +158,7 @@ def _name_lines(verdict: Verdict, lines: Ints) -> None:
 
 
 class _File(NamedTuple):
-    """A history that somebody recorded."""
+    """A history file."""
 
     path: Path
     asked: dict[str, Any]
@@ -167,7 +169,7 @@ class _File(NamedTuple):
 
 
 class _Run(NamedTuple):
-    """A run of ours, whose clocks have a bound and whose nodes have names."""
+    """A recorded splitbrain run. Unlike a file, it has a clock bound and node names."""
 
     target: str
     store: Path
@@ -179,7 +181,7 @@ class _Run(NamedTuple):
 
 
 def models() -> list[str]:
-    """All that `--model` can name."""
+    """All names that `--model` accepts."""
     return sorted([*MODELS, *foreign.INVARIANTS])
 
 
@@ -214,7 +216,7 @@ class Skipped(list[HistoryError]):
 
 
 def notes_of(skipped: Skipped) -> dict[str, Any]:
-    """What `--json` says of lines left out; nothing if there are none."""
+    """The `--json` fields for skipped lines; empty if there are none."""
     if not skipped:
         return {}
     first = [{"line": error.line, "message": error.message} for error in skipped[:SHOWN_SKIPS]]
@@ -246,7 +248,7 @@ def _draw(path: Path, verdict: Verdict, title: str) -> None:
 
 
 def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict, skipped: Skipped) -> None:
-    """What a person reads of a judged history."""
+    """Print the verdict on a history."""
     out.print(f"{target}: {document['model']} ", word(verdict.valid), sep="", soft_wrap=True)
     keys = "1 key" if document["keys"] == 1 else f"{document['keys']:,} keys"
     out.print(f"{document['ops']:,} operations, {keys}, {document['wall_s']:.2f} s", soft_wrap=True)
@@ -289,7 +291,7 @@ def _view_levels(out: Console, verdict: Verdict) -> None:
 
 
 def value_of(text: str) -> Any:
-    """A value of the command line: as JSON if it is that, else the text itself; `nil` is nothing."""
+    """Parse a command-line value as JSON if possible, else keep the text; `nil` is None."""
     if text == "nil":
         return None
     try:

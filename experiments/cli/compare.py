@@ -1,4 +1,4 @@
-"""`splitbrain compare`: runs or groups of runs held against each other."""
+"""`splitbrain compare`: compare runs or groups of runs."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -95,7 +95,7 @@ def _sides(store: Path, names: Sequence[str], *, group_by: str | None, baseline:
 
 
 def _with_baseline(store: Path, named: Sequence[Runs], baseline: str, *, split: bool) -> list[Runs]:
-    """The side that all are held against, and the others; of a tag those runs that are of the same experiments."""
+    """The baseline, then the other sides. Of a tag, only runs of the same experiment and fabric are used."""
     first = [side for side in named if baseline in (side.name, side.name.partition("=")[2])]
     if first:
         return [*first, *(side for side in named if side not in first)]

@@ -1,4 +1,4 @@
-"""Curves as text: where runs differ in one number, such as nodes-1, nodes-3, nodes-5, a bar for each, to scale."""
+"""Text bar charts for runs that differ in one number, such as nodes-1, nodes-3, nodes-5."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -38,7 +38,7 @@ def curves(figures: Mapping[str, Mapping[str, float]]) -> Iterator[Curve]:
 
 
 def lines(curve: Curve) -> Iterator[str]:
-    """A curve as text: a title, then a bar a point, the longest as wide as there is room."""
+    """A curve as text: a title, then one bar per point. The longest bar is WIDTH characters wide."""
     yield f"{curve.metric} over {curve.over}"
     most = max(value for _, value in curve.points)
     for number, value in curve.points:

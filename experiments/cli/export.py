@@ -24,8 +24,8 @@ FORMS: dict[str, Literal["csv", "parquet"]] = {"csv": "csv", "parquet": "parquet
 @click.command
 @click.argument("names", metavar="RUN|GROUP...", nargs=-1)
 @click.option("--to", "to", metavar="|".join((*WRITERS, *FORMS)), required=True, help="The format.")
-@click.option("--table", metavar="|".join(VIEWS), help="Of csv and parquet: which table; default: history.")
-@click.option("--sql", metavar="SELECT", help="Of csv and parquet: the answer to this, as in `splitbrain sql`.")
+@click.option("--table", metavar="|".join(VIEWS), help="For csv and parquet: the table to write; default: history.")
+@click.option("--sql", metavar="SELECT", help="For csv and parquet: write this query's result, as in `splitbrain sql`.")
 @click.option(
     "--out",
     type=click.Path(path_type=Path, dir_okay=False),
@@ -79,7 +79,7 @@ def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
 def _select(table: str | None, sql: str | None) -> str:
     """The query behind a table."""
     if table and sql:
-        raise BadRequest("--table names a table and --sql asks a question: say one of them")
+        raise BadRequest("--table names a table and --sql gives a query: use only one of them")
     if table is not None and table not in VIEWS:
         raise BadRequest(f"--table {table}: there is {', '.join(VIEWS)}")
     return sql or f"SELECT * FROM {table or 'history'}"
@@ -107,7 +107,9 @@ def _table(
     def view(console: Console) -> None:
         console.print(f"{count:,} rows in {out}", soft_wrap=True)
         if tableless:
-            note = f"{', '.join(tableless)}: history and events are no tables yet; --to edn and jsonl read the journals"
+            note = (
+                f"{', '.join(tableless)}: history and events have no tables yet; --to edn and jsonl read the journals"
+            )
             console.print(note, soft_wrap=True)
 
     return Answer({"runs": [entry.run for entry in known], "format": form, "rows": count, "file": str(out)}, view)

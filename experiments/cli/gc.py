@@ -1,4 +1,4 @@
-"""`splitbrain gc`: remove what nobody needs from the store."""
+"""`splitbrain gc`: remove unneeded runs from the store."""
 
 from pathlib import Path
 
@@ -19,7 +19,7 @@ SHOWN = 30
 @click.option(
     "--keep",
     type=click.IntRange(min=0),
-    help="Keep so many of the newest complete runs of each experiment and variant.",
+    help="Keep this many of the newest complete runs of each experiment and variant.",
 )
 @click.option("--yes", is_flag=True, help="Remove; without it only what would be removed is shown.")
 @store_option
@@ -40,7 +40,7 @@ def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> A
         try:
             remove(one.path)
             removed.append(one)
-        except StoreError as error:  # somebody took it up meanwhile, or its files are another user's
+        except StoreError as error:  # another process has begun to use it, or its files are another user's
             stayed.append(str(error))
 
     def view(out: Console) -> None:
@@ -55,7 +55,7 @@ def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> A
         if yes:
             out.print(f"removed {len(removed)}, {size}")
         else:
-            out.print(f"would remove {len(found)}, {size}: say --yes" if found else "there is nothing to remove")
+            out.print(f"would remove {len(found)}, {size}: add --yes" if found else "there is nothing to remove")
         for reason in stayed:
             out.print(f"stayed: {reason}", soft_wrap=True)
 

@@ -19,13 +19,15 @@ TOKEN_VARIABLE = "GRAFANA_TOKEN"
 
 @click.group
 def grafana() -> None:
-    """Show runs in Grafana. Its commands take --json, as all do."""
+    """Show runs in Grafana. The subcommands accept --json."""
 
 
 @grafana.command
 @click.argument("run")
-@click.option("--url", required=True, envvar="GRAFANA_URL", help="Of the server, such as http://localhost:3000.")
-@click.option("--token", envvar=TOKEN_VARIABLE, help=f"Of a service account; better in {TOKEN_VARIABLE}.")
+@click.option(
+    "--url", required=True, envvar="GRAFANA_URL", help="The Grafana server's URL, such as http://localhost:3000."
+)
+@click.option("--token", envvar=TOKEN_VARIABLE, help=f"A service account's token; preferably set {TOKEN_VARIABLE}.")
 @click.option(
     "--prometheus-url",
     default="http://localhost:9090",
@@ -38,7 +40,7 @@ def push(run: str, url: str, token: str | None, prometheus_url: str, store: Path
     """Create or update a data source, a folder, a dashboard for each experiment and an annotation for each fault.
 
     RUN is a run or a group: a folder, an id, a unique prefix, @last, @last~1 or @last-group. Doing it again changes
-    nothing. The metrics go to Prometheus by themselves: see `splitbrain prometheus`.
+    nothing. The metrics are sent to Prometheus separately: see `splitbrain prometheus`.
 
     \b
     GRAFANA_TOKEN=... splitbrain grafana push @last-group --url http://localhost:3000

@@ -1,4 +1,4 @@
-"""What a command answers about several runs, for programs."""
+"""The JSON result of a command that ran several runs."""
 
 from collections.abc import Sequence
 from typing import Any, NamedTuple
@@ -20,7 +20,7 @@ class Together(NamedTuple):
 
 
 def judged_together(done: Sequence[Finished], *, whole: bool) -> Together:
-    """Judge the runs of a group as a whole; of a group that lacks some nothing holds."""
+    """Judge the runs of a group as a whole. An incomplete group is never ok."""
     if not whole:
         return Together((), (), ok=False)
     judged = [(one.plan, one.summary) for one in done]

@@ -93,7 +93,7 @@ def _outcomes(done: Sequence[Finished]) -> TextTable:
     columns = side_by_side(done)
     rows = [(name, runs, broken_lines([one.summary for one in runs])) for name, runs in columns.items()]
     if len(rows) > BROKEN_SHOWN:
-        rows.sort(key=lambda row: not row[2])  # what is all right may be left out
+        rows.sort(key=lambda row: not row[2])  # if rows must be left out, drop the ok ones first
     table = plain_table("variant", "runs ok", "what broke")
     for name, runs, broken in rows[:BROKEN_SHOWN]:
         good = sum(one.summary.ok for one in runs)
@@ -176,7 +176,7 @@ def _columns(columns: Mapping[str, Sequence[Finished]], metrics: Sequence[str]) 
 
 
 def _rows(columns: Mapping[str, Sequence[Finished]], metrics: Sequence[str]) -> TextTable:
-    """The same the other way round, for many variants."""
+    """Like `_columns`, but transposed, for many variants."""
     table = plain_table(_median_of(columns) or "variant", *(HEADS.get(name, name) for name in metrics), right=1)
     for side, runs in columns.items():
         table.add_row(side, *(_median(name, runs) for name in metrics))

@@ -1,4 +1,4 @@
-"""`splitbrain hunt`: search schedules and seeds for a run that breaks a promise."""
+"""`splitbrain hunt`: search schedules and seeds for a run that violates a property."""
 
 import signal
 import sys
@@ -37,7 +37,7 @@ SHOWN = 5  # of a kind
 
 @click.command("hunt")
 @experiment_argument
-@click.option("--runs", type=click.IntRange(min=1), default=1000, show_default=True, help="Runs at most, a seed each.")
+@click.option("--runs", type=click.IntRange(min=1), default=1000, show_default=True, help="Maximum runs, one per seed.")
 @click.option("--until-found", is_flag=True, help="Stop at the first run that fails.")
 @click.option("--seed", type=click.IntRange(min=0, max=1 << 62), default=0, show_default=True, help="The first seed.")
 @click.option(
@@ -56,19 +56,19 @@ SHOWN = 5  # of a kind
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
 @click.option("--jobs", type=click.IntRange(min=1), help="Number of processes; by default one per core.")
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
-@click.option("--resume", is_flag=True, help="Go on where the same hunt was interrupted.")
+@click.option("--resume", is_flag=True, help="Continue an interrupted hunt with the same arguments.")
 @store_option
 @answering
 def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
-    """Search seeds and schedules on the simulator for a run that breaks a promise.
+    """Search seeds and schedules on the simulator for a run that violates a property.
 
     \b
     splitbrain hunt experiments/catalog/hunt-raft.yaml --runs 500
     splitbrain hunt experiments/catalog/hunt-raft.yaml --mutant local-read --until-found
 
-    Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and what stands
-    under `hunt: vary`. What is found is kept as a file that fails again by itself. Exits 1 if something was found,
-    3 if nothing was and runs were lost.
+    Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
+    under `hunt: vary`. Each finding is saved as a file that reproduces it. Exits 1 if something was found,
+    3 if nothing was found and runs were lost.
     """
     sets = overrides(Changes(sets=options["sets"]))
     target = quarry_of(file, sets=sets, mutant=options["mutant"])
@@ -81,7 +81,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
         jobs=options["jobs"],
         address=options["address"],
     )
-    for number in (signal.SIGINT, signal.SIGTERM):  # also where a shell starts us with interrupts ignored
+    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     stderr = console(sys.stderr)
     outcome = hunt(
@@ -101,7 +101,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
 
 
 def seconds(budget: str) -> float:
-    """A time that the command line gives. Raises BadRequest if it is none."""
+    """Parse the value of --budget into seconds. Raises BadRequest if it is not a duration."""
     try:
         return duration_ns(budget) / 1e9
     except ValueError as error:
@@ -109,7 +109,7 @@ def seconds(budget: str) -> float:
 
 
 def _progress(stderr: Console, runs: int) -> Callable[[Progress], None]:
-    """Print how far the hunt is, every few seconds."""
+    """A callback that prints the hunt's progress every few seconds."""
     began_s = printed_s = time.monotonic()
     began: int | None = None
 
@@ -145,7 +145,7 @@ def _document(outcome: Outcome) -> dict[str, Any]:
 
 
 def _view(out: Console, outcome: Outcome) -> None:
-    word = "interrupted; --resume goes on" if outcome.interrupted else f"{len(outcome.found)} found"
+    word = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     word += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     out.print(f"{outcome.runs:,} runs, {outcome.runs_s:.1f} a second, {outcome.faults:,} faults: {word}")
     for one in outcome.found[:SHOWN]:
@@ -168,5 +168,5 @@ def _view(out: Console, outcome: Outcome) -> None:
         out.print(f"not judged: {len(outcome.cut_off):,} runs took too many steps (seeds {seeds})", soft_wrap=True)
     for lost in outcome.lost[:SHOWN]:
         out.print(f"lost: seed {lost.seed}: {lost.lost}", soft_wrap=True)
-    for line in () if outcome.found else outcome.never_seen:  # whoever has found something wants to know no more
+    for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found
         out.print(f"never seen: {line}", soft_wrap=True)

@@ -1,4 +1,4 @@
-"""`splitbrain list`: the runs of the store, read from its index, or what splitbrain knows by name."""
+"""`splitbrain list`: list the store's runs from its index, or the built-in names."""
 
 import os
 import time
@@ -51,7 +51,7 @@ WHAT = (
 
 
 class Wanted(NamedTuple):
-    """Which runs are to be listed; None and () ask for all."""
+    """The filters on the listed runs; None and () match all."""
 
     experiment: str | None = None
     variant: str | None = None
@@ -69,7 +69,7 @@ class Wanted(NamedTuple):
 @click.option("--experiment", help="Only runs of this experiment.")
 @click.option("--variant", help="Only runs of this variant.")
 @click.option("--fabric", type=click.Choice(("sim", "ray")), help="Only runs on this fabric.")
-@click.option("--group", help="Only runs of this group; @last-group is one.")
+@click.option("--group", help="Only runs of this group; @last-group works too.")
 @click.option("--state", type=click.Choice(STATES), help="Only runs in this state.")
 @click.option("--tag", "tags", multiple=True, help="Only runs with this tag; may be repeated.")
 @click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or that were judged and are not.")
@@ -80,10 +80,10 @@ class Wanted(NamedTuple):
 @store_option
 @answering
 def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **wanted: Any) -> Answer:
-    """List the runs of the store, the last one first; or what a file can name.
+    """List the runs of the store, newest first, or the names that a file can use.
 
     WHAT is one of runs, groups, experiments, claims, systems, faults, targets, conditions, mixes, workloads, checkers,
-    models, anomalies, metrics, profiles, mutants, terms, keys. A group is what one command started together.
+    models, anomalies, metrics, profiles, mutants, terms, keys. A group is the runs of one command.
 
     \b
     splitbrain list --experiment leader-election --not-ok
@@ -110,9 +110,9 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
         if found:
             _print(out, found)
             if out.is_terminal and len({entry.group for entry in found}) < len(found):
-                out.print("what ran together: splitbrain list groups")
+                out.print("runs by group: splitbrain list groups")
         elif readable:
-            out.print(f"none of the {len(readable):,} runs in {store} is so", soft_wrap=True)
+            out.print(f"none of the {len(readable):,} runs in {store} matches", soft_wrap=True)
         else:
             out.print(f"no runs in {looked_in(store)}; `splitbrain run FILE` makes one", soft_wrap=True)
 
@@ -120,7 +120,7 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
 
 
 def _known(what: str) -> Answer:
-    """What splitbrain knows by name, each with one line."""
+    """List the built-in names of one kind, each with a one-line description."""
     from splitbrain.experiments.claims.terms import claims
     from splitbrain.experiments.reference import glossary
 
@@ -138,7 +138,7 @@ def _known(what: str) -> Answer:
 
 
 def row(store: Path, entry: Entry) -> dict[str, Any]:
-    """A run in one line, for programs; `ok` is null while nobody has judged it. Metrics with labels: `show`, `sql`."""
+    """A run as a JSON row; `ok` is null until it is judged. For metrics with labels see `show` and `sql`."""
     return {
         "run": entry.run,
         "dir": str(store.absolute() / entry.folder),
@@ -160,14 +160,16 @@ def row(store: Path, entry: Entry) -> dict[str, Any]:
 
 
 def _chosen(store: Path, known: Sequence[Entry], wanted: Wanted) -> Iterator[Entry]:
-    """The runs that are asked for, in the order given."""
+    """The runs that match the filters, in the order given."""
     after_ns = 0 if wanted.since is None else _moment_ns(wanted.since)
     group = _group(store, wanted.group) if wanted.group is not None else None
     named = {name: getattr(wanted, name) for name in ("experiment", "variant", "fabric", "state")}
     for name in ("experiment", "variant"):
         values = {str(getattr(entry, name)) for entry in known}
         if named[name] is not None and known and named[name] not in values:
-            raise BadRequest(f"--{name} {named[name]}: no run is of it; {did_you_mean(named[name], sorted(values))}")
+            raise BadRequest(
+                f"--{name} {named[name]}: no run has this {name}; {did_you_mean(named[name], sorted(values))}"
+            )
     where = None if wanted.where is None else _where(store, known, wanted.where)
     for entry in known:
         same = all(value in (None, getattr(entry, name)) for name, value in named.items())
@@ -187,7 +189,7 @@ def _group(store: Path, name: str) -> str:
 
 
 def _where(store: Path, known: Sequence[Entry], condition: str) -> set[str]:
-    """The folders of the runs of which a condition in SQL is true."""
+    """The folders of the runs that match an SQL condition."""
     from splitbrain.experiments.store.query import QueryError, query
 
     try:
@@ -232,7 +234,7 @@ def _value(entry: Entry, name: str) -> Any:
 
 
 def _print(out: Console, found: Sequence[Entry]) -> None:
-    """A line a run. Written by hand: a table of 10,000 rows takes seconds to be laid out."""
+    """Print one line per run. Formatted here, because rich takes seconds to lay out 10,000 rows."""
     rows = [tuple(map(one_line, _cells(entry))) for entry in found]
     head = ("run", "when", "experiment", "on", "seed", "", "avail", "p99 ms", "tags")
     widths = [max(len(head[place]), *(len(cells[place]) for cells in rows)) for place in range(len(head))]

@@ -35,7 +35,7 @@ def when(entry: Entry) -> str:
 
 
 def _document(name: str, members: Sequence[Entry]) -> dict[str, object]:
-    """A group for programs."""
+    """A group as JSON."""
     return {
         "group": name,
         "experiment": members[0].experiment,
@@ -47,5 +47,5 @@ def _document(name: str, members: Sequence[Entry]) -> dict[str, object]:
 
 
 def _variants(members: Sequence[Entry]) -> list[str]:
-    """Each once, the first that ran first."""
+    """The distinct variants, in the order in which they ran."""
     return list(dict.fromkeys(entry.variant for entry in reversed(members) if entry.variant))

@@ -1,7 +1,7 @@
-"""What a terminal shows of a run that goes on: nodes and roles, links under faults, throughput, latency, what is next.
+"""The live terminal view of a run: nodes and roles, faulty links, throughput, latency and the next fault.
 
-It is made from the run's progress reports and never asks the run itself. It fits the terminal: rows without room are
-counted, columns without room are left out.
+It uses only the run's progress reports and never queries the run. To fit the terminal, extra rows are replaced by a
+count and extra columns are left out.
 """
 
 from collections import deque
@@ -19,7 +19,7 @@ from splitbrain.experiments.run.watched_director import NodeView, Scene
 SECOND = 1_000_000_000
 BARS, PLAIN_BARS = "▁▂▃▄▅▆▇█", ".:-=+*%#"
 KEPT = 240  # points of a curve
-WIDE = 110  # columns, from which on links stand beside the nodes
+WIDE = 110  # terminal width from which links are shown beside the nodes
 LABEL = 9  # columns in front of a curve
 ROLE_STYLES = {"leader": "bold green", "candidate": "yellow"}
 STATE_STYLES = {"down": "red", "paused": "magenta"}
@@ -27,7 +27,7 @@ LINK_SIGNS = {"cut": ("x", "red"), "lossy": ("%", "yellow"), "slow": ("~", "cyan
 
 
 class LiveView:
-    """One run on the screen. `update` takes progress in; rich draws it as large as the terminal is."""
+    """The view of one run. `update` records progress; rich draws it at the terminal's size."""
 
     def __init__(self, title: str, plan: Plan | None = None) -> None:
         self._title = title
@@ -40,7 +40,7 @@ class LiveView:
         self._p99_ms: deque[float] = deque(maxlen=KEPT)
 
     def update(self, progress: Progress) -> None:
-        """Take in the progress of the run."""
+        """Record a progress report."""
         self._progress = progress
         since_ns, answered = self._mark
         if progress.now_ns <= since_ns:
@@ -63,7 +63,7 @@ class LiveView:
         if isinstance(scene, Scene) and scene.nodes:
             parts.insert(len(top), self._cluster(scene, width, height - len(top) - len(bottom) - 2))
         drawn = console.render_lines(Group(*parts), options.update(height=None), pad=False)
-        for line in drawn[: height - 1]:  # of the smallest terminals the end is cut off
+        for line in drawn[: height - 1]:  # very small terminals lose the last lines
             yield from line
             yield Segment.line()
 
@@ -72,7 +72,7 @@ class LiveView:
         right = f"{progress.now_ns / SECOND:.1f} of {progress.duration_ns / SECOND:g} s"
         room = max(0, width - len(right) - 2)
         line = Text(f"{self._title[:room]:<{room}}  {right}", no_wrap=True, overflow="crop")
-        line.stylize("reverse", 0, round(passed * width))  # the line is the bar of progress
+        line.stylize("reverse", 0, round(passed * width))  # the headline doubles as the progress bar
         return line
 
     def _curves(self, progress: Progress, width: int, *, plain: bool) -> list[Text]:
@@ -83,8 +83,8 @@ class LiveView:
             curve = sparkline(list(values)[-max(1, width - 2 * LABEL - 1) :], bars)
             lines.append(Text(f"{label:<{LABEL}}{latest:>{LABEL}} {curve}", no_wrap=True, overflow="crop"))
         leads = f"; {led}" if (led := leader_words(progress)) else ""
-        said = f"{progress.answered:,} answered, {progress.failed:,} not{leads}"
-        return [*lines, Text(said, no_wrap=True, overflow="ellipsis")]
+        counts = f"{progress.answered:,} answered, {progress.failed:,} not{leads}"
+        return [*lines, Text(counts, no_wrap=True, overflow="ellipsis")]
 
     def _cluster(self, scene: Scene, width: int, room: int) -> RenderableType:
         rows = max(1, room - 2)
@@ -113,7 +113,7 @@ class LiveView:
         return table
 
     def _matrix(self, scene: Scene) -> Table | None:
-        """From row to column: what lies over each link between servers. None without any fault there."""
+        """The fault on each link between servers, from row to column. None if no link has a fault."""
         if not scene.links:
             return None
         names = list(dict.fromkeys(name for link in sorted(scene.links) for name in link))
@@ -130,7 +130,7 @@ class LiveView:
         return table
 
     def _faults(self, progress: Progress, width: int) -> list[Text]:
-        """What is at work, and what comes next."""
+        """The active faults, and the next one."""
         scene = progress.told
         lines = [Text("")]
         if isinstance(scene, Scene):
@@ -151,14 +151,14 @@ class LiveView:
 
 
 def _legend(scene: Scene) -> Text:
-    """What the signs for links mean, those that are there."""
+    """The legend for the link symbols that are in use."""
     there = set(scene.links.values())
     signs = (f"{sign} {state}" for state, (sign, _) in LINK_SIGNS.items() if state in there)
     return Text(", ".join(signs), style="dim")
 
 
 def leader_words(progress: Progress) -> str:
-    """Who leads; empty if the system's nodes have no roles."""
+    """The current leader as text; empty if the system's nodes have no roles."""
     scene = progress.told
     if progress.leader is None and isinstance(scene, Scene) and not any(node.role for node in scene.nodes):
         return ""
@@ -166,7 +166,7 @@ def leader_words(progress: Progress) -> str:
 
 
 def figure(value: float) -> str:
-    """A number in three digits, or whole if it is greater."""
+    """A number with three significant digits, or as an integer from 100 on."""
     return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
 
 
@@ -190,7 +190,7 @@ def _cells(node: NodeView) -> tuple[Text | str, ...]:
 
 
 def _first(nodes: Sequence[NodeView], most: int) -> list[NodeView]:
-    """Some nodes, in their order: first of all those that lead, are not up or are under a fault."""
+    """At most `most` nodes, in their order. Leaders and nodes that are not up or under a fault are chosen first."""
     first = [node for node in nodes if node.role == "leader" or node.state != "up" or node.faults][:most]
     others = [node for node in nodes if node not in first]
     chosen = first + others[: max(0, most - len(first))]

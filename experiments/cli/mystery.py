@@ -18,7 +18,7 @@ from splitbrain.experiments.hunt.mystery import LEVELS, failing_run
 from splitbrain.experiments.near_words import did_you_mean
 
 HIDDEN = ("hints", "answers")
-"""Parts of a sheet that are not to be read."""
+"""The fields of a sheet that would give the solution away."""
 
 
 @click.command("mystery")
@@ -53,7 +53,7 @@ def mystery_command(
     splitbrain mystery --answer SUSPECT                  is it this one?
 
     WHAT is the folder of a mystery. To make one that you can hand out, name a counterexample that a hunt has found,
-    or an experiment and a wrong class. The answer lies beside its folder:
+    or an experiment and a wrong class. The answer is written next to its folder:
 
     \b
     splitbrain mystery store.yaml --mutant wrong.py:Forgetful --out sheet
@@ -85,7 +85,7 @@ def mystery_command(
 
 
 def _shown(folder: Path, sheet: Sheet) -> Answer:
-    """The evidence, and where it lies."""
+    """Show the evidence and the mystery's folder."""
     document = {key: value for key, value in msgspec.to_builtins(sheet).items() if key not in HIDDEN}
     document |= {
         "folder": str(folder),
@@ -120,12 +120,12 @@ def _hint(sheet: Sheet, number: int) -> Answer:
 def _checked(sheet: Sheet, name: str) -> Answer:
     """Whether a suspect made the mistake."""
     if not sheet.suspects:
-        raise BadRequest("nobody knows what is wrong here, so no answer can be checked")
+        raise BadRequest("this mystery has no known mistake, so no answer can be checked")
     if name not in sheet.suspects:
-        raise BadRequest(f"--answer {name}: that is no suspect; {did_you_mean(name, sheet.suspects)}")
+        raise BadRequest(f"--answer {name}: that is not a suspect; {did_you_mean(name, sheet.suspects)}")
     right = sheet.is_answer(name)
-    said = f"Yes, it is {name}." if right else f"No, it is not {name}."
-    return Answer({"answer": name, "right": right}, lambda out: out.print(said), OK if right else NOT_OK)
+    message = f"Yes, it is {name}." if right else f"No, it is not {name}."
+    return Answer({"answer": name, "right": right}, lambda out: out.print(message), OK if right else NOT_OK)
 
 
 def _revealed(folder: Path) -> Answer:

@@ -1,4 +1,4 @@
-"""`splitbrain new`: a first experiment file, with comments, that runs."""
+"""`splitbrain new`: write a first experiment file, commented and ready to run."""
 
 import re
 from pathlib import Path
@@ -27,7 +27,7 @@ system:
 
 workload:
   register: # single keys that are read, written, compared and set
-    clients: 20 # dealt to the regions
+    clients: 20 # spread over the regions
     rate: 50/s # of all clients together; leave it out and each sends when its last operation ended
     keys: 8
     mix: {{read: 50%, write: 40%, cas: 10%}}
@@ -44,7 +44,7 @@ chaos: # what is broken, and when
   - {{at: 6s, partition: {{isolate: leader}}, for: 5s}}
   - {{at: 14s, crash: {{nodes: random}}, for: 3s}}
 
-check: [linearizable, raft-safety] # what must find the run valid
+check: [linearizable, raft-safety] # checkers that must find the run valid
 
 expect: # what else must hold, in every run
   - availability >= 50%
@@ -64,7 +64,7 @@ SERVICES = """\
 # Run it:      splitbrain run {file}
 # On Ray:      splitbrain run {file} --fabric ray
 name: {name}
-description: Web servers that remember what they read, in front of a database. Who shows old values?
+description: Web servers that cache what they read from a database. Which service returns stale values?
 
 services:
   web: {{nodes: 2, use: "{code}:Web"}} # a class of your own
@@ -85,7 +85,7 @@ chaos: # what is broken, and when
 check: [linearizable of db] # what the callers of the database saw
 
 expect:
-  - linearizable is invalid # each web server remembers what the other one has changed since
+  - linearizable is invalid # each web server caches values that the other one has since changed
   - "latency_p50_ms[service=db] <= 50ms"
 """
 
@@ -96,7 +96,7 @@ from splitbrain.actors.service import Service
 
 
 class Web(Service):
-    """Answers from memory. What it does not know it asks the database."""
+    """Answers from memory. Unknown keys are read from the database."""
 
     def start(self):
         self.known = {{}}
@@ -113,20 +113,20 @@ class Web(Service):
 
 
 def _written(name: str) -> str:
-    """A name as YAML takes it for a text: 123 and null are none without quotes."""
+    """A name as a YAML string: names such as 123 and null need quotes."""
     return name if scalar(name) == name else f'"{name}"'
 
 
 @click.command
 @click.argument("name")
 @click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
-@click.option("--force", is_flag=True, help="Replace files that are there.")
+@click.option("--force", is_flag=True, help="Replace existing files.")
 @answering
 def new(name: str, services: bool, force: bool) -> Answer:
-    """Write a first experiment file NAME.yaml, with comments, that runs."""
+    """Write a first experiment file NAME.yaml, commented and ready to run."""
     path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
-        raise BadRequest(f"{path.stem!r} is no name for an experiment; use letters, digits, dots and dashes")
+        raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
     code = path.with_suffix(".py")
     texts = {path: SERVICES, code: CODE} if services else {path: TEMPLATE}
     for one in texts:

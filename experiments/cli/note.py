@@ -17,7 +17,7 @@ from splitbrain.experiments.store.marks import read_marks
 @store_option
 @answering
 def note(run: str, text: str | None, *, store: Path) -> Answer:
-    """Write a note on a run in place of the one it has; show it without a TEXT. An empty TEXT takes it off.
+    """Set a run's note, replacing any earlier one. Without TEXT the note is shown; an empty TEXT removes it.
 
     \b
     splitbrain note @last "slow disk, see the ticket"

@@ -1,7 +1,7 @@
 """What all commands share: `--json`, errors and exit codes.
 
 With `--json` one document goes to standard output and nothing else, whatever libraries and child processes print.
-Errors in what was given, in the store and in the fabric become a message and an exit code; a bug keeps its traceback.
+Errors in the input, in the store and in the fabric become a message and an exit code; a bug keeps its traceback.
 """
 
 import errno
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 OK, NOT_OK, BAD_INPUT, FABRIC_FAILED, INTERRUPTED = 0, 1, 2, 3, 130
 STORE_VARIABLE = "SPLITBRAIN_STORE"
 STORE = "runs"
-WIDTH = 120  # of tables that no terminal shows
+WIDTH = 120  # of tables when the output is not a terminal
 
 
 class Answer(NamedTuple):
@@ -79,13 +79,13 @@ def store_option(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def experiments_like(_context: click.Context, _argument: click.Parameter, begun: str) -> list[CompletionItem]:
-    """What a shell completes the name of an experiment to: one that comes along, or a file."""
+    """Shell completions for an experiment: the built-in ones, and files."""
     ours = [CompletionItem(name) for name in names_of_experiments() if name.startswith(begun)]
     return [*ours, CompletionItem(begun, type="file")]
 
 
 def experiment_argument(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add FILE: a path, or the name of an experiment that comes along."""
+    """Add FILE: a path, or the name of a built-in experiment."""
     return click.argument(
         "file",
         type=click.Path(path_type=Path),
@@ -95,7 +95,7 @@ def experiment_argument(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def is_default_store(store: Path) -> bool:
-    """Whether commands look there without `--store`."""
+    """Whether commands use this store without `--store`."""
     return store.resolve() == Path(os.environ.get(STORE_VARIABLE) or STORE).resolve()
 
 
@@ -106,13 +106,13 @@ def file_or_terminal(out: Path | None) -> None:
 
 
 def asked_for_json() -> bool:
-    """Whether the command at work was given `--json`."""
+    """Whether the current command was given `--json`."""
     context = click.get_current_context(silent=True)
     return bool(context is not None and context.params.get("as_json"))
 
 
 def console(stream: Any) -> "Console":
-    """A rich console that takes texts as they are: no markup, no emoji, no colours where no terminal is."""
+    """A rich console that prints texts literally: no markup, no emoji, and colours only on a terminal."""
     from splitbrain.experiments.cli.plain_console import PlainConsole  # here, as below: a document needs no rich
 
     width = None if stream.isatty() else int(os.environ.get("COLUMNS") or WIDTH)
@@ -127,7 +127,7 @@ def plain_table(*columns: str, right: int | None = None) -> "TextTable":
 
 
 def to_text(document: Any) -> str:
-    """A document as JSON, in ASCII, for it must pass through any terminal; what is no number becomes null."""
+    """A document as JSON, in ASCII so that any terminal can show it. NaN and infinity become null."""
     data = msgspec.json.encode(document)
     if data.isascii():  # by far the quickest way
         return msgspec.json.format(data, indent=2).decode() + "\n"
@@ -135,7 +135,7 @@ def to_text(document: Any) -> str:
 
 
 def _answer(command: Command, options: dict[str, Any]) -> Answer:
-    """Run a command; what it may raise becomes its answer."""
+    """Run a command, and turn the errors that are expected into an answer."""
     try:
         return command(**options)
     except InvalidFile as error:
@@ -163,7 +163,7 @@ def fault_of_the_machine(error: Exception) -> str | None:
 
 
 def refusal(messages: Sequence[str], *, problems: Sequence[Problem] = (), code: int = BAD_INPUT) -> Answer:
-    """The answer to what can't be done; the messages go to standard error at once."""
+    """The answer for a command that failed. The messages are printed to standard error at once."""
     messages = [printable(message) for message in messages]
     for message in messages:
         click.echo(message, err=True)
@@ -177,7 +177,7 @@ def text(problem: Problem) -> str:
 
 
 def warn(message: str) -> None:
-    """Say on standard error what the answer leaves out."""
+    """Print a warning to standard error."""
     click.echo(f"{printable(message)} (warning)", err=True)
 
 
@@ -187,7 +187,7 @@ def _silent(_: "Console") -> None:
 
 @contextmanager
 def _nothing_but_the_document() -> Iterator[None]:
-    """Send all that is printed meanwhile to standard error, by this process and by those that it starts."""
+    """Redirect standard output to standard error, for this process and its children."""
     printed, sys.stdout = sys.stdout, sys.stderr
     printed.flush()
     kept = os.dup(1)

@@ -21,17 +21,17 @@ CONFIRMED = 2  # placements that are run
 @click.option(
     "--clients", metavar="REGIONS", required=True, help="Where clients are, such as us-east-1,eu-west-1,ap-southeast-1."
 )
-@click.option("--voters", type=click.IntRange(1, 15), default=3, show_default=True, help="Servers that decide.")
-@click.option("--by", type=click.Choice(tuple(BY)), default="worst", show_default=True, help="Whose writes count.")
+@click.option("--voters", type=click.IntRange(1, 15), default=3, show_default=True, help="Number of voters.")
+@click.option("--by", type=click.Choice(tuple(BY)), default="worst", show_default=True, help="Which write time counts.")
 @click.option("--latency", default="aws-2025", show_default=True, help="A profile of `splitbrain list profiles`.")
-@click.option("--among", metavar="REGIONS", help="Where voters may be; any region of the profile if not said.")
+@click.option("--among", metavar="REGIONS", help="Where voters may be; default: any region of the profile.")
 @click.option("--no-run", is_flag=True, help="Only calculate: don't run the best two on the simulator.")
 @store_option
 @answering
 def place(*, clients: str, voters: int, by: str, latency: str, among: str | None, no_run: bool, store: Path) -> Answer:
     """Find the regions for the voters of a Raft group, and for its leader, where writes take the least time.
 
-    It looks at every placement of one voter a region. What the best one takes is a bound: no protocol in which a leader
+    All placements with one voter per region are tried. The best time is a lower bound: no protocol in which a leader
     commits by a majority does better over these round trips. Then the best two are run on the simulator.
 
     \b
@@ -68,7 +68,7 @@ def _profile(name: str) -> Profile:
 
 
 def _regions(text: str, profile: Profile) -> list[str]:
-    """The regions of a list with commas."""
+    """Parse a comma-separated list of regions."""
     names = list(dict.fromkeys(name.strip() for name in text.split(",") if name.strip()))
     for name in names:
         if name not in profile.regions:
@@ -79,11 +79,11 @@ def _regions(text: str, profile: Profile) -> list[str]:
 
 
 def _simulated(placement: Placement, clients: list[str], latency: str, store: Path) -> dict[str, float | None]:
-    """What the median write took in a run with this placement, by the client's region.
+    """The median write latency in a run with this placement, by the client's region.
 
-    Each region without a voter has a server that is no member, for clients live where servers are.
+    Each region without a voter gets a non-member server, because clients are placed only in regions with servers.
     """
-    import splitbrain  # here: to read a command's help takes none
+    import splitbrain  # here, so that --help does not need it
 
     voters, others = placement.voters, [region for region in clients if region not in placement.voters]
     run = splitbrain.run(
@@ -110,11 +110,15 @@ def _show(out: Console, document: dict[str, Any], clients: list[str]) -> None:
     for one in document["placements"][:SHOWN]:
         leader, *others = one["voters"]
         simulated = one["simulated_ms"]
-        told = "" if simulated is None else ", ".join(_figure(simulated[client]) for client in clients)
+        simulated_text = "" if simulated is None else ", ".join(_figure(simulated[client]) for client in clients)
         writes = (_figure(one["writes_ms"][client]) for client in clients)
-        table.add_row(*(leader, ", ".join(others), _figure(one["commit_ms"]), *writes, told)[: len(table.columns)])
+        table.add_row(
+            *(leader, ", ".join(others), _figure(one["commit_ms"]), *writes, simulated_text)[: len(table.columns)]
+        )
     out.print(table)
-    out.print("median writes in ms, by the client's region; commit: the leader's way to a majority, a part of each")
+    out.print(
+        "median writes in ms, by the client's region; commit: the leader's round trip to a majority, included in each"
+    )
     out.print()
     word = "slowest client's" if document["by"] == "worst" else "mean"
     out.print(

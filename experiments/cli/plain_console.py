@@ -1,4 +1,4 @@
-"""What commands print to: rich, with texts as they are."""
+"""The console that commands print to: a rich console that escapes control characters."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -12,7 +12,7 @@ from splitbrain.experiments.text_table import TextTable
 
 
 class PlainConsole(Console):
-    """Shows control characters in texts as escapes, for these may come from anybody."""
+    """Shows control characters as escapes, because texts may come from untrusted files."""
 
     def print(self, *objects: Any, **how: Any) -> None:
         """See rich; a table that is wider than the terminal is not cut off."""
@@ -25,6 +25,6 @@ class PlainConsole(Console):
         return super().render_str(printable(text), **how)
 
     def render(self, renderable: Any, options: Any = None) -> Iterator[Segment]:
-        """See rich: all that is printed passes here, what came with a style of its own too."""
+        """See rich: everything that is printed passes here, styled text included."""
         for text, style, control in super().render(renderable, options):
             yield Segment(text if control else printable(text), style, control)

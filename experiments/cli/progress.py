@@ -1,4 +1,4 @@
-"""The progress of a run on standard error: live on a terminal, elsewhere a line now and then."""
+"""The progress of a run on standard error: live on a terminal, else a line every few seconds."""
 
 import os
 import time
@@ -20,8 +20,8 @@ if TYPE_CHECKING:
 
 SECOND = 1_000_000_000
 REDRAW_S = 0.1
-SPARED = 30  # drawing takes at most about one part in so many of the time
-LINE_EVERY_S = 5.0  # where no terminal is
+SPARED = 30  # drawing takes at most about 1/SPARED of the time
+LINE_EVERY_S = 5.0  # when the output is not a terminal
 
 
 def has_screen(console: Console, environment: Mapping[str, str] = os.environ) -> bool:
@@ -30,7 +30,7 @@ def has_screen(console: Console, environment: Mapping[str, str] = os.environ) ->
 
 
 class Watch:
-    """Shows the runs of one command; a fabric calls it as often as it likes."""
+    """Shows the progress of one command's runs. A fabric may call it at any rate."""
 
     def __init__(
         self,
@@ -44,9 +44,9 @@ class Watch:
     ) -> None:
         """
         Args:
-            plans: of the runs, from which the live view knows what comes next.
+            plans: the runs' plans, from which the live view takes the next fault.
             screen: draw on the terminal, in place of printing lines.
-            quiet: say nothing at all.
+            quiet: print nothing.
             endpoint: where Prometheus finds a run's metrics.
         """
         self._console = console
@@ -57,13 +57,13 @@ class Watch:
         self._live = Live(console=console, auto_refresh=False, transient=True) if screen and not quiet else None
         self._view: tuple[int, LiveView] | None = None
         self._size = console.size
-        self._over: set[int] = set()  # places of the runs that are over
+        self._over: set[int] = set()  # indexes of the finished runs
         self._next_s = time.monotonic() + (0.0 if self._live else LINE_EVERY_S)
         self._mark = (0, 0)  # time and operations where the present rate began
         self._rate = 0.0
 
     def __call__(self, place: int, progress: Progress) -> None:
-        """Take in the progress of the run at this place; redraw if it is time for it."""
+        """Record the progress of the run with this index, and redraw if a redraw is due."""
         self._measure(progress)
         if self._endpoint is not None and isinstance(progress.told, Scene):
             self._endpoint.show(progress.told.metrics)
@@ -74,7 +74,7 @@ class Watch:
             self._console.print(f"{self._titles[place]}  {line_of(progress, self._rate)}", soft_wrap=True)
 
     def say(self, place: int, line: str) -> None:
-        """Print a line that stays; the next run begins anew."""
+        """Print a permanent line for a finished run, and reset the rate for the next one."""
         if not self._quiet:
             self._console.print(f"{self._titles[place]}  {line}", soft_wrap=True)
         self._mark, self._rate = (0, 0), 0.0
@@ -95,7 +95,7 @@ class Watch:
         began_s = time.monotonic()
         if began_s < self._next_s:
             return
-        if self._console.size != self._size:  # the terminal has moved what stood there, nobody knows where to
+        if self._console.size != self._size:  # after a resize the old lines are at unknown positions
             self._size = self._console.size
             self._console.clear()
         live.update(self._view[1], refresh=True)
@@ -103,7 +103,7 @@ class Watch:
         self._next_s = now_s + max(REDRAW_S, SPARED * (now_s - began_s))
 
     def _measure(self, progress: Progress) -> None:
-        """Operations a second of the run's time, over the last second or more."""
+        """Update the rate: operations per second of run time, over the last second or more."""
         began_ns, answered = self._mark
         passed_ns = progress.now_ns - began_ns
         if passed_ns >= SECOND or (began_ns == 0 and passed_ns > 0):

@@ -50,7 +50,7 @@ def prometheus(run: str, out: Path | None, step: str | None, store: Path) -> Ans
     def view(console: Console) -> None:
         many = f"{len(stored)} runs" if len(stored) > 1 else "a run"
         console.print(f"{samples.count:,} samples of {many} in {out}", soft_wrap=True)
-        console.print(f"they stand from {_utc(start_ns)} to {_utc(end_ns)} UTC: ask Prometheus for that time")
+        console.print(f"they range from {_utc(start_ns)} to {_utc(end_ns)} UTC: query Prometheus for that time")
         into = f"promtool tsdb create-blocks-from openmetrics {shlex.quote(str(out))} DATA_FOLDER"
         console.print(f"backfill: {into}", soft_wrap=True)
         if safe_ns > time.time_ns():
@@ -68,7 +68,7 @@ def _utc(time_ns: int) -> str:
 
 
 class Samples:
-    """Lines, of which the samples are counted as they pass."""
+    """An iterator over lines that counts the samples among them."""
 
     def __init__(self, lines: Iterator[str]) -> None:
         self._lines = lines

@@ -1,4 +1,4 @@
-"""`splitbrain replay`: run it again on the simulator, bit for bit, up to a moment, and look into its nodes."""
+"""`splitbrain replay`: repeat a run on the simulator, bit for bit, up to a given time, and inspect its nodes."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -43,7 +43,7 @@ LONG = 400  # characters
 @click.command(name="replay")
 @click.argument("target")
 @click.option("--until", metavar="TIME", help="Stop at this time of the run, such as 12.3s, and show its nodes.")
-@click.option("--node", metavar="NODE", help="Show this node alone, and all there is of it: n2, c1.")
+@click.option("--node", metavar="NODE", help="Show only this node, in full: n2, c1.")
 @click.option("--around", metavar="EVENT", help="Show what happened around an event (its number) or a time.")
 @click.option("--watch", metavar="NODE.NAME", help="Show every change of a part of a node's state: n2.term.")
 @steer_options
@@ -61,18 +61,18 @@ def replay_command(
     steer: bool,
     address: str | None,
 ) -> Answer:
-    """Run it again up to a moment, and look into its nodes.
+    """Replay a run up to a given time, and inspect its nodes.
 
     TARGET is the name of a run, a plan.json or an experiment file (its first run). Without options it runs to its end,
     and prints whether it was the same run. A counterexample still fails (exit code 1) or passes now (0).
 
-    A run on Ray with `record: inputs` is made again from what its nodes were given, without links, processes or disks:
-    all that they sent, reported and wrote is compared, and the first difference is shown.
+    A run on Ray with `record: inputs` is replayed from its nodes' inputs, without links, processes or disks.
+    Everything that they sent, reported and wrote is compared, and the first difference is shown.
 
-    With --fabric ray --steer it runs on real sockets, whose messages are held until the simulator's order comes about.
+    With --fabric ray --steer it runs on real sockets, and messages are held back to keep the simulator's order.
     """
     if around is not None and (node, until, watch) != (None,) * 3:
-        raise BadRequest("--around shows what all nodes did about one moment; leave out --node, --until and --watch")
+        raise BadRequest("--around shows what all nodes did around one moment; leave out --node, --until and --watch")
     if watch is not None and node is not None:
         raise BadRequest("--watch names its node itself; leave out --node")
     flight = recorded_flight(target, store)
@@ -151,7 +151,7 @@ def _same(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
     same = None if recorded is None else digest == recorded
     result = {None: "there is no recorded digest to compare with", True: "the same run", False: f"not {recorded}"}[same]
     if stored is not None and stored.plan.fabric == "ray":
-        result = "its plan on the simulator, another run; one on Ray comes back with record: inputs"
+        result = "its plan on the simulator, another run; one on Ray can be replayed with record: inputs"
 
     def view(out: Console) -> None:
         out.print(f"{loop.reel.count:,} events, {loop.delivered:,} messages, digest {digest}: {result}", soft_wrap=True)
@@ -217,14 +217,14 @@ def _glimpses(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: bool) 
 
 
 def _with_texts_as_keys(value: Any) -> Any:
-    """A value as JSON can hold it: a node may keep something for each (client, process)."""
+    """Convert keys to strings for JSON; a node may use keys such as (client, process)."""
     if isinstance(value, dict):
         return {key if isinstance(key, str) else str(key): _with_texts_as_keys(one) for key, one in value.items()}
     return [_with_texts_as_keys(one) for one in value] if isinstance(value, list | tuple) else value
 
 
 def _in_a_line(one: Glimpse, state: dict[str, Any]) -> str:
-    """The parts of a node's state that are one value and not nothing."""
+    """A node in one line, with the scalar parts of its state that are not zero, false or empty."""
     if not one.up:
         return f"{one.node}  down, {_messages(one)} to it"
     single = [name for name, value in (one.state or {}).items() if isinstance(value, int | str)]
@@ -245,7 +245,7 @@ def _short(text: str) -> str:
 
 
 def _in_full(one: Glimpse, state: dict[str, Any]) -> list[str]:
-    """Everything known of a node, in lines."""
+    """A node's full state, as lines."""
     known = [f"  {name}: {_short(str(value))}" for name, value in state.items()]
     timers = [f"  {name} at {due_ns / 1e6:.6f} ms" for name, due_ns in one.timers.items()]
     disk = [f"  {name}: {value}" for name, value in one.disk.items()]

@@ -10,7 +10,7 @@ from splitbrain.experiments.hunt.trial import Trial
 
 
 def marks_in(target: str) -> Marks | None:
-    """What the target says of the run that it was found by, if it is a counterexample."""
+    """The marks that identify the run in which a counterexample was found; None for other targets."""
     path = Path(target)
     return marks_of(path.read_text(errors="replace")) if path.is_file() and path.suffix != ".json" else None
 

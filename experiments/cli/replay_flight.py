@@ -1,4 +1,4 @@
-"""`splitbrain replay` of a run on Ray whose inputs were recorded: the real run, made again in the pure core."""
+"""`splitbrain replay` of a run on Ray whose inputs were recorded: the real run, repeated in the pure core."""
 
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -17,7 +17,7 @@ from splitbrain.experiments.store import StoredRun, StoreError, find_run, load_r
 
 
 class Flight(NamedTuple):
-    """A run of which the flight recorder wrote down what nodes were given."""
+    """A run whose nodes' inputs were saved by the flight recorder."""
 
     plan: Plan
     folder: Path
@@ -35,16 +35,16 @@ def recorded_run(target: str, store: Path) -> StoredRun | None:
 
 
 def recorded_flight(target: str, store: Path) -> Flight | None:
-    """The run that a target names; None if it names none of which inputs were recorded."""
+    """The run that a target names; None if there is none, or its inputs were not recorded."""
     stored = recorded_run(target, store)
     files = [] if stored is None else flights_of(stored.path)
     return Flight(stored.plan, stored.path, files) if stored is not None and files else None
 
 
 def fly_again(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer | None:
-    """Follow the recorded inputs up to a moment. Gives an answer if the replay parts from the run.
+    """Replay the recorded inputs up to a given time. Returns an answer only if the replay diverges from the run.
 
-    Raises: BadRequest if what was recorded can't be read.
+    Raises: BadRequest if the recording can't be read.
     """
     try:
         loop.run(merged(flight.files, _kills(flight)), until_ns)
@@ -56,7 +56,7 @@ def fly_again(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer 
 
 
 def _kills(flight: Flight) -> list[tuple[int, NodeId]]:
-    """When which nodes were stopped by killing their process: it could not write that down itself."""
+    """The time and node of each process kill, which the killed process could not record itself."""
     events = load_recording(flight.folder).events
     return [(e.time_ns, e.node) for e in events if isinstance(e.event, NodeStopped) and e.event.killed_process]
 
@@ -80,7 +80,7 @@ def _shown(output: Any) -> str:
 
 
 def same_flight(loop: FlightLoop) -> Answer:
-    """All was as recorded: how much of it there is, by node."""
+    """The answer when the replay matched the recording, with counts by node."""
     name = loop.setup.topology.name
     nodes = {
         name(node): {

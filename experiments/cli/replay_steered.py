@@ -1,4 +1,4 @@
-"""`splitbrain replay --fabric ray --steer`: the simulator's order on real sockets, and what the judges say of it."""
+"""`splitbrain replay --fabric ray --steer`: run in the simulator's order on real sockets, and judge the run."""
 
 from collections.abc import Callable
 from typing import Any
@@ -16,7 +16,7 @@ SHOWN = 5  # turns that could not be kept
 
 
 class Steer(msgspec.Struct, frozen=True):
-    """What was asked for, as the options say it."""
+    """The values of the steering options."""
 
     fabric: str
     steer: bool
@@ -30,7 +30,7 @@ class Steer(msgspec.Struct, frozen=True):
 def steer_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add `--fabric`, `--steer` and `--address`."""
     for option in (
-        click.option("--address", metavar="HOST:PORT", help="A running Ray cluster's, in place of a new one."),
+        click.option("--address", metavar="HOST:PORT", help="Use this running Ray cluster, not a new one."),
         click.option("--steer", is_flag=True, help="With --fabric ray: keep to the order that the simulator finds."),
         click.option("--fabric", type=click.Choice(["sim", "ray"]), default="sim", show_default=True),
     ):
@@ -42,7 +42,7 @@ def steered_again(plan: Plan, asked: Steer, *, looks: bool) -> Answer:
     """Run a plan on steered hosts.
 
     Args:
-        looks: whether one of the options that look into a simulated run was given.
+        looks: whether one of the options that inspect a simulated run was given.
 
     Raises: BadRequest; FabricError.
     """
@@ -56,7 +56,7 @@ def steered_again(plan: Plan, asked: Steer, *, looks: bool) -> Answer:
 
 
 def answer(plan: Plan, steering: Steering) -> Answer:
-    """Whether the order could be kept on real sockets, and what the judges say of the run."""
+    """Whether the order could be kept on real sockets, and the verdicts on the run."""
     lines = [f"{name} is violated: {reason}" for name, reason in sorted(steering.violated.items())]
     if not lines:
         asked = ", ".join((*plan.check, *plan.expect)) or "nothing was asked"

@@ -27,8 +27,8 @@ from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.index import PLAN
 
 REPORT = "report.html"
-NAME_LENGTH = 60  # of what a comparison's file is called
-LINKED = 50  # runs of a group that get a page of their own with the group's; each takes about a tenth of a second
+NAME_LENGTH = 60  # of a comparison's file name, at most
+LINKED = 50  # the most runs of a group that also get their own page; each takes about 0.1 s
 
 
 @click.command
@@ -40,8 +40,8 @@ LINKED = 50  # runs of a group that get a page of their own with the group's; ea
 def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -> Answer:
     """Make one HTML page of a run, of a group, or of a comparison with the first.
 
-    A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group). The page loads nothing
-    from anywhere. Without -o it goes into the run's folder, or beside the runs in the store. A group's page leads to
+    A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group). The page needs no other
+    files. Without -o it goes into the run's folder, or beside the runs in the store. A group's page links to
     those of its runs, which are made along with it.
 
     \b
@@ -66,13 +66,13 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
 
 
 def _side(runs: Sequence[StoredRun]) -> Runs:
-    """Runs by a name that stays theirs, whatever runs after them: an id."""
+    """Runs named by their run or group id, which unlike @last does not change with later runs."""
     origin = runs[0].origin
     return Runs(origin.run if len(runs) == 1 else origin.group, runs)
 
 
 def _place(sides: Sequence[Runs], store: Path) -> Path:
-    """Where a page goes if nothing else is said."""
+    """The default path of a page."""
     first = sides[0]
     if len(sides) > 1:
         name = re.sub(r"[^a-z0-9]+", "-", "-".join(side.name for side in sides).lower()).strip("-")[:NAME_LENGTH]
@@ -81,7 +81,7 @@ def _place(sides: Sequence[Runs], store: Path) -> Path:
 
 
 def _page(sides: Sequence[Runs], path: Path) -> Page:
-    """The page that was asked for, which is to lie at a path."""
+    """Build the requested page, which will be written to `path`."""
     first = sides[0]
     if len(sides) > 1:
         command = {"The same in a terminal": shlex.join(["splitbrain", "compare", *(side.name for side in sides)])}
@@ -98,9 +98,9 @@ def _run_page(stored: StoredRun) -> Page:
 
 
 def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
-    """Make the pages of a group's runs: id -> the way there from the group's page. What is not ok comes first.
+    """Write the pages of a group's runs, those that are not ok first. Returns run id -> link from the group's page.
 
-    A run whose record can't be read, or whose folder can't be written, has none.
+    A run gets no page if its recording can't be read or its folder can't be written.
     """
     links = {}
     for run in sorted(runs, key=lambda run: run.summary is not None and run.summary.ok)[:LINKED]:
@@ -112,7 +112,7 @@ def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
 
 
 def _commands(stored: StoredRun) -> Commands:
-    """What leads on from a run, as it can be typed from here."""
+    """Follow-up commands for a run, with paths relative to the current folder."""
     folder, plan = near(stored.path), stored.plan
     shown = {"Run it again, exactly": shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
     if plan.fabric == "sim":
@@ -124,7 +124,7 @@ def _commands(stored: StoredRun) -> Commands:
 
 
 def _stands_alone(experiment: Path) -> bool:
-    """Whether an experiment file can be run from a run's folder: the files that it names may lie elsewhere."""
+    """Whether an experiment file can be run from a run's folder; files that it refers to may be missing there."""
     try:
         load_spec(experiment)
     except InvalidFile:

@@ -19,7 +19,7 @@ SHOWN = 10
 @click.command
 @click.argument("names", metavar="RUN|GROUP...", nargs=-1, required=True)
 @click.option("--yes", is_flag=True, help="Don't ask.")
-@click.option("--dry-run", is_flag=True, help="Say what would be removed, and remove nothing.")
+@click.option("--dry-run", is_flag=True, help="Show what would be removed, and remove nothing.")
 @store_option
 @answering
 def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer:
@@ -67,9 +67,9 @@ def described(run: StoredRun) -> str:
 
 
 def _ask(runs: Sequence[StoredRun], what: str) -> None:
-    """Ask whoever sits at the terminal. Raises BadRequest where nobody does, Abort for a no."""
+    """Ask the user to confirm. Raises BadRequest if standard input is not a terminal, Abort on a no."""
     if not sys.stdin.isatty():
-        raise BadRequest(f"this would remove {what}; say --yes to do so, or --dry-run to see which")
+        raise BadRequest(f"this would remove {what}; add --yes to do so, or --dry-run to see which")
     for run in runs[:SHOWN]:
         click.echo(described(run), err=True)
     if len(runs) > SHOWN:

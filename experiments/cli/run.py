@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 
 @click.command
 @click.argument("file", shell_complete=experiments_like)
-@click.option("--fabric", type=click.Choice(["sim", "ray"]), help="Where to run it; sim if nothing says otherwise.")
+@click.option("--fabric", type=click.Choice(["sim", "ray"]), help="Where to run it; default: sim.")
 @click.option("--seed", type=click.IntRange(min=0), help="The first run's seed.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value, as the file would.")
 @click.option("--repeat", type=click.IntRange(min=1), help="How many runs, with seeds that count up.")
@@ -71,10 +71,10 @@ def run(
         raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
     if metrics_port is not None and any(plan.fabric != "ray" for plan in wanted.plans):
         raise BadRequest(
-            "--metrics-port serves runs on Ray, which last as long as they say; a simulated run is over before anybody "
-            "asks: `splitbrain prometheus RUN` writes its metrics for a backfill"
+            "--metrics-port serves runs on Ray, which run in real time; a simulated run is over before it is "
+            "scraped: `splitbrain prometheus RUN` writes its metrics for a backfill"
         )
-    for number in (signal.SIGINT, signal.SIGTERM):  # also where a shell starts us with interrupts ignored
+    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     for warning in () if quiet else wanted.warnings:
         click.echo(f"{text(warning)} (warning)", err=True)
@@ -96,8 +96,8 @@ def run_all(
     """Run plan after plan, up to the first whose fabric fails or that is interrupted.
 
     Args:
-        quiet: say nothing of how far they are.
-        metrics_port: where to serve the metrics of the run that goes on; None: nowhere.
+        quiet: print no progress.
+        metrics_port: where to serve the metrics of the current run; None: nowhere.
     """
     batch = Batch(
         plans=wanted.plans,
@@ -120,13 +120,13 @@ def run_all(
 
 
 class _NoWatch(contextlib.nullcontext[Any]):
-    """In place of a progress display."""
+    """A progress display that shows nothing."""
 
     def __enter__(self) -> "_NoWatch":
         return self
 
     def say(self, *_: object) -> None:
-        """Print no line that stays."""
+        """Print nothing."""
 
 
 def _watch(plans: Sequence[Plan], quiet: bool, endpoint: "Endpoint | None") -> "Watch | _NoWatch":
@@ -187,7 +187,7 @@ def answer(finished: list[Finished], group: str, *, total: int) -> Answer:
 
 
 def and_twice(answered: Answer, plans: list[Plan]) -> Answer:
-    """The answer, with what came of running each plan twice; not ok if two runs of one plan part."""
+    """Add the result of running each plan twice to the answer; not ok if the two runs of a plan differ."""
     repeated = [run_twice(plan) for plan in plans]
     ok = answered.document["ok"] and all(twice.same for twice in repeated)
     document = {**answered.document, "twice": msgspec.to_builtins(repeated), "ok": ok}
@@ -201,7 +201,7 @@ def and_twice(answered: Answer, plans: list[Plan]) -> Answer:
 
 
 def _title(plan: Plan, number: int, total: int) -> str:
-    """How a run is called while it goes on."""
+    """A run's title in the progress display."""
     counted = f"[{number}/{total}] " if total > 1 else ""
     return f"{counted}{plan.title} on {plan.fabric}, seed {plan.seed}:"
 
@@ -210,7 +210,7 @@ def _outcome(done: Finished) -> str:
     """How a run ended, in a few words."""
     summary = done.summary
     if summary.failed is not None:
-        return f"the fabric failed; what there is lies in {done.path}"
+        return f"the fabric failed; the partial run is in {done.path}"
     if summary.interrupted:
-        return f"interrupted; what there is lies in {done.path}"
+        return f"interrupted; the partial run is in {done.path}"
     return f"{'ok' if summary.ok else 'NOT OK'} after {summary.wall_s:.1f} s"

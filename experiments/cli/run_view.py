@@ -32,7 +32,7 @@ OPERATION_COLUMNS = {
     "ok": "ok",
     "failed": "failed",
     "unknown": "unknown_outcomes",
-    "unsent": "unsent",  # only where there are any: they are what else the system was not available for
+    "unsent": "unsent",  # shown only if there are any; they count against availability too
     "p50 ms": "latency_p50_ms",
     "p99 ms": "latency_p99_ms",
     "avail": "availability",
@@ -72,7 +72,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
 
 
 def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
-    """Print what a text says beside what was measured; nothing without claims."""
+    """Print each claim beside its measurement; nothing if there are no claims."""
     if not claims:
         return
     table = plain_table("claim", "says", "measured", "", "because")
@@ -86,7 +86,7 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
 
 
 def measured_text(claim: JudgedClaim) -> str:
-    """The median in the metric's own unit, or what the line that shows it was judged by."""
+    """The median in the metric's unit, or, for a claim shown by an expectation, that expectation's values."""
     if claim.shown_by:
         return values_text(claim) or claim.shown_by
     if claim.measured is None:
@@ -132,12 +132,12 @@ def print_staleness(out: Console, points: Mapping[str, Sequence[Mapping[str, flo
 
 
 def print_models(out: Console, systems: Mapping[str, Sequence[Mapping[str, Verdict]]]) -> None:
-    """Print which models of consistency the histories keep; nothing where none judges transactions by levels."""
+    """Print which consistency models the histories satisfy; nothing if no checker judges transaction levels."""
     rows = rows_of(systems)
     if rows:
         table = plain_table("model", *systems)
-        for model, said in rows:
-            table.add_row(model, *({True: "kept", False: "ruled out", None: "open"}[one] for one in said))
+        for model, outcomes in rows:
+            table.add_row(model, *({True: "kept", False: "ruled out", None: "open"}[one] for one in outcomes))
         out.print(table)
         out.print()
 
@@ -192,7 +192,7 @@ def word(value: bool | str, *, yes: str = "valid", no: str = "invalid") -> Text:
 
 
 def ended(summary: Summary) -> Text:
-    """Whether a run is ok, or what kept it from its end."""
+    """Whether a run is ok, or why it ended early."""
     if summary.failed is not None or summary.interrupted:
         return Text("failed" if summary.failed is not None else "interrupted", style=RED)
     small = " (machine too small)" if summary.too_small else ""
@@ -200,7 +200,7 @@ def ended(summary: Summary) -> Text:
 
 
 def near(path: Path) -> str:
-    """A path as short as it can be typed from here."""
+    """A path relative to the current folder if it is inside it, else unchanged."""
     here = Path.cwd()
     return str(path.relative_to(here)) if path.is_relative_to(here) else str(path)
 
@@ -214,7 +214,7 @@ def _headline(plan: Plan, summary: Summary) -> Text:
 
 
 def _in_short(summary: Summary) -> str:
-    """The figures that are no table."""
+    """The run's overall figures in one line."""
     parts = []
     if "throughput_ops_s" in summary.metrics:
         parts.append(f"{summary.metrics['throughput_ops_s']:,.1f} ops/s")

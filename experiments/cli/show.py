@@ -27,7 +27,7 @@ def show(run: str, *, labels: bool, store: Path) -> Answer:
     """Show how a run went, or the runs of a group side by side.
 
     A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group), a tag or an experiment,
-    whose last group it stands for.
+    which means its last group.
 
     \b
     splitbrain show @last
@@ -56,7 +56,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
             if line:
                 out.print(line, soft_wrap=True)
         if summary is None:
-            out.print(f"{stored.plan.experiment}  run {stored.origin.run}: {stored.state}; nobody has judged it")
+            out.print(f"{stored.plan.experiment}  run {stored.origin.run}: {stored.state}; it has not been judged")
             out.print(f"judge:  splitbrain check {stored.origin.run}")
             return
         run_view(out, stored.path, stored.plan, summary)
@@ -66,7 +66,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
 
 
 def _effects(stored: StoredRun) -> Effects | None:
-    """What the faults of a run did, from its record: earlier releases did not keep it in the summary."""
+    """Compute the effects of a run's faults from its recording; earlier releases did not store them in the summary."""
     if not stored.plan.chaos and FlowFailed not in event_types(stored.plan):
         return None
     from splitbrain.experiments.run.effects import effects_of  # here: few runs are so old
@@ -80,7 +80,7 @@ def _effects(stored: StoredRun) -> Effects | None:
 
 
 def document(stored: StoredRun) -> dict[str, Any]:
-    """A run for programs: everything that is known without reading its record."""
+    """A run as JSON: everything that is known without reading its recording."""
     found = _row(stored)
     if stored.summary is not None:
         found |= stored.summary.contract()
@@ -90,7 +90,7 @@ def document(stored: StoredRun) -> dict[str, Any]:
 
 
 def _row(stored: StoredRun) -> dict[str, Any]:
-    """Which run it is, and what people have written on it."""
+    """A run's identity, state, tags, note and metrics."""
     marks = read_marks(stored.path)
     return {
         "run": stored.origin.run,

@@ -12,7 +12,7 @@ from splitbrain.experiments.store import StoredRun
 
 
 def show_group(name: str, runs: Sequence[StoredRun]) -> Answer:
-    """The runs of a group, or with a tag: those that were judged, and which were not."""
+    """Show the runs of a group or tag, and name those that were not judged."""
 
     done = [
         Finished(path=run.path, plan=run.plan, summary=run.summary, recording=None)
@@ -20,14 +20,14 @@ def show_group(name: str, runs: Sequence[StoredRun]) -> Answer:
         if run.summary is not None
     ]
     groups = {run.origin.group for run in runs}
-    name = groups.pop() if len(groups) == 1 else name  # an id stands for the same runs tomorrow
+    name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
     whole = all(run.state == "complete" for run in runs)
     together = judged_together(done, whole=whole)
 
     def view(out: Console) -> None:
         for run in runs:
             if run.summary is None:
-                out.print(f"run {run.origin.run} is {run.state}; nobody has judged it")
+                out.print(f"run {run.origin.run} is {run.state}; it has not been judged")
         print_group(out, done, name, together, total=len(runs))
 
     return Answer(group_document(done, name, together), view)

@@ -1,4 +1,4 @@
-"""`splitbrain size`: what a system takes, beside what a scaled-down run of it measured."""
+"""`splitbrain size`: estimate the resources a system needs, and compare with a scaled-down run."""
 
 import shlex
 from collections.abc import Mapping
@@ -27,16 +27,14 @@ from splitbrain.experiments.spec.catalogue import names_of_experiments
 
 @click.command
 @experiment_argument
-@click.option(
-    "--set", "sets", multiple=True, metavar="NAME=FIGURE", help="A figure of yours in the place of the file's."
-)
-@click.option("--prices", help="A price list of yours in place of the file's, see docs/sizing.md.")
+@click.option("--set", "sets", multiple=True, metavar="NAME=FIGURE", help="Replace one of the file's figures.")
+@click.option("--prices", help="Use this price list in place of the file's; see docs/sizing.md.")
 @store_option
 @answering
 def size(file: Path, sets: tuple[str, ...], prices: str | None, store: Path) -> Answer:
-    """Work out the sums under `size:` in a file, for your own figures if you give some.
+    """Compute the sums under `size:` in a file, optionally with your own figures.
 
-    Where the experiment has been run, what it measured stands beside what the sums say of a run so small.
+    If the experiment has been run, its measurements are shown beside what the sums predict for that smaller run.
 
     \b
     splitbrain size cross-region-replication
@@ -67,7 +65,7 @@ def _show(out: Console, sizing: Sizing, file: Path) -> None:
     says = any(one.written.says or one.written.because for one in sizing.sums)
     table = plain_table("", "comes to", "which is", *(("a text says",) if says else ()))
     for one in sizing.sums:
-        table.add_row(one.name, text_of(one.figure), one.written.sum, *((_said(one),) if says else ()))
+        table.add_row(one.name, text_of(one.figure), one.written.sum, *((_claimed_text(one),) if says else ()))
     out.print(table)
     if sizing.held:
         out.print()
@@ -75,7 +73,7 @@ def _show(out: Console, sizing: Sizing, file: Path) -> None:
 
 
 def _show_run(out: Console, sizing: Sizing, file: Path) -> None:
-    """What the sums say of the scaled-down run, and what it measured."""
+    """Print the sums' predictions for the scaled-down run, and its measurements."""
     if sizing.run:
         smaller = (f"{name} {text_of(figure)} ({_times(sizing, name)})" for name, figure in sizing.run.items())
         out.print(f"scaled down for a run: {', '.join(smaller)}", soft_wrap=True)
@@ -109,7 +107,7 @@ def _verdict(one: Held) -> Text:
     return Text(f"NOT confirmed{off}{because}", style=RED)
 
 
-def _said(one: Sum) -> str:
+def _claimed_text(one: Sum) -> str:
     if one.written.says is None:
         return one.written.because
     return one.written.says if one.is_as_said else f"{one.written.says}: {one.written.because}"

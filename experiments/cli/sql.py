@@ -29,7 +29,7 @@ FIGURES = ("INT", "DOUBLE", "FLOAT", "DECIMAL")
 @store_option
 @answering
 def sql(select: str | None, *, limit: int, store: Path) -> Answer:
-    """Ask all runs of the store by SQL, as DuckDB understands it. It only reads. Without SELECT: the tables.
+    """Query all runs of the store in DuckDB's SQL, read-only. Without SELECT, list the tables.
 
     \b
     splitbrain sql
@@ -52,7 +52,7 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
 
 
 def _row(columns: list[str], row: tuple[Any, ...]) -> dict[str, Any]:
-    """A row as a mapping; of columns with one name each gets its number."""
+    """A row as a mapping; a repeated column name gets the column's number appended."""
     found: dict[str, Any] = {}
     for place, (name, value) in enumerate(zip(columns, row, strict=True)):
         found[name if name not in found else f"{name}_{place + 1}"] = plain(value)
@@ -60,7 +60,7 @@ def _row(columns: list[str], row: tuple[Any, ...]) -> dict[str, Any]:
 
 
 def plain(value: Any) -> Any:
-    """A value of DuckDB as JSON has it."""
+    """Convert a DuckDB value to a JSON value."""
     if isinstance(value, dict):
         return {str(key): plain(inner) for key, inner in value.items()}
     if isinstance(value, list | tuple):

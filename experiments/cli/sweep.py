@@ -58,10 +58,10 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     \b
     splitbrain sweep raft.yaml --over system.raft.batch=1,16,128 --over cluster.fsync=0ms,5ms --seeds 20
 
-    The same call goes on where an earlier one stopped. One Parquet file at the end holds a row a run.
+    Repeating the command continues an interrupted sweep. The result is one Parquet file with a row per run.
     """
     grid = _planned(file, options)
-    for number in (signal.SIGINT, signal.SIGTERM):  # also where a shell starts us with interrupts ignored
+    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     write_plan(grid, store)
     stderr = console(sys.stderr)
@@ -132,7 +132,7 @@ def _side_by_side(names: list[str], room: int) -> Iterator[list[str]]:
 
 
 def _named(grid: Sweep) -> list[str]:
-    """The metrics that the file's expectations speak of."""
+    """The metrics that the file's expectations use."""
     lines = dict.fromkeys(text for plan in grid.plans for text in (*plan.expect, *plan.group_expect))
     references = [reference for text in lines for reference in expect.parse(text).references]
     return [reference.name + reference.labels for reference in references]

@@ -16,13 +16,13 @@ from splitbrain.experiments.store.marks import tag as mark
 @click.command
 @click.argument("run", metavar="[RUN|GROUP]", required=False)
 @click.argument("tags", metavar="[TAG...]", nargs=-1)
-@click.option("--remove", "removed", metavar="TAG", multiple=True, help="Take this tag off; may be repeated.")
+@click.option("--remove", "removed", metavar="TAG", multiple=True, help="Remove this tag; may be repeated.")
 @store_option
 @answering
 def tag(run: str | None, tags: Sequence[str], *, removed: Sequence[str], store: Path) -> Answer:
-    """Tag a run, or all runs of a group. A tag can stand wherever a run or a group can; `gc` keeps what has one.
+    """Tag a run, or all runs of a group. A tag can be used in place of a run or a group; `gc` keeps tagged runs.
 
-    Without a tag those of the run are shown, and without a run all tags of the store.
+    Without TAG the run's tags are shown. Without RUN all tags of the store are shown.
 
     \b
     splitbrain tag @last-group main

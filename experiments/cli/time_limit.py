@@ -5,16 +5,16 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-AGAIN_S = 1.0  # should something have swallowed it
+AGAIN_S = 1.0  # repeat the alarm in case its exception was swallowed
 
 
 class TimeUp(BaseException):
-    """The time is up. No error, so that nothing that expects one takes it."""
+    """The time is up. Not an Exception, so that `except Exception` does not catch it."""
 
 
 @contextmanager
 def time_limit(limit_s: float | None) -> Iterator[None]:
-    """Raise TimeUp in what is done inside once this time is over; None: never. It works in the main thread only."""
+    """Raise TimeUp inside the block after `limit_s`; None means no limit. Works in the main thread only."""
     if limit_s is None or threading.current_thread() is not threading.main_thread():
         yield
         return

@@ -1,4 +1,4 @@
-"""`splitbrain tip`: the smallest trigger after which a service does not come back."""
+"""`splitbrain tip`: find the smallest trigger after which a service does not recover."""
 
 import shlex
 import signal
@@ -48,13 +48,13 @@ TOLD_EVERY_S = 5.0
 @click.option("--seeds", type=click.IntRange(min=1, max=100), default=3, show_default=True, help="Seeds of each case.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
 @click.option("--combined", is_flag=True, help="Try every combination of the matrix, not one change at a time.")
-@click.option("--every-size", is_flag=True, help="Leave no size out, to see where a larger one is no worse.")
+@click.option("--every-size", is_flag=True, help="Try every size, to find larger ones that it recovers from.")
 @click.option("--confirm", is_flag=True, help="Run a size on each side of the tipping point on Ray, too.")
 @click.option("--open", "show", is_flag=True, help="Open the page in the browser.")
 @store_option
 @answering
 def tip(file: Path, store: Path, **options: Any) -> Answer:
-    """Find the smallest trigger after which a service does not come back.
+    """Find the smallest trigger after which a service does not recover.
 
     The trigger is a step of the file's `chaos:`. Its length there is the largest that is tried. Each value of the
     file's `matrix:` is tried by itself, and the change that moves the tipping point most is named.
@@ -64,9 +64,9 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     splitbrain tip shop.yaml --set chaos.0.for=30s --seeds 5
     splitbrain tip shop.yaml --trigger chaos.0.surge.factor=1..20
 
-    What was learned is kept: an interrupted search goes on where it was if the same is asked again.
+    Results are saved, so repeating the command continues an interrupted search.
     """
-    for number in (signal.SIGINT, signal.SIGTERM):  # also where a shell starts us with interrupts ignored
+    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     every_size: bool = options["every_size"]
     progress = Progress(console(sys.stderr))
@@ -86,11 +86,11 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         if options["confirm"]:
             confirmed = _confirmed(tipping, outcome, store)
             code = OK if all(one.on_ray == one.simulated for one in confirmed) else NOT_OK
-    except FabricError as error:  # what the simulator found holds all the same
-        click.echo(f"not confirmed, for the fabric failed: {error}", err=True)
+    except FabricError as error:  # the simulator's result is still valid
+        click.echo(f"not confirmed, because the fabric failed: {error}", err=True)
         code, failed = FABRIC_FAILED, {"error": str(error)}
     except KeyboardInterrupt:
-        return refusal(["interrupted; the same command goes on from here"], code=INTERRUPTED)
+        return refusal(["interrupted; the same command continues from here"], code=INTERRUPTED)
     commands = _commands(outcome, near(file))
     page = (store / f"tip-{outcome.experiment}.html").absolute()
     try:
@@ -116,7 +116,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
 
 
 def _commands(outcome: Outcome, file: str) -> dict[str, str]:
-    """What leads on: the run of the file as it is that does not come back."""
+    """The follow-up command: run the unchanged file with the smallest trigger that it does not recover from."""
     base = outcome.cases[0]
     if base.is_down or base.place == len(outcome.sizes):
         return {}
@@ -126,15 +126,15 @@ def _commands(outcome: Outcome, file: str) -> dict[str, str]:
 
 
 class Progress:
-    """Says how far the search is, every few seconds."""
+    """Prints the search's progress every few seconds."""
 
     def __init__(self, stderr: Console) -> None:
         self.stderr = stderr
-        self.about = 0  # runs that it takes
+        self.about = 0  # estimated number of runs in all
         self.printed_s = time.monotonic()
 
     def tell(self, runs: int) -> None:
-        """There were so many runs."""
+        """Report the number of runs so far."""
         if (now_s := time.monotonic()) - self.printed_s >= TOLD_EVERY_S:
             self.printed_s = now_s
             self.stderr.print(f"{runs:,} runs of about {max(runs, self.about):,}", soft_wrap=True)
@@ -144,7 +144,9 @@ def _confirmed(tipping: Tipping, outcome: Outcome, store: Path) -> "list[Confirm
     from splitbrain.experiments.tip.confirm import confirm  # here: few searches are confirmed
 
     if outcome.cases[0].is_down:
-        raise BadRequest("--confirm: there is no tipping point, for clients are not served without the trigger either")
+        raise BadRequest(
+            "--confirm: there is no tipping point, because clients are not served without the trigger either"
+        )
     return confirm(tipping, outcome.cases[0].place, store)
 
 

@@ -1,4 +1,4 @@
-"""`splitbrain trace`: what each operation's time went into, across nodes, for Perfetto or OpenTelemetry."""
+"""`splitbrain trace`: where each operation spent its time, across nodes, for Perfetto or OpenTelemetry."""
 
 import sys
 from collections.abc import Iterator
@@ -33,7 +33,7 @@ FORMATS = ("chrome", "otlp")
     type=click.Choice(["p99"]),
     is_flag=False,
     flag_value="p99",
-    help="Say why the slowest operations were slow, and write no file.",
+    help="Explain why the slowest operations were slow, and write no file.",
 )
 @store_option
 @answering
@@ -81,7 +81,7 @@ def trace(
 
 
 class Counted:
-    """Happenings, counted as they pass."""
+    """An iterator over trace items that counts them."""
 
     def __init__(self, found: Iterator[Happened]) -> None:
         self._found = found
@@ -99,7 +99,7 @@ class Counted:
             yield happened
 
     def counts(self) -> dict[str, int]:
-        """What has passed, by kind."""
+        """The counts so far, by kind."""
         names = ("operations", "whole", "calls", "steps", "lost")
         return {name: getattr(self, name) for name in names}
 
@@ -127,7 +127,7 @@ def _lines(stored: StoredRun, found: Counted, *, form: str, window: tuple[int, i
 
 
 def _in_window(recording: Recording, from_ns: int, to_ns: int) -> list[FaultRecord]:
-    """The faults that were at work in a stretch of time."""
+    """The faults that were active in a time window."""
     return [
         fault
         for fault in recording.faults

@@ -1,4 +1,4 @@
-"""`splitbrain validate`: all that is wrong with an experiment file, at once, and what is odd about it."""
+"""`splitbrain validate`: list all errors and warnings of an experiment file at once."""
 
 import shlex
 from collections import Counter
@@ -40,7 +40,7 @@ def validate(file: Path, show_plan: bool) -> Answer:
 
         swarm_of(file)  # reads each value that a hunt may draw
     if any(point.file.size for point in spec.points):
-        from splitbrain.experiments.size.section import section_of  # here: few files have sums, and units take a while
+        from splitbrain.experiments.size.section import section_of  # here: few files have sums, and units load slowly
 
         section_of(read_extended(file))
     plans = unfold(spec, fabric="sim")
@@ -76,13 +76,13 @@ def print_plan(out: Console, plan: Plan, file: Path) -> None:
 
 def _servers(plan: Plan) -> str:
     """How many servers there are, where, and what runs on them."""
-    told = ", ".join(
+    systems = ", ".join(
         f"{part.servers} server{'' if part.servers == 1 else 's'} with {short_name(part.system.name)}"
         for part in plan.parts
     )
     regions = Counter(plan.cluster.regions)
     where = ", ".join(f"{count} in {region}" for region, count in regions.items())
-    return f"{told} ({where})" if len(regions) > 1 else told
+    return f"{systems} ({where})" if len(regions) > 1 else systems
 
 
 def _different(plans: list[Plan]) -> list[Plan]:

@@ -1,4 +1,4 @@
-"""`splitbrain why`: run it again without each fault, one at a time, and show by the difference what each one caused."""
+"""`splitbrain why`: repeat a run without each fault in turn, and show from the difference what each one caused."""
 
 import sys
 from pathlib import Path
@@ -18,7 +18,7 @@ from splitbrain.experiments.run.request import Changes, plans_of
 @store_option
 @answering
 def why(target: str, store: Path) -> Answer:
-    """Run it again without each fault, one at a time, and show what each one caused.
+    """Repeat a run without each fault in turn, and show what each one caused.
 
     RUN is the name of a run, a plan.json or an experiment file (its first run). All runs are simulated.
     """

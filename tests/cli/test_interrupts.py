@@ -114,7 +114,7 @@ def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     assert {row["ok"] for row in rows} == {None}
     checked = splitbrain("check", "@last", "--json", store=store)
     assert checked.document["verdicts"]["linearizable"]["checked"] > 0
-    assert "nobody has judged it" in splitbrain("show", "@last", store=store).out
+    assert "it has not been judged" in splitbrain("show", "@last", store=store).out
 
 
 def test_two_runs_started_in_the_same_second_do_not_clash(tmp_path: Path) -> None:

@@ -42,7 +42,7 @@ class TestRm:
         assert left(store) == [4, 6]
 
     def test_without_yes_nothing_goes_where_nobody_can_be_asked(self, store: Path) -> None:
-        assert "say --yes" in refused(splitbrain("rm", "@last", store=store))
+        assert "add --yes" in refused(splitbrain("rm", "@last", store=store))
         assert splitbrain("rm", "@last", "--dry-run", store=store).out.startswith("20231114-000006")
         assert len(left(store)) == 7
 

@@ -137,7 +137,7 @@ class TestRun:
             (["FILE", "--set", "=5"], "write it as path=value"),
             (["FILE", "--set", "seed=\udcff"], "--set seed="),
             (["FILE", "--duration", "5"], "--set duration=5: duration: 5 is not a time such as 150ms or 2s"),
-            (["FILE", "--seed", str(1 << 63)], "is no seed"),
+            (["FILE", "--seed", str(1 << 63)], "is not a seed"),
             (["FILE", "--seed", "-1"], "Invalid value for '--seed'"),
             (["FILE", "--fabric", "cloud"], "'cloud' is not one of"),
             (["FILE", "--repeat", "1000000"], "the limit is 100,000"),

@@ -92,7 +92,7 @@ class TestList:
         ("args", "says"),
         [
             (["--experiment", "alpa"], "did you mean alpha"),
-            (["--variant", "z"], "--variant z: no run is of it"),
+            (["--variant", "z"], "--variant z: no run has this variant"),
             (["--since", "yesterday"], "write a time ago such as 2h"),
             (["--sort", "latency_p9_ms"], "did you mean latency_p99_ms"),
             (["--where", "nope > 3"], "nope"),
@@ -297,7 +297,7 @@ class TestExport:
         [
             (["--to", "csv"], "needs a file"),
             (["--to", "csv", "--table", "nope", "--out", "OUT"], "there is runs, metrics"),
-            (["--to", "csv", "--table", "runs", "--sql", "SELECT 1", "--out", "OUT"], "say one of them"),
+            (["--to", "csv", "--table", "runs", "--sql", "SELECT 1", "--out", "OUT"], "use only one of them"),
             (["--to", "csv", "--sql", "DROP TABLE runs", "--out", "OUT"], "one SELECT"),
             (["--to", "csv", "--sql", "SELECT nope", "--out", "OUT"], "nope"),
             (["--to", "csv", "--out", "/nope/x.csv"], "can't be written"),

@@ -61,7 +61,7 @@ def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
     os.killpg(process.pid, signal.SIGINT)
     _, err = process.communicate(timeout=60)
     assert process.returncode == 130
-    assert "goes on from here" in err
+    assert "continues from here" in err
     before = (store / "tips/queue.jsonl").read_text()
     splitbrain("tip", file, store=store)
     after = (store / "tips/queue.jsonl").read_text()
