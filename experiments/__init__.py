@@ -1,9 +1,9 @@
-"""What is measured: an experiment from its file to its report. docs/architecture.md leads through it.
+"""Experiments: everything between an experiment file and its report. Start with docs/architecture.md.
 
-spec/   reads the file
+spec/   reads and validates the file
 plan/   fills in every default
-run/    carries it out, and records it (`recording/`)
-judge/  gives the verdicts, by `checkers/`, `metrics/` and `expect/`
-store/  keeps the run
-cli/    has the commands; the other folders show, compare and search runs
+run/    executes the plan and records the run (`recording/`)
+judge/  computes the verdicts, using `checkers/`, `metrics/` and `expect/`
+store/  saves and finds runs
+cli/    the commands; the other folders show, compare and search runs
 """

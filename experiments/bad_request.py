@@ -1,5 +1,5 @@
-"""What a command answers with exit code 2, besides mistakes in an experiment file."""
+"""The error for invalid requests. A command exits with code 2 on it, as on mistakes in an experiment file."""
 
 
 class BadRequest(Exception):
-    """What was asked for makes no sense. Names the thing, the value and the remedy."""
+    """The request is invalid. The message names the thing, the value and the remedy."""

@@ -1,12 +1,12 @@
-"""What to say about an unknown word: which known one comes near."""
+"""Suggestions for an unknown word: the known names that are similar to it."""
 
 import re
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 
-PARTLY = 3  # names that have the word as a part
-SHORTEST_BEGINNING = 4  # letters of a word that may stand for a longer name, as avail does
-LISTED = 9  # names in a message, where none comes near
+PARTLY = 3  # the most suggestions that contain the word
+SHORTEST_BEGINNING = 4  # letters that a word needs to count as an abbreviation, such as avail
+LISTED = 9  # names listed in a message if none is similar
 
 
 def comes_near(word: str, names: Collection[str]) -> list[str]:
@@ -20,10 +20,10 @@ def comes_near(word: str, names: Collection[str]) -> list[str]:
 
 
 def did_you_mean(word: str, known: Iterable[str], all_of_them: str = "") -> str:
-    """The end of a message on an unknown word: what comes near, or what there is.
+    """The end of an error message about an unknown word: similar names, or else the known names.
 
     Args:
-        all_of_them: the command that shows them, for more than a message can list.
+        all_of_them: the command that lists all names; mentioned if there are too many for the message.
     """
     names = list(known)
     if near := comes_near(word, names):

@@ -3,7 +3,7 @@
 import re
 
 LISTED = re.compile(r"\b([a-z]+)\d+(?:,\1\d+){2,}\b")
-FEWEST = 3  # nodes in a row that are worth a range
+FEWEST = 3  # the fewest consecutive nodes that are written as a range
 
 
 def with_ranges(text: str) -> str:

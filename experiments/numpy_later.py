@@ -1,6 +1,6 @@
 """numpy, imported at its first use: `from splitbrain.experiments import numpy_later as np`.
 
-Every command that reads a file knows the checkers, and few of them judge anything. They would wait 0.15 s for numpy.
+Every command that reads a file imports checkers, but few run them. Importing numpy would cost each 0.15 s.
 """
 
 from typing import TYPE_CHECKING, Any

@@ -1,4 +1,4 @@
-"""Users' texts as they may be shown: what steers a terminal or is no XML stands there as an escape."""
+"""Escaping of users' texts: characters that control a terminal or are invalid in XML become escape sequences."""
 
 import re
 
@@ -11,5 +11,5 @@ def printable(text: str) -> str:
 
 
 def one_line(text: str) -> str:
-    """The same in one line."""
+    """Like `printable`, but line ends and tabs are escaped too."""
     return printable(text).replace("\n", "\\n").replace("\t", "\\t")

@@ -8,7 +8,7 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.measure import Measurement
 from rich.table import Column, Table
 
-GAP, SMALL_GAP = 2, 1  # blanks between columns, and where they don't fit otherwise
+GAP, SMALL_GAP = 2, 1  # spaces between columns: normally, and if the table would not fit otherwise
 ANY_WIDTH = 10_000
 
 
@@ -22,7 +22,7 @@ class TextTable(Table):
         """See the class.
 
         Args:
-            right: the first column that holds figures, as all after it.
+            right: this column and all after it hold figures, and are right-aligned.
         """
         super().__init__(*columns, box=None, pad_edge=False)
         for column in self.columns[right:] if right is not None else ():
@@ -50,12 +50,12 @@ class TextTable(Table):
 
 
 def natural_width(console: Console, table: TextTable) -> int:
-    """How many characters a table takes that has room enough."""
+    """The width of a table in characters, if nothing limits it."""
     return sum(one.maximum for one in _ranges(console, table)) + GAP * (len(table.columns) - 1)
 
 
 def _gap(ranges: Sequence[Measurement], width: int) -> int:
-    """The blanks between columns: fewer only where that spares a second line, or where words would not fit."""
+    """The spaces between columns: fewer only if that avoids wrapping, or if single words would not fit."""
     gaps, longest, shortest = len(ranges) - 1, sum(one.maximum for one in ranges), sum(one.minimum for one in ranges)
     if longest + GAP * gaps <= width:
         return GAP

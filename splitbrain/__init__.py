@@ -5,7 +5,7 @@
     assert runs.ok, runs.verdicts()
     runs.history().aggregate("function, outcome, count(*)").show()
 
-`run` also takes an experiment as a mapping, in the words of a file:
+`run` also takes an experiment as a mapping, with the same keys as a file:
 
     splitbrain.run({"name": "t", "cluster": {"nodes": 3}, "system": "raft", "workload": "register", "duration": "5s"})
 
@@ -69,13 +69,13 @@ class Run(NamedTuple):
         return load_recording(self.stored.path)
 
     def history(self) -> "duckdb.DuckDBPyRelation":
-        """One operation a row; `.df()` makes a pandas frame of it, `.arrow()` an Arrow table."""
+        """One row per operation; `.df()` converts it to a pandas frame, `.arrow()` to an Arrow table."""
         return Runs([self], self.stored.origin.group, self.ok, ()).history()
 
     def plot(self, kind: str = "latency") -> "Plot":
-        """A picture over the run's time, which a notebook shows: "latency", "throughput" or "roles".
+        """A plot over the run's time, for a notebook: "latency", "throughput" or "roles".
 
-        Raises: KeyError for any other, splitbrain.experiments.store.StoreError if the record can't be read.
+        Raises: KeyError for any other kind, splitbrain.experiments.store.StoreError if the recording can't be read.
         """
         from splitbrain.experiments.notebook.plots import PLOTS
 
@@ -96,11 +96,11 @@ class Runs(NamedTuple):
         return f"<group {self.group}: {good} of {len(self.runs)} runs ok{'' if self.ok else ', not ok as a whole'}>"
 
     def history(self) -> "duckdb.DuckDBPyRelation":
-        """One operation a row, of all runs."""
+        """One row per operation, from all runs."""
         return self._relation("history")
 
     def events(self) -> "duckdb.DuckDBPyRelation":
-        """One event a row: roles, faults, commits, ... `fields` is JSON."""
+        """One row per event: roles, faults, commits, ... `fields` is JSON."""
         return self._relation("events")
 
     def seconds(self) -> "duckdb.DuckDBPyRelation":
@@ -108,7 +108,7 @@ class Runs(NamedTuple):
         return self._relation("metrics")
 
     def metrics(self) -> list[dict[str, Any]]:
-        """One row a run: its variant, seed, parameters and all its metrics."""
+        """One row per run: its variant, seed, parameters and all its metrics."""
         from splitbrain.experiments.notebook.frames import figures
 
         return figures([run.stored for run in self.runs])
@@ -118,7 +118,7 @@ class Runs(NamedTuple):
         return [run.verdicts for run in self.runs]
 
     def plot(self, metric: str = "latency_p50_ms") -> "Plot":
-        """A dot a run, by variant and place in the matrix, for one of the metrics."""
+        """A plot of one metric with a dot per run, grouped by variant and matrix point."""
         from splitbrain.experiments.notebook.plots import spread
         from splitbrain.experiments.plan import point_name
 
@@ -162,7 +162,7 @@ def run(
         address: a running Ray cluster's; without it the Ray fabric starts one.
 
     Raises:
-        splitbrain.experiments.spec.InvalidFile, splitbrain.experiments.run.request.BadRequest: what was asked for is
+        splitbrain.experiments.spec.InvalidFile, splitbrain.experiments.run.request.BadRequest: the request is
         wrong. splitbrain.cluster.fabric.FabricError: the fabric failed; the run's folder is kept. KeyboardInterrupt:
         after the interrupted run's folder was closed.
     """
@@ -226,13 +226,13 @@ def hunt(
     Args:
         seed: the first one.
         mutant: a wrong variant of the file's system, by its name in `splitbrain list mutants`.
-        jobs: processes at work; one a core if not said.
-        shrink_runs: how many runs it may take to make a found one smaller.
+        jobs: worker processes; by default one per core.
+        shrink_runs: the maximum number of runs spent on shrinking a finding.
 
-    Returns: what was found, each with its file, and the lines of `sometimes` that were never seen.
+    Returns: the findings, each with its file, and the lines of `sometimes` that were never seen.
     Raises:
-        splitbrain.experiments.spec.InvalidFile, splitbrain.experiments.run.request.BadRequest: what was asked for is
-        wrong. KeyboardInterrupt: after what was found so far is kept.
+        splitbrain.experiments.spec.InvalidFile, splitbrain.experiments.run.request.BadRequest: the request is
+        wrong. KeyboardInterrupt: after the findings so far are saved.
     """
     from splitbrain.experiments.hunt.hunting import hunt as search
     from splitbrain.experiments.hunt.hunting import quarry_of

@@ -1,4 +1,4 @@
-"""Tables of release 0.1 whose facts now stand with each checker and system, for programs that read them."""
+"""Tables of release 0.1, for programs that read them. Each checker and system now declares these facts itself."""
 
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.checkers import CHECKERS
