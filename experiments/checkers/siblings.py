@@ -1,4 +1,4 @@
-"""The fates of writes that name the values they had seen: lost, false sibling, resurrected, or missed by a later read.
+"""Checkers for stores with siblings: lost writes, false siblings, resurrected values and stale reads.
 
 Every put and delete names the values of its key that its process had seen; it may replace those, and no others. This
 is enough to judge a history of gets, for any protocol:
@@ -46,7 +46,7 @@ from splitbrain.experiments.recording import Observed, of_kinds
 
 BACK = "{key}: {value} is back. {writer} deleted it, and {reader} finds it again"
 SETTLE_NS = 1_000_000_000
-"""The least time from a key's last write to a last read that counts; without faults no message takes so long."""
+"""The minimum time from a key's last write to a last read that counts. Without faults no message takes this long."""
 
 
 def acknowledged_kept(
@@ -173,9 +173,14 @@ def context_sessions(history: Sequence[Operation], name: Callable[[int], str]) -
     )
 
 
+def conclusive(judged: Judged, found: list[Finding]) -> list[Finding]:
+    """The findings whose last read began at least SETTLE_NS after the key's last write."""
+    return [one for one in found if judged.settled_ns[one.key] >= SETTLE_NS]
+
+
 def _last_verdict(judged: Judged, found: list[Finding], text: str, name: Callable[[int], str]) -> Verdict:
     """The verdict by last reads; those that came too soon give unknown, not invalid."""
-    wrong = [one for one in found if judged.settled_ns[one.key] >= SETTLE_NS]
+    wrong = conclusive(judged, found)
     verdict = _verdict(judged, wrong, text, name)
     if wrong or not found:
         return verdict

@@ -6,6 +6,7 @@ from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.experiments.checkers.fates import Judged
 from splitbrain.experiments.checkers.membership import detections
+from splitbrain.experiments.checkers.siblings import conclusive
 from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.false_conflicts import false_conflicts
 from splitbrain.experiments.metrics.operations import P99_NEEDS
@@ -14,8 +15,14 @@ from splitbrain.experiments.metrics.sample import MS, Metric, Sample, in_ms
 from splitbrain.experiments.recording import Observed
 
 
-def _of_siblings(figure: Callable[[Judged], float]) -> Callable[[Sample], float | None]:
+def _of_siblings(figure: Callable[[Judged], float | None]) -> Callable[[Sample], float | None]:
     return lambda sample: None if sample.siblings is None else figure(sample.siblings)
+
+
+def _writes_lost(found: Judged) -> int | None:
+    """None where `writes-kept` says unknown: no key has a last read, or every read that misses a put came too soon."""
+    lost = conclusive(found, found.lost)
+    return len(lost) if lost or (found.last_reads and not found.lost) else None
 
 
 def _of_events(figure: Callable[[Sequence[Observed]], float | None]) -> Callable[[Sample], float | None]:
@@ -64,8 +71,11 @@ REPLICAS = (
         "writes_lost",
         "count",
         "confirmed puts that the key's last read misses",
-        _of_siblings(lambda found: len(found.lost)),
+        _of_siblings(_writes_lost),
         "lower",
+        more="As in the checker `writes-kept`, a last read proves a loss only if it began a second or more after the "
+        "key's last write. There is no value if only earlier reads miss a put, or if no key was read after its last "
+        "write: give the workload a `settle` time.",
     ),
     Metric(
         "siblings_false",
@@ -84,7 +94,7 @@ REPLICAS = (
     Metric(
         "false_conflicts",
         "count",
-        "gets that show a value beside one that had taken its place",
+        "gets that return a value together with one that had replaced it",
         lambda sample: false_conflicts(sample.recording.history),
         "lower",
     ),
@@ -134,13 +144,16 @@ REPLICAS = (
     Metric("hints_kept", "count", "writes kept for owners that were down", _of_events(replication.hints)),
     Metric("handoff_keys", "count", "copies handed to owners that came back", _background("handoff", "keys")),
     Metric(
-        "read_repairs", "count", "copies sent to replicas that a read found behind", _background("read-repair", "keys")
+        "read_repairs",
+        "count",
+        "copies sent to replicas that a read found out of date",
+        _background("read-repair", "keys"),
     ),
     Metric("anti_entropy_keys", "count", "copies sent by anti-entropy", _background("anti-entropy", "keys")),
     Metric(
         "anti_entropy_bytes",
         "bytes",
-        "all that anti-entropy sent, hashes included",
+        "bytes that anti-entropy sent, hashes included",
         _background("anti-entropy", "bytes"),
         "lower",
         0.05,
@@ -148,7 +161,14 @@ REPLICAS = (
     Metric(
         "keys_moved", "count", "copies fetched because the ring changed", _background("transfer", "keys"), "lower", 0.05
     ),
-    Metric("bytes_moved", "bytes", "bytes of these copies", _background("transfer", "bytes"), "lower", 0.05),
+    Metric(
+        "bytes_moved",
+        "bytes",
+        "bytes of the copies fetched because the ring changed",
+        _background("transfer", "bytes"),
+        "lower",
+        0.05,
+    ),
     Metric(
         "rebalancing_ms",
         "ms",
@@ -160,7 +180,7 @@ REPLICAS = (
     Metric(
         "latency_p99_rebalancing_ms",
         "ms",
-        "99th percentile of answered operations that were open while keys moved so; 100 of them at least",
+        "99th percentile latency of answered operations that were open during rebalancing; needs at least 100 of them",
         _p99_rebalancing_ms,
         "lower",
         0.1,
@@ -194,7 +214,7 @@ REPLICAS = (
     Metric(
         "death_known_max_ms",
         "ms",
-        "longest time from a crash until another server took the node for dead; servers that never did are left out",
+        "longest time from a crash until another server declared the node dead; servers that never did are left out",
         lambda sample: in_ms(max(detections(sample.recording.events).deaths_ns, default=None)),
         "lower",
         0.1,
@@ -203,7 +223,7 @@ REPLICAS = (
     Metric(
         "deaths_false",
         "count",
-        "times that a server took a running one for dead",
+        "times that a server declared a running server dead",
         lambda sample: detections(sample.recording.events).false_deaths,
         "lower",
         events=(HealthChanged,),
@@ -219,7 +239,7 @@ REPLICAS = (
     Metric(
         "keys_moved_share",
         "share",
-        "keys_moved / keys that there were when the first of them moved",
+        "keys_moved / keys that existed when the first of them moved",
         lambda sample: replication.moved_share(sample.recording.events),
         "lower",
         0.01,

@@ -1,0 +1,61 @@
+"""The metric `writes_lost` agrees with the checker `writes-kept` on which last reads prove a loss."""
+
+import pytest
+from msgspec.structs import replace
+
+from splitbrain.actors.history import Operation
+from splitbrain.actors.message import Value
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.metrics import METRICS, Sample
+from splitbrain.experiments.recording import record
+
+MS = 1_000_000
+
+
+def operation(function: str, key: str, at_ms: int, *, value: Value = None, result: Value = None) -> Operation:
+    """A successful operation that takes 10 ms."""
+    end_ns = (at_ms + 10) * MS
+    return Operation(
+        process=at_ms,
+        node=3,
+        workload="siblings",
+        function=function,
+        key=key,
+        value=value,
+        intended_ns=at_ms * MS,
+        invoke_ns=at_ms * MS,
+        return_ns=end_ns,
+        outcome="ok",
+        result=result,
+        ended_ns=end_ns,
+    )
+
+
+def put_and_get(key: str, *, after_ms: int, finds: bool) -> list[Operation]:
+    """A put, and a get that begins `after_ms` after the put has ended."""
+    get = operation("get", key, 10 + after_ms, result=(1,) if finds else ())
+    return [operation("put", key, 0, value=(1,)), get]
+
+
+LOST = put_and_get("k1", after_ms=1_000, finds=False)
+TOO_SOON = put_and_get("k2", after_ms=999, finds=False)
+KEPT = put_and_get("k3", after_ms=100, finds=True)
+
+
+@pytest.mark.parametrize(
+    ("history", "valid", "lost"),
+    [
+        (KEPT, True, 0),
+        (LOST, False, 1),
+        (TOO_SOON, "unknown", None),
+        (KEPT + TOO_SOON, "unknown", None),
+        (LOST + TOO_SOON, False, 1),
+        (KEPT[:1], "unknown", None),  # no last read
+    ],
+)
+def test_a_write_counts_as_lost_only_where_the_checker_is_sure_of_it(history, valid, lost) -> None:
+    empty = record(Topology(("lan",) * 4, 3), 2_000 * MS, 0, ())
+    run = replace(empty, history=sorted(history, key=lambda one: one.invoke_ns))
+    assert CHECKERS["writes-kept"](run).valid == valid
+    assert METRICS["writes_lost"].of(Sample(run, run.history)) == lost
