@@ -27,10 +27,8 @@ _ROWS = (
         "seconds",
     ),
     Family("splitbrain_operations_unsent", "counter", "Operations of an open loop that no client was free for."),
-    Family("splitbrain_retries", "counter", "Times that a client asked again for want of an answer."),
-    Family(
-        "splitbrain_requests", "counter", "Requests to each of several services that ended, by who asked and outcome."
-    ),
+    Family("splitbrain_retries", "counter", "Times that a client asked again because it got no answer."),
+    Family("splitbrain_requests", "counter", "Requests to each of several services that ended, by caller and outcome."),
     Family(
         "splitbrain_request_latency_seconds",
         "histogram",
@@ -42,13 +40,13 @@ _ROWS = (
     Family("splitbrain_node_role", "gauge", "1 for the role that the node plays: leader, candidate or follower."),
     Family("splitbrain_node_term", "gauge", "The term of the node's last change of role."),
     Family("splitbrain_node_commit_index", "gauge", "The largest index that the node knew to be committed."),
-    Family("splitbrain_node_faults_active", "gauge", "Faults at work that hit the node."),
+    Family("splitbrain_node_faults_active", "gauge", "Active faults that hit the node."),
     Family("splitbrain_node_cpu_busy_seconds", "counter", "Time that the node's modelled CPU worked.", "seconds"),
     Family("splitbrain_node_queue_depth_max", "gauge", "Most messages that waited for the node's modelled CPU."),
     Family("splitbrain_elections", "counter", "Times that the node became leader."),
     Family("splitbrain_faults_injected", "counter", "Injections of a fault."),
     Family("splitbrain_faults_active", "gauge", "Injections of a fault that are not healed yet."),
-    Family("splitbrain_messages", "counter", "Messages by what became of them: sent, dropped or delivered."),
+    Family("splitbrain_messages", "counter", "Messages by fate: sent, dropped or delivered."),
     Family("splitbrain_sent_bytes", "counter", "Bytes on the wire, on the Ray fabric.", "bytes"),
 )
 
