@@ -82,17 +82,18 @@ variants:
     chaos:
       - {random: {between: 2s}, transfer: {to: random}}
       - {random: {between: 1s}, members: {voters: random}}
+      - {random: {between: 1s}, members: {voters: leader}, allow_empty: true}
       - {random: {between: 2s}, members: {voters: random 2}}
       - {random: {between: 2s}, members: {voters: all}}
     check: [{liveness: {within: 2700ms}}]
     hunt:
       vary:
-        cluster.nodes: [2, 3, 4]
+        cluster.nodes: [2, 2, 3, 4]
         cluster.inside_region: [3ms, 10ms]
         system.raft.election_timeout: [150ms..300ms] # so much longer than a round trip that somebody soon wins
         system.raft.reads: [read-index, read-index, follower]
         workload.register.clients: [1, 1, 3]
-        workload.register.rate: [20/s, 100/s]
+        workload.register.rate: [20/s, 100/s, 100/s]
         workload.register.timeout: [20s]
         workload.register.retry.attempts: [1] # or they would avoid a server that was slow once, for as long
       outside: []
