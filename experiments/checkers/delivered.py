@@ -4,14 +4,20 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
+from splitbrain.actors.events.distributed import EventTaken
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.last_read import last_read
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Observed, of_kinds
 
 SENDS, READS = ("send",), ("read",)
+TOO_SOON = (
+    "the last read lacks {:,} of the acknowledged messages, but consumers were still at work: too soon to tell. "
+    "Give the workload a longer settle time, in which it only reads"
+)
 
 
 class Effects(NamedTuple):
@@ -21,10 +27,15 @@ class Effects(NamedTuple):
     lost: list[Any]
     doubled: list[Any]
     phantom: list[Any]
+    is_too_soon: bool = False  # consumers were still at work after that read, so missing messages may yet come
 
 
-def effects_in(history: Iterable[Operation]) -> Effects | None:
-    """The effects of the messages in a history; None if there was no read."""
+def effects_in(history: Iterable[Operation], events: Iterable[Observed] = ()) -> Effects | None:
+    """The effects of the messages in a history; None if there was no read.
+
+    Args:
+        events: of the same run; they show whether an inbox still took messages after the last read.
+    """
     seen = last_read(history, *SENDS)
     if seen is None:
         return None
@@ -35,24 +46,29 @@ def effects_in(history: Iterable[Operation]) -> Effects | None:
         lost=[one for one in seen.acknowledged if not effects[one]],
         doubled=[one for one, times in effects.items() if times > 1],
         phantom=[one for one in effects if one not in possible],
+        is_too_soon=any(one.time_ns > seen.invoke_ns for one in of_kinds(events, EventTaken)),
     )
 
 
-def delivered(history: Sequence[Operation]) -> Verdict:
+def delivered(history: Sequence[Operation], events: Iterable[Observed] = ()) -> Verdict:
     """In the last read each acknowledged message has had its effect, none has had it twice, and no refused one has any.
 
     Sound and complete for that read, if all messages in flight have been handled by then, and messages are unique.
+
+    Returns: unknown if messages are missing while consumers were still working through their backlog.
     """
     refuse_unknown(history, (SENDS, READS), "delivered")
-    effects = effects_in(history)
+    effects = effects_in(history, events)
     if effects is None:
         return verdict_of({}, checked=0, method="the last read", unknown="no client read the effects of the messages")
+    lost = [] if effects.is_too_soon else effects.lost
     found = {
-        "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in effects.lost],
+        "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in lost],
         "message-doubled": [_case("{} had its effect twice", one) for one in effects.doubled],
         "message-phantom": [_case("{} had an effect, and nobody sent it", one) for one in effects.phantom],
     }
-    return verdict_of(found, checked=effects.certain, method="the last read")
+    unknown = TOO_SOON.format(len(effects.lost)) if effects.lost and effects.is_too_soon else ""
+    return verdict_of(found, checked=effects.certain, method="the last read", unknown=unknown)
 
 
 def _case(what: str, message: Any) -> dict[str, Any]:
@@ -62,7 +78,7 @@ def _case(what: str, message: Any) -> dict[str, Any]:
 DELIVERED = Checker(
     "delivered",
     delivered,
-    lambda run: delivered(run.history),
+    lambda run: delivered(run.history, run.events),
     models=("messages",),
     bytes_an_operation=400,
     reads_the_end=True,

@@ -9,12 +9,12 @@ from splitbrain.experiments.metrics.sample import Metric, Sample
 from splitbrain.experiments.recording import Recording, of_kinds
 
 
-def _of_effects(count: Callable[[Effects], int]) -> Callable[[Sample], float | None]:
+def _of_effects(count: Callable[[Effects], int | None]) -> Callable[[Sample], float | None]:
     """A number of messages; None in runs without any."""
 
     def measure(sample: Sample) -> float | None:
         operations = sample.of_model("messages")
-        effects = None if operations is None else effects_in(operations)
+        effects = None if operations is None else effects_in(operations, sample.recording.events)
         return None if effects is None else count(effects)
 
     return measure
@@ -64,8 +64,8 @@ MESSAGES = (
     Metric(
         "lost_messages",
         "count",
-        "acknowledged messages that had no effect by the last read",
-        _of_effects(lambda effects: len(effects.lost)),
+        "acknowledged messages without an effect by the last read; no value if consumers were still at work then",
+        _of_effects(lambda effects: None if effects.lost and effects.is_too_soon else len(effects.lost)),
         "lower",
     ),
     Metric(

@@ -1,0 +1,42 @@
+"""`delivered` and `lost_messages` tell a backlog from a loss."""
+
+import pytest
+import yaml
+from support.command import splitbrain
+
+
+def summary_of(tmp_path, *, settle_s, commit="after", chaos=()):
+    """A consumer needs about 4 s for what comes in the first second."""
+    phases = [{"for": "1s", "rate": "100/s"}, {"for": f"{settle_s}s", "rate": "10/s"}]
+    file = {
+        "name": "backlog",
+        "services": {
+            "shop": {"sender": {}},
+            "log": {"nodes": 3, "broker": {}},
+            "keeper": {"keeper": {}},
+            "consumer": {"worker": {"work": "40ms", "commit": commit, "group": {"faster": 10}}},
+            "inbox": {"inbox": {}},
+        },
+        "workload": {"messages": {"clients": 20, "phases": phases, "settle": f"{settle_s}s"}},
+        "duration": f"{1 + settle_s}s",
+        "seed": 1,
+        "chaos": list(chaos),
+        "check": ["delivered"],
+    }
+    (tmp_path / "backlog.yaml").write_text(yaml.safe_dump(file, sort_keys=False))
+    (summary,) = splitbrain("run", tmp_path / "backlog.yaml", "--json", store=tmp_path / "runs").document["runs"]
+    return summary["verdicts"]["delivered"], summary["metrics"].get("lost_messages")
+
+
+@pytest.mark.parametrize(("settle_s", "valid", "lost"), [(1, "unknown", None), (6, True, 0)])
+def test_a_backlog_is_no_loss(tmp_path, settle_s, valid, lost):
+    verdict, counted = summary_of(tmp_path, settle_s=settle_s)
+    assert (verdict["valid"], counted) == (valid, lost)
+    assert ("longer settle" in verdict["reason"]) == (valid == "unknown")
+
+
+def test_what_a_crash_took_is_lost(tmp_path):
+    crash = {"at": "2s", "crash": {"nodes": "consumer"}, "for": "100ms", "max_affected": "all"}
+    verdict, counted = summary_of(tmp_path, settle_s=8, commit="before", chaos=[crash])
+    assert verdict["valid"] is False
+    assert counted > 0
