@@ -181,5 +181,5 @@ class PassesOnForEver(Raft):
 class LeavesWithCommands(Raft):
     """Keeps its open commands when it is removed: one that no other server got never ends (operators are obeyed)."""
 
-    def give_up_commands(self) -> None:
-        """See `Commands.give_up_commands`; this one waits for a leader that never contacts it."""
+    def ask_about_commands(self) -> None:
+        """See `Commands.ask_about_commands`; this one waits for a leader that never contacts it."""

@@ -359,7 +359,7 @@ class RaftBase(Actor):
     def ask_again(self) -> None:
         raise NotImplementedError
 
-    def give_up_commands(self) -> None:
+    def ask_about_commands(self) -> None:
         raise NotImplementedError
 
     def give_up_reads(self) -> None:

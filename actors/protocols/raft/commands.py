@@ -12,6 +12,7 @@ from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefuse
 from splitbrain.actors.protocols.raft.base import RaftBase
 from splitbrain.actors.protocols.raft.messages import (
     CommandEnded,
+    CommandOpen,
     ForceQuorum,
     LeaveJoint,
     OperatorsCommand,
@@ -24,7 +25,7 @@ from splitbrain.actors.state.configuration import Configuration
 
 REPLACED = "a later command took its place"
 LEADER_GONE = "its leader was replaced before it was done; ask again"
-REMOVED = "it was removed from the cluster before the command was done; ask again"
+REMOVED = "only a server that was removed had got it; ask again"
 
 
 class Commands(RaftBase):
@@ -109,16 +110,27 @@ class Commands(RaftBase):
             else:
                 self.end(number, reason)
 
-    def give_up_commands(self) -> None:
-        """A removed server refuses its open commands: no leader contacts it again, and no other server may have them.
+    def ask_about_commands(self) -> None:
+        """Ask all servers about open commands: this one may have been removed, and then no leader contacts it again."""
+        for order in self.orders.values():
+            if order.request is not None:
+                for peer in self.node.peers:
+                    if peer != self.node.id:
+                        self.node.send(peer, CommandOpen(order.term, order.request))
 
-        The change that is in its log stays open, since the others may still commit it.
-        """
-        if self.node.id in self.configuration.members:
+    def on_command_open(self, sender: NodeId, asked: CommandOpen) -> None:
+        """End a command that a removed server alone has. A member decides by itself, once it hears this leader."""
+        knows_commits = self.role == "leader" and self.log.term_at(self.commit) == self.term >= asked.term
+        if not knows_commits or sender in self.configuration.members:
             return
-        for number, order in tuple(self.orders.items()):
-            if order.request is not None and not self.is_under_way(order.request):
-                self.end(number, "" if self.holds(order.request) else REMOVED)
+        request = asked.request
+        if (order := self.orders.get(request.command)) is not None:
+            if order.request is None:
+                self.node.send(sender, CommandEnded(request.command))
+        elif self.holds(request):
+            self.end(request.command)
+        elif not self.is_under_way(request):
+            self.end(request.command, REMOVED)
 
     def holds(self, request: OperatorsCommand) -> bool:
         """Whether a command is done, by the entries that this server knows to be committed."""

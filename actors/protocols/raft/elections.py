@@ -92,7 +92,7 @@ class Elections(RaftBase):
         if self.asked or self.later_reads:
             self.give_up_reads()
         if self.orders:
-            self.give_up_commands()
+            self.ask_about_commands()
         if not self.may_stand():
             self.reset_election_timer()
         elif self.settings.pre_vote:

@@ -143,6 +143,7 @@ class Membership(Commands):
             self.node.emit(ChangeRefused(str(reason)))
             self.goal = None
             self.end(goal.command, str(reason))
+            self.judge_commands(str(reason))  # an earlier command may have asked for the same
             return
         if step is not None:
             self.append_configuration(step)

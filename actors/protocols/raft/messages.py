@@ -188,6 +188,13 @@ class PassedOn(Message, frozen=True):
     request: OperatorsCommand
 
 
+class CommandOpen(Message, frozen=True):
+    """A server that hears no leader asks all others what became of an operator's command."""
+
+    term: int  # in which it got the command
+    request: OperatorsCommand
+
+
 class CommandEnded(Message, frozen=True):
     """The leader reports to the others that an operator's command is done or refused."""
 

@@ -5,6 +5,7 @@ import pytest
 from support.raft.cluster import PLAIN, RaftCluster
 
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
+from splitbrain.actors.protocols.raft.commands import REMOVED
 from splitbrain.actors.protocols.raft.messages import ForceQuorum, LeaveJoint, Reconfigure, TransferLeadership
 
 
@@ -213,3 +214,60 @@ def test_a_forced_quorum_is_done_once_a_leader_of_it_commits():
     assert ends(cluster) == []
     cluster.elect(1)
     assert ends(cluster) == ["done"]
+
+
+def test_a_command_that_only_a_removed_follower_got_is_refused():
+    """It never gets the entry that removes it."""
+    cluster = led(3, pre_vote=True)
+    cluster.ask(0, Reconfigure((0, 1)))
+    cluster.settle()
+    cluster.crash(0)
+    cluster.ask(2, Reconfigure((0,), command=7))
+    cluster.settle()
+    cluster.start(0)
+    cluster.clock_ns += 10**9
+    cluster.elect(0)
+    cluster.elect(2)
+    assert ends(cluster) == [REMOVED]
+
+
+def test_a_removal_that_only_the_removed_leader_knew_of_is_done():
+    """It crashed before it heard that the others had the change."""
+    cluster = led(3, pre_vote=True)
+    cluster.ask(0, Reconfigure((1, 2), command=7))
+    for letter in cluster.letters(0):
+        cluster.deliver(letter)
+    cluster.crash(0)
+    cluster.mail.clear()
+    cluster.clock_ns += 10**9
+    cluster.elect(1)
+    cluster.start(0)
+    cluster.elect(0)
+    assert ends(cluster) == ["done"]
+
+
+def test_a_transfer_by_a_leader_that_removes_itself_is_done():
+    """The others have just restarted, and refuse it since they know no leader."""
+    cluster = led(3, pre_vote=True)
+    cluster.ask(0, Reconfigure((1, 2)))
+    for node in (1, 2):
+        cluster.crash(node)
+        cluster.start(node)
+    tell_all(cluster, TransferLeadership(1, command=7))
+    cluster.settle()
+    cluster.elect(0)
+    assert (cluster.leaders, ends(cluster)[-1]) == ([1], "done")
+
+
+def test_two_commands_for_the_same_impossible_members_are_both_refused():
+    cluster = led()
+    cluster.ask(0, Reconfigure((0, 1, 2), learners=(3,), witnesses=(3,)))
+    cluster.settle()
+    cluster.ask(0, Reconfigure((0, 1, 2)))
+    cluster.settle()
+    for number in (7, 8):
+        cluster.ask(0, Reconfigure((0, 1, 2, 3), command=number))
+    cluster.settle()
+    cluster.heartbeat(0)
+    assert "witness" in ends(cluster, 7)[0]
+    assert ends(cluster, 7) == ends(cluster, 8)

@@ -292,5 +292,6 @@ def a_leader_removes_itself_and_alone_has_the_next_command(kind: Kind) -> None:
     cluster.settle()
     cluster.elect(1)
     cluster.fire(0, "election")
+    cluster.settle()
     refused = [event.command for _, event in cluster.events if isinstance(event, CommandRefused)]
     assert refused == [8], "a command never ends"
