@@ -21,6 +21,7 @@ class InTurn(ABC):
     def __init__(self) -> None:
         self.survivors: set[int] | None = None  # a forced quorum and its followers so far; None: none was forced
         self.forced_term = 0  # the latest term in which a server accepted a forced quorum
+        self.forced_terms: dict[int, int] = {}  # by node: the term in which it accepted one
         self.terms: dict[int, int] = {}
         self.obeyed: set[tuple[int, int]] = set()  # which node has begun which term by a forced quorum
         self.early: dict[int, list[Observed]] = {}  # by node: a snapshot whose commits are unreported, and later events
@@ -45,6 +46,10 @@ class InTurn(ABC):
         """Whether Raft's rules hold for a server: after a forced quorum, only for its members."""
         return self.survivors is None or node in self.survivors
 
+    def may_be_given_up(self, node: int, term: int) -> bool:
+        """Whether an entry of this term is from before a forced quorum: a commit index from then promises nothing."""
+        return self.survivors is not None and term <= self.forced_terms.get(node, self.forced_term)
+
     def hand_on(self, node: int, event: Event) -> None:
         """Update which servers are judged, then pass the event to `go_on`."""
         if isinstance(event, RoleChanged):
@@ -54,7 +59,8 @@ class InTurn(ABC):
         elif isinstance(event, QuorumForced) and (event.began < 0 or (node, event.began) not in self.obeyed):
             self.obeyed.add((node, event.began))
             self.survivors = {node, *(self.survivors or set()).intersection(event.nodes)}
-            self.forced_term = max(self.forced_term, self.terms.get(node, 0), event.began)
+            self.forced_terms[node] = max(self.terms.get(node, 0), event.began)
+            self.forced_term = max(self.forced_term, self.forced_terms[node])
             self.begin_anew()
         self.go_on(node, event)
 

@@ -138,6 +138,20 @@ class Replay(InTurn):
         self.judge_terms()
         return _verdict(self)
 
+    def take(self, observed: Observed) -> None:
+        """See `InTurn.take`. After a forced quorum a snapshot may hold entries that are not committed any more.
+
+        So they are taken from a log that has the snapshot's last entry, and with it all before (log matching).
+        """
+        node, event = observed.node, observed.event
+        if self.survivors is not None and isinstance(event, Compacted) and node not in self.early:
+            source = next((one for one in (node, *self.logs) if self.stands(one, event)), node)
+            if source != node:
+                self.logs[node], self.agreed[node] = self.logs[source].copy(), 0
+                self.logs[node].cut(event.index)
+                self.unseen.discard(node)
+        super().take(observed)
+
     def go_on(self, node: int, event: Event) -> None:
         """See `InTurn.go_on`."""
         if isinstance(event, LogChanged):
@@ -260,7 +274,10 @@ class Replay(InTurn):
         self.logs[node] = NodeLog(self.committed, change.index)
         self.agreed[node] = change.index
         if self.is_judged(node) and self.committed[change.index - 1].entry[0] != change.term:
-            self.diverge(change.index - 1, node)
+            if self.survivors and self.may_be_given_up(node, change.term):
+                self.survivors.discard(node)  # its log is unknown until it joins again
+            else:
+                self.diverge(change.index - 1, node)
 
     def compare(self, node: int, state: StateSummed) -> None:
         """State machine safety: the same entries lead to the same state."""
@@ -287,8 +304,8 @@ class Replay(InTurn):
             if not self.survivors or not self.joins(log, index):
                 return
             self.survivors = {node, *self.survivors}
-        if self.survivors is not None and (not index or log[index - 1][0] <= self.forced_term):
-            return  # a leader's commit index from before the forced quorum, which may still give these entries up
+        if self.survivors is not None and index and self.may_be_given_up(node, log[index - 1][0]):
+            return
         if index > self.reach[commit.term]:
             self.reach[commit.term] = index
         if index > log.shared:

@@ -111,6 +111,21 @@ def test_a_commit_index_from_before_a_forced_quorum_promises_nothing():
     assert judged(*before, *forced, *passed_on, *overwritten).valid is True
 
 
+def test_a_snapshot_from_before_a_forced_quorum_promises_nothing():
+    before = (log(0, (1, 1), (1, 2)), log(1, (1, 1)), log(2, (1, 1)), commits(0, 2, 1))
+    forced = [Observed(0, node, QuorumForced((0, 1, 2), 1, 1, 10)) for node in range(3)]
+    installed = (leads(1, 11), log(1, (11, 1), after=1), leads(0, 12), Observed(0, 2, Compacted(1, 2)))
+    overwritten = (leads(1, 13), log(1, (13, 1), after=2), commits(1, 3, 13))
+    assert judged(*before, *forced, *installed, *overwritten).valid is True
+
+
+def test_a_survivor_that_is_forced_late_excuses_no_others():
+    """It begins a later range of terms, and dies."""
+    forced = [Observed(0, node, QuorumForced((0, 1, 2), 0, 0, term)) for node, term in enumerate((10, 10, 20))]
+    first = (leads(0, 11), log(0, (11, 1)), commits(0, 1, 11), follows(0, 12))
+    assert judged(*forced, *first, leads(1, 12), log(1, (12, 2)), commits(1, 1, 12)).valid is False
+
+
 def test_who_follows_a_forced_quorum_is_judged_from_then_on():
     joined = (log(2, (1, 1), (4, 1)), commits(2, 2, 4))
     wrong = (log(2, after=1), leads(2, 5), log(2, (5, 1), after=1), commits(2, 2, 5))
