@@ -12,10 +12,16 @@ services:
   consumer: {nodes: 2, worker: {work: 1ms, group: {faster: 100}}}
   inbox: {inbox: {knows_copies: false}} # an external effect, such as a mail, which can't be de-duplicated
 workload:
-  messages: {clients: 100, phases: [{for: 6s, rate: 400/s}, {for: 16s, rate: 5/s}], keys: 1000, timeout: 3s, settle: 3s}
+  messages:
+    clients: 100
+    phases: [{for: 1s, rate: 1/min}, {for: 6s, rate: 400/s}, {for: 15s, rate: 5/s}]
+    keys: 1000
+    timeout: 3s
+    settle: 3s
 duration: 22s
+warm_up: 1s # real processes take a moment to be killed, and have joined their group by then
 chaos:
-  - {at: 0s, crash: {nodes: [slow, consumer]}, for: 6s, max_affected: all}
+  - {at: 0s, crash: {nodes: [slow, consumer]}, for: 7s, max_affected: all}
 check: [messages of log]
 variants:
   defaults: {}

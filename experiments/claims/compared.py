@@ -11,6 +11,7 @@ from splitbrain.experiments.judge.claims import JudgedClaim
 BASELINE, SLOWER, UNRELATED = "before", "slower", "unrelated"  # variants of the experiment
 SETTING = "cluster.cpu.message"  # that makes the slower one slower
 METRIC = "latency_p50_ms"
+OF_A_RUN = ("variant", "seed")  # no settings; seeds differ where a run was lost
 UNJUDGED = ("unknown", "not comparable", "no noise estimate")
 
 
@@ -33,7 +34,7 @@ def _compared(runs: Runs, variant: str) -> Comparison | None:
 def _setting(claim: str, says: str, comparison: Comparison | None) -> JudgedClaim:
     if comparison is None:
         return own_statement(claim, says, figure="1", found="no runs", holds=None, runs=0)
-    paths = [one.path for one in comparison.differs if one.kind == "parameter" and one.path != "variant"]
+    paths = [one.path for one in comparison.differs if one.kind == "parameter" and one.path not in OF_A_RUN]
     runs = sum(len(side.runs) for side in comparison.sides)
     return own_statement(claim, says, figure="1", found=", ".join(paths), holds=paths == [SETTING], runs=runs)
 
@@ -43,7 +44,8 @@ def _change(claim: str, says: str, comparison: Comparison | None, *, is_real: bo
     if comparison is None:
         return own_statement(claim, says, figure=figure, found="no runs", holds=None, runs=0)
     (row,) = comparison.shown
-    holds = None if row.word in UNJUDGED else row.word == "worse" if is_real else row.word not in CHANGES
+    lacks_runs = row.word == "too few runs to say" and any(side.too_small for side in comparison.sides)
+    holds = None if lacks_runs or row.word in UNJUDGED else row.word == "worse" if is_real else row.word not in CHANGES
     return own_statement(claim, says, figure=figure, found=_text(row), holds=holds, runs=row.runs_a + row.runs_b)
 
 
