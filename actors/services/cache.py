@@ -96,7 +96,7 @@ class Cache(ProtectedService):
 
     def on_unlock(self, key: str, token: int) -> None:
         """Give a token back. If it has expired and another reader holds the lock, that reader keeps it."""
-        if self.tokens.get(key, (0, 0))[0] == token:
+        if token and self.tokens.get(key, (0, 0))[0] == token:
             del self.tokens[key]
 
     def on_lease(self, key: str) -> tuple[Found, int]:
@@ -107,7 +107,7 @@ class Cache(ProtectedService):
     def on_fill(self, key: str, given: tuple[int, Value]) -> bool:
         """Keep a value if the token that comes with it is still good, and take the token back."""
         token, value = given
-        if self.tokens.get(key, (0, 0))[0] != token:
+        if not token or self.tokens.get(key, (0, 0))[0] != token:
             return False
         del self.tokens[key]
         self.on_write(key, value)

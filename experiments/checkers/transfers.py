@@ -135,7 +135,8 @@ def outcomes(accounts: Accounts, moves: Iterable[Operation], read: Read) -> set[
 
 
 def _has_accounts(found: Any) -> bool:
-    return isinstance(found, list | tuple) and all(isinstance(pair, list | tuple) and len(pair) == 2 for pair in found)
+    pairs = found if isinstance(found, list | tuple) else ()
+    return bool(pairs) and all(isinstance(pair, list | tuple) and len(pair) == 2 for pair in pairs)
 
 
 def _mapping(pairs: Any) -> Mapping[str, int]:

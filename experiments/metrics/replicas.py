@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
-from splitbrain.experiments.checkers.fates import Judged
+from splitbrain.experiments.checkers.fates import Finding, Judged
 from splitbrain.experiments.checkers.membership import detections
 from splitbrain.experiments.checkers.siblings import conclusive
 from splitbrain.experiments.metrics import replication
@@ -19,10 +19,10 @@ def _of_siblings(figure: Callable[[Judged], float | None]) -> Callable[[Sample],
     return lambda sample: None if sample.siblings is None else figure(sample.siblings)
 
 
-def _writes_lost(found: Judged) -> int | None:
-    """None where `writes-kept` says unknown: no key has a last read, or every read that misses a put came too soon."""
-    lost = conclusive(found, found.lost)
-    return len(lost) if lost or (found.last_reads and not found.lost) else None
+def _certain(judged: Judged, found: list[Finding]) -> int | None:
+    """The number of findings; None where their checker says unknown: the last reads are missing, or came too soon."""
+    certain = conclusive(judged, found)
+    return len(certain) if certain or (judged.last_reads and not found) else None
 
 
 def _of_events(figure: Callable[[Sequence[Observed]], float | None]) -> Callable[[Sample], float | None]:
@@ -71,7 +71,7 @@ REPLICAS = (
         "writes_lost",
         "count",
         "confirmed puts that the key's last read misses",
-        _of_siblings(_writes_lost),
+        _of_siblings(lambda found: _certain(found, found.lost)),
         "lower",
         more="As in the checker `writes-kept`, a last read proves a loss only if it began a second or more after the "
         "key's last write. There is no value if only earlier reads miss a put, or if no key was read after its last "
@@ -81,14 +81,14 @@ REPLICAS = (
         "siblings_false",
         "count",
         "values that another write had replaced and the key's last read still shows",
-        _of_siblings(lambda found: len(found.false_siblings)),
+        _of_siblings(lambda found: _certain(found, found.false_siblings)),
         "lower",
     ),
     Metric(
         "resurrected",
         "count",
         "deleted values that the key's last read shows",
-        _of_siblings(lambda found: len(found.resurrected)),
+        _of_siblings(lambda found: _certain(found, found.resurrected)),
         "lower",
     ),
     Metric(
