@@ -5,30 +5,45 @@
 Source of the two properties: Chandra and Toueg, "Unreliable failure detectors for reliable distributed systems", 1996.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator
 from itertools import product
 from typing import NamedTuple
 
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.message import NodeId
-from splitbrain.cluster.journal import NodeStopped
+from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.membership import WITHIN_NS
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 
-OUTAGES = ("crash", "pause", "restart")
+CRASHES = ("crash", "restart", "wipe")
+"""Faults that keep the servers that they hit down from their injection to their heal."""
+
+DOWNTIME = "downtime"
+"""The name of the record for a time in which a server was down, with or without a fault of the schedule."""
+
+OUTAGES = (*CRASHES, "pause", DOWNTIME)
 """Faults that silence the servers that they hit, and no others."""
 
 
 class Belief(NamedTuple):
-    """A server changes its mind about another."""
+    """A server's opinion of another's health, from one change to the next."""
 
     time_ns: int
+    end_ns: int
     observer: NodeId
     node: NodeId
     health: str
+
+
+class Episode(NamedTuple):
+    """Faults with no more than the bound between them: rumours of each may go round until the episode ends."""
+
+    end_ns: int  # the bound after the last heal
+    faults: list[FaultRecord]
 
 
 def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
@@ -36,23 +51,30 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
 
     A crash or a pause is a cause to suspect the servers that it hits. One cut link is a cause for its two ends to
     suspect each other, and for nobody else: SWIM keeps to that only if its probes by helpers work. A cause lasts until
-    no fault has been at work for the bound. Suspicions after any other fault, or after a cut link beside another fault,
-    are not judged. A crash is judged for as long as it is the only fault.
+    all servers have run without a fault for the bound; the suspicion must be over by then. Suspicions after any other
+    fault, or after a cut link beside another fault, are not judged.
+
+    A crash is judged for as long as it is the only fault, unless it follows a fault such as delay or loss within the
+    bound. The bound must cover the effects that outlast a heal: delayed messages, and the longer intervals that phi
+    accrual has learned from loss.
 
     Returns: invalid with the first suspicion without a cause, or else the first crash that a server missed; unknown if
         there was neither a suspicion nor a crash to judge.
     """
-    beliefs, name = [*_beliefs(recording)], recording.topology.name
-    doubts = [(belief, _has_cause(belief, recording, within_ns)) for belief in beliefs if belief.health != "alive"]
-    unfounded = [_in_words(doubt, recording.topology) for doubt, has_cause in doubts if has_cause is False]
-    duties = [*_duties(recording, within_ns)]
+    topology, beliefs = recording.topology, _beliefs(recording)
+    faults = sorted([*recording.faults, *_downtimes(recording)], key=_begin_ns)
+    episodes = _episodes(faults, recording, within_ns)
+    doubts = sorted(belief for own in beliefs.values() for belief in own if belief.health != "alive")
+    objections = [_objection(doubt, _episode_at(doubt.time_ns, episodes), topology) for doubt in doubts]
+    unfounded = [objection for objection in objections if objection]
+    duties = [*_duties(recording, episodes, within_ns)]
     missed = [
-        f"{name(duty.node)} crashed at {(duty.begin_ns - within_ns) / 1e9:.3f} s, and {name(duty.observer)} did not "
-        f"take it for dead from {within_ns / 1e9:g} s later on"
+        f"{topology.name(duty.node)} crashed at {(duty.begin_ns - within_ns) / 1e9:.3f} s, and "
+        f"{topology.name(duty.observer)} did not take it for dead from {within_ns / 1e9:g} s later on"
         for duty in duties
-        if not _is_kept(duty, beliefs)
+        if not _is_kept(duty, beliefs.get((duty.observer, duty.node), []))
     ]
-    checked = len(duties) + sum(has_cause is not None for _, has_cause in doubts)
+    checked = len(duties) + sum(objection is not None for objection in objections)
     if not checked:
         reason = "there was no suspicion and no crash to judge: let one fault at a time last for longer than the bound"
         return Verdict(valid="unknown", checked=0, reason=reason)
@@ -64,39 +86,89 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     )
 
 
-def _beliefs(recording: Recording) -> Iterator[Belief]:
-    """In order of time. A server that restarts takes all others for alive."""
-    servers = recording.topology.servers
+def _beliefs(recording: Recording) -> dict[tuple[NodeId, NodeId], list[Belief]]:
+    """(observer, node) -> beliefs in order of time. A server's beliefs end when it stops; no belief means alive."""
+    found: dict[tuple[NodeId, NodeId], list[Belief]] = defaultdict(list)
+
+    def end(own: list[Belief], time_ns: int) -> None:
+        if own:
+            own[-1] = own[-1]._replace(end_ns=min(own[-1].end_ns, time_ns))
+
     for seen in of_kinds(recording.events, HealthChanged, NodeStopped):
         if isinstance(seen.event, HealthChanged):
-            yield Belief(seen.time_ns, seen.node, seen.event.node, seen.event.health)
+            own = found[seen.node, seen.event.node]
+            end(own, seen.time_ns)
+            own.append(Belief(seen.time_ns, recording.end_ns, seen.node, seen.event.node, seen.event.health))
         else:
-            yield from (Belief(seen.time_ns, seen.node, node, "alive") for node in servers)
+            for node in recording.topology.servers:
+                end(found.get((seen.node, node), []), seen.time_ns)
+    return found
+
+
+# causes
+
+
+def _downtimes(recording: Recording) -> Iterator[FaultRecord]:
+    """The times in which servers were down. Crash points, failed disks and slow process starts are in no fault."""
+    stopped_ns: dict[NodeId, int] = {}
+
+    def downtime(node: NodeId, end_ns: int | None) -> FaultRecord:
+        at_ns = stopped_ns.pop(node)
+        return FaultRecord(
+            number=-1, fault=DOWNTIME, planned_ns=at_ns, injected_ns=at_ns, healed_ns=end_ns, nodes=(node,), detail=""
+        )
+
+    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
+        if isinstance(seen.event, NodeStopped) and seen.node in recording.topology.servers:
+            stopped_ns.setdefault(seen.node, seen.time_ns)
+        elif seen.node in stopped_ns:
+            yield downtime(seen.node, seen.time_ns)
+    yield from (downtime(node, None) for node in list(stopped_ns))
+
+
+def _begin_ns(fault: FaultRecord) -> int:
+    """The earliest time of a fault's effect: real processes feel it before its injection is recorded."""
+    return min(fault.planned_ns, fault.injected_ns)
+
+
+def _episodes(faults: list[FaultRecord], recording: Recording, within_ns: int) -> list[Episode]:
+    """The episodes of faults that are given in order of their beginning."""
+    found: list[Episode] = []
+    for fault in faults:
+        last = found.pop() if found and _begin_ns(fault) <= found[-1].end_ns else Episode(0, [])
+        last.faults.append(fault)
+        found.append(Episode(max(last.end_ns, recording.fault_end_ns(fault) + within_ns), last.faults))
+    return found
+
+
+def _episode_at(time_ns: int, episodes: list[Episode]) -> Episode:
+    """The episode under way, with the faults that have begun by this time; it has none between two episodes."""
+    episode = next((episode for episode in episodes if time_ns <= episode.end_ns), Episode(0, []))
+    return episode._replace(faults=[fault for fault in episode.faults if _begin_ns(fault) <= time_ns])
 
 
 # accuracy
 
 
-def _has_cause(doubt: Belief, recording: Recording, within_ns: int) -> bool | None:
-    """Whether the faults before a suspicion explain it; None if they could explain any."""
-    faults = _faults_since_calm(doubt.time_ns, recording, within_ns)
+def _objection(doubt: Belief, episode: Episode, topology: Topology) -> str | None:
+    """The reason why a suspicion is wrong; "" if it is right, None if it is not judged."""
+    has_cause = _has_cause(doubt, episode.faults, topology)
+    if has_cause is None:
+        return None
+    if has_cause and doubt.end_ns <= episode.end_ns:
+        return ""
+    observer, node = topology.name(doubt.observer), topology.name(doubt.node)
+    verb = f"took {node} for dead" if doubt.health == "dead" else f"suspected {node}"
+    still, time_ns = ("still ", episode.end_ns) if has_cause else ("", doubt.time_ns)
+    return f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} ran and could reach it"
+
+
+def _has_cause(doubt: Belief, faults: list[FaultRecord], topology: Topology) -> bool | None:
+    """Whether these faults explain a suspicion; None if they could explain any."""
     if all(fault.fault in OUTAGES for fault in faults):
         return any(doubt.node in fault.nodes for fault in faults)
-    link, *others = {_cut_link(fault, recording.topology) for fault in faults}
+    link, *others = {_cut_link(fault, topology) for fault in faults}
     return None if others or link is None else link == {doubt.observer, doubt.node}
-
-
-def _faults_since_calm(time_ns: int, recording: Recording, within_ns: int) -> list[FaultRecord]:
-    """The faults that have begun since the last stretch of the bound without any: rumours of them may go round."""
-    found: list[FaultRecord] = []
-    calm_ns = 0
-    for fault in recording.faults:
-        if min(fault.planned_ns, fault.injected_ns) <= time_ns:
-            if fault.injected_ns > calm_ns:
-                found.clear()
-            found.append(fault)
-            calm_ns = max(calm_ns, recording.fault_end_ns(fault) + within_ns)
-    return found if time_ns <= calm_ns else []
 
 
 def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | None:
@@ -106,12 +178,6 @@ def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | Non
     (one,) = fault.nodes
     others = (other for other in topology.servers if fault.detail.split()[2:] == [topology.name(other)])
     return next((frozenset((one, other)) for other in others), None)
-
-
-def _in_words(doubt: Belief, topology: Topology) -> str:
-    observer, node = topology.name(doubt.observer), topology.name(doubt.node)
-    verb = f"took {node} for dead" if doubt.health == "dead" else f"suspected {node}"
-    return f"{observer} {verb} at {doubt.time_ns / 1e9:.3f} s, though {node} ran and could reach it"
 
 
 # completeness
@@ -126,25 +192,34 @@ class Duty(NamedTuple):
     node: NodeId
 
 
-def _duties(recording: Recording, within_ns: int) -> Iterator[Duty]:
+def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> Iterator[Duty]:
     """From the bound after each crash until it is healed, or another fault is at work."""
     servers = recording.topology.servers
-    for crash in (fault for fault in recording.faults if fault.fault == "crash"):
-        others = (
-            one for one in recording.faults if one is not crash and recording.fault_end_ns(one) >= crash.injected_ns
-        )
-        begin_ns = crash.injected_ns + within_ns
-        end_ns = min([recording.fault_end_ns(crash), *(other.planned_ns for other in others)])
-        for observer, node in product(servers, crash.nodes):
-            if begin_ns < end_ns and observer not in crash.nodes and node in servers:
-                yield Duty(begin_ns, end_ns, observer, node)
+    for episode in episodes:
+        for crash in (fault for fault in episode.faults if fault.fault in CRASHES):
+            begin_ns = crash.injected_ns + within_ns
+            others = (other for other in episode.faults if _disturbs(other, crash, recording, within_ns))
+            end_ns = min([recording.fault_end_ns(crash), *map(_begin_ns, others)])
+            for observer, node in product(servers, crash.nodes):
+                if begin_ns < end_ns and observer not in crash.nodes and node in servers:
+                    yield Duty(begin_ns, end_ns, observer, node)
 
 
-def _is_kept(duty: Duty, beliefs: list[Belief]) -> bool:
-    own = [belief for belief in beliefs if (belief.observer, belief.node) == (duty.observer, duty.node)]
-    before = ["alive", *(belief.health for belief in own if belief.time_ns <= duty.begin_ns)]
-    meanwhile = (belief.health for belief in own if duty.begin_ns < belief.time_ns < duty.end_ns)
-    return {before[-1], *meanwhile} == {"dead"}
+def _disturbs(other: FaultRecord, crash: FaultRecord, recording: Recording, within_ns: int) -> bool:
+    """Whether another fault has effects at a crash or later: a delayed heartbeat may arrive after its sender died."""
+    if other is crash or (other.fault == DOWNTIME and other.nodes[0] in crash.nodes):
+        return False
+    lingers_ns = 0 if other.fault in (*OUTAGES, "partition") else within_ns
+    return recording.fault_end_ns(other) + lingers_ns >= crash.injected_ns
+
+
+def _is_kept(duty: Duty, own: list[Belief]) -> bool:
+    """Whether the observer's beliefs about the crashed server say "dead" without a gap."""
+    dead_until_ns = duty.begin_ns
+    for belief in own:
+        if belief.health == "dead" and belief.time_ns <= dead_until_ns:
+            dead_until_ns = max(dead_until_ns, belief.end_ns)
+    return dead_until_ns >= duty.end_ns
 
 
 FAILURE_DETECTOR = Checker(
