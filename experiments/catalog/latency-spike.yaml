@@ -21,10 +21,10 @@ variants:
         count: 1
         one_of:
           - {name: slow-disk, slow_fsync: {nodes: db, time: 30ms}}
-          - {name: slow-queries, buggify: {nodes: db, point: no-index, share: 50%}} # the planner has lost its statistics
+          - {name: slow-queries, buggify: {nodes: db, point: no-index, share: 100%}} # the planner has lost its statistics
           - {name: saturated-workers, buggify: {nodes: web, point: mail-hangs, share: 100%}} # the mail server hangs
           - name: lock-contention # one product is hot, and some transactions are left open
-            together: [{hot_key: {share: 60%}}, {buggify: {nodes: db, point: left-open, share: 10%}}]
+            together: [{hot_key: {share: 60%}}, {buggify: {nodes: db, point: left-open, share: 20%}}]
           - {name: pause, repeat: 6, sequence: [{pause: {nodes: db}, for: 150ms}, {wait: 350ms}]} # garbage collection
           - {name: memory-pressure, less_memory: {nodes: db, share: 90%}}
           - {name: network, delay: {nodes: db, time: 20ms}}

@@ -4,13 +4,14 @@ It begins and ends where the count of slow operations beyond the tolerated share
 inspection schemes", 1954 (CUSUM), with both ends open.
 """
 
+from bisect import bisect_left
 from collections.abc import Sequence
 from math import log
 from typing import NamedTuple
 
 from splitbrain.experiments.metrics.percentiles import percentile
 
-CALMEST = 0.25  # share of consecutive operations that define the usual p99
+CALMEST = 0.25  # share of the time whose operations define the usual p99
 LIMITS = ((1.0, 0.05, 0.03), (1.5, 0.05, 0.03), (3.0, 0.01, 0.01))
 """Each limit is (multiple of the usual p99 that counts as slow, tolerated share of slow operations, minimum share of
 all operations). The minimum is needed because some operations meet in a queue by chance. A few much slower operations
@@ -76,10 +77,14 @@ def _gathered(operations: Sequence[Timed], limit_ns: float, tolerated: float, le
 
 
 def _usual_ns(operations: Sequence[Timed]) -> int:
-    """The p99 of the calmest stretch."""
-    size = max(ENOUGH, int(len(operations) * CALMEST))
-    begins = range(0, len(operations) - size + 1, size // 10)
-    return min(_p99_ns(operations[begin : begin + size]) for begin in begins)
+    """The p99 of the calmest stretch. Stretches are equal in time: a surge may hold nearly all operations of a run."""
+    times_ns = [one.begin_ns for one in operations]
+    length_ns = max(10, int((times_ns[-1] - times_ns[0]) * CALMEST))
+    found = [_p99_ns(operations)]
+    for from_ns in range(times_ns[0], times_ns[-1] - length_ns + 1, length_ns // 10):
+        begin = min(bisect_left(times_ns, from_ns), len(operations) - ENOUGH)
+        found.append(_p99_ns(operations[begin : max(begin + ENOUGH, bisect_left(times_ns, from_ns + length_ns))]))
+    return min(found)
 
 
 def _p99_ns(operations: Sequence[Timed]) -> int:

@@ -261,10 +261,10 @@ def test_a_transfer_by_a_leader_that_removes_itself_is_done():
 
 def test_two_commands_for_the_same_impossible_members_are_both_refused():
     cluster = led()
-    cluster.ask(0, Reconfigure((0, 1, 2), learners=(3,), witnesses=(3,)))
+    cluster.ask(0, Reconfigure((0, 1, 2, 3), witnesses=(3,)))
     cluster.settle()
-    cluster.ask(0, Reconfigure((0, 1, 2)))
-    cluster.settle()
+    cluster.heartbeat(0)
+    cluster.ask(0, Reconfigure((0, 1, 2)))  # the two wait for this change, and are looked at together
     for number in (7, 8):
         cluster.ask(0, Reconfigure((0, 1, 2, 3), command=number))
     cluster.settle()

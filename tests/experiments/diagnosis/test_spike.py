@@ -30,6 +30,14 @@ def test_a_stretch_of_slow_operations_is_found_where_it_is(seed):
     assert abs(spike.end_ns - 7 * SECOND) < SECOND
 
 
+def test_a_surge_that_holds_nearly_all_operations_is_a_spike():
+    calm = [Timed(place * 10 * MS, 5 * MS) for place in range(300)]
+    surge = [Timed(3 * SECOND + place * MS, (5 + place) * MS) for place in range(7000)]
+    spike, calm_ns = find(calm + surge, 0, END_NS)
+    assert calm_ns < 20 * MS
+    assert abs(spike.begin_ns - 3 * SECOND) < 20 * MS
+
+
 def test_operations_that_are_slow_by_chance_are_no_spike():
     assert sum(find(operations(seed), 0, END_NS)[0] is not None for seed in range(200)) <= 2
 
