@@ -10,10 +10,11 @@ from splitbrain.cluster.engine.invariant_checker import InvariantChecker
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fast_loop import FastLoop
+from splitbrain.cluster.sim.loop import SimLoop
 
 
-class CheckedLoop(FastLoop):
-    """Records broken invariants, and goes on."""
+class WithInvariants(SimLoop):
+    """Lets a loop record broken invariants, and go on."""
 
     def __init__(self, setup: Setup, journal: Journal, director: Director, *, watched: bool = True) -> None:
         super().__init__(setup, journal, director, watched=watched)
@@ -36,3 +37,7 @@ class CheckedLoop(FastLoop):
         """See `Loop.crash`."""
         super().crash(node_id)
         self._peers.get(node_id, {}).pop(node_id, None)
+
+
+class CheckedLoop(WithInvariants, FastLoop):
+    """The fast loop with invariants."""

@@ -58,16 +58,26 @@ class WritesLoop(SimLoop):
         self.writes: list[Write] = []
         self._point = point
         self._down_ns = down_ns
+        self._to_restart: NodeId | None = None  # after the crash point, unless the schedule stops or starts it first
 
     def start(self, node_id: NodeId, *args: Any, **kwargs: Any) -> None:
         """See `Loop.start`."""
+        if node_id == self._to_restart:
+            self._to_restart = None
         super().start(node_id, *args, **kwargs)
         self._look(node_id, 0)
+
+    def crash(self, node_id: NodeId) -> None:
+        """See `Loop.crash`."""
+        if node_id == self._to_restart:
+            self._to_restart = None
+        super().crash(node_id)
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
         """See `Loop.handle`; a step is one write at most, for its saves are one record."""
         if kind == RESTART:
-            self.start(node_id)
+            if node_id == self._to_restart:
+                self.start(node_id)
             return True
         node = self.nodes.get(node_id)
         asked = 0 if node is None else node.disk.asked
@@ -88,6 +98,7 @@ class WritesLoop(SimLoop):
         self.writes.append(Write(self.now_ns, node_id, node.disk.asked - node.disk.durable))
         if self._point is not None and len(self.writes) == self._point.write:
             self.crash(node_id)
+            self._to_restart = node_id
             self.push(self.now_ns + self._down_ns, RESTART, node_id, node_id, None)
 
 

@@ -48,7 +48,7 @@ def convergence(
     unknown = "" if judged else "no key was read by two processes after its last write had ended"
     if soon:
         bound = f"replicas have {within_ns / 1e9:g} s to agree after the last write and fault (`within`)"
-        unknown = f"{soon[0]}, too soon to tell: {bound}. Read all keys again after that (`settle`), or lower it"
+        unknown = f"{soon[0]}, too soon to tell: {bound}. Read all keys again after that (`settle`)"
     return verdict_of({"diverged": apart}, checked=judged, method="last reads", unknown=unknown, keys=keys)
 
 

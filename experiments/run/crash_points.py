@@ -5,14 +5,15 @@ from collections.abc import Callable
 import msgspec
 
 from splitbrain.cluster.fabric import Progress
-from splitbrain.cluster.journal import Journal
+from splitbrain.cluster.journal import InvariantBroken, Journal
+from splitbrain.cluster.sim.checked_loop import WithInvariants
 from splitbrain.cluster.sim.crash_points import CrashPoint, Write, WritesLoop
 from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
-from splitbrain.experiments.recording import Recording, record
+from splitbrain.experiments.recording import Recording, of_kinds, record
 from splitbrain.experiments.run import runner
 
 NAME = "crash-points"
@@ -92,23 +93,19 @@ def _reason(plan: Plan, point: CrashPoint) -> str | None:
     """Why a run with this crash fails; None if it passes."""
     try:
         _, recording = _run(plan, point)
-    except AssertionError as broken:
+    except AssertionError as broken:  # in a handler itself
         return f"an invariant broke: {broken or 'see the actor'}"
+    for seen in of_kinds(recording.events, InvariantBroken):
+        if isinstance(seen.event, InvariantBroken):
+            return f"an invariant broke: {seen.event.invariant}"
     judged = judge_run(plan, plan_actors.with_plan(recording, plan), with_metrics=False)
     wrong = [f"{name}: {verdict.reason}" for name, verdict in judged.verdicts.items() if verdict.valid is False]
     wrong += [f"{line.text} does not hold" for line in judged.expect if line.holds is False]
     return "; ".join(wrong) or None
 
 
-class _CheckedLoop(WritesLoop):
-    """Asserts an actor's invariants after each of its steps."""
-
-    def handle(self, kind: int, node_id: int, sender: int, what: object) -> bool:
-        """See `Loop.handle`."""
-        handled = super().handle(kind, node_id, sender, what)
-        if node_id in self.nodes:
-            self.nodes[node_id].actor.check()
-        return handled
+class _CheckedLoop(WritesLoop, WithInvariants):
+    """Crashes at a write, and checks the actors' invariants after each handler."""
 
 
 def _run(plan: Plan, point: CrashPoint | None) -> tuple[WritesLoop, Recording]:

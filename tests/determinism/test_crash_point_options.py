@@ -30,3 +30,30 @@ def test_a_checkers_options_count_at_each_crash_point(check, objects, tmp_path):
     verdict = splitbrain.run(experiment, store=tmp_path).runs[0].verdicts["crash-points"]
     assert verdict.checked > 0
     assert len(verdict.evidence["failed"]) == (verdict.checked if objects else 0)
+
+
+def crash_points_of(tmp_path, invariant, chaos=()):
+    """The verdict on a gossip whose invariant between servers is this expression."""
+    (tmp_path / "own.py").write_text(
+        "from splitbrain.actors.protocols.gossip import Gossip\n"
+        f"class Own(Gossip):\n    def check_with_peers(self, peers):\n        assert {invariant}, 'its own rule'\n"
+    )
+    experiment = {
+        "name": "own",
+        "cluster": {"nodes": 2},
+        "system": {"use": f"{tmp_path / 'own.py'}:Own"},
+        "workload": {"register": {"clients": 1, "rate": "100/s", "mix": {"write": "100%"}, "timeout": "20ms"}},
+        "duration": "150ms",
+        "chaos": list(chaos),
+        "crash_points": "all",
+    }
+    return splitbrain.run(experiment, store=tmp_path / "runs").runs[0].verdicts["crash-points"]
+
+
+def test_invariants_between_servers_count_at_each_crash_point(tmp_path):
+    assert "an invariant broke: its own rule" in crash_points_of(tmp_path, "not self.node.incarnation").reason
+
+
+def test_a_server_that_the_schedule_holds_down_stays_down_after_a_crash_point(tmp_path):
+    down = {"at": "50ms", "crash": {"nodes": "all"}, "for": "80ms", "max_affected": "all"}
+    assert crash_points_of(tmp_path, "not 50e6 < self.node.now_ns() % 10**9 < 130e6", [down]).valid is True
