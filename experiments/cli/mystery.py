@@ -1,11 +1,13 @@
 """`splitbrain mystery`: a protocol with a mistake, how it fails, and a list of suspects."""
 
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 import click
 import msgspec
 import yaml
+from click.core import ParameterSource
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
@@ -19,6 +21,9 @@ from splitbrain.experiments.near_words import did_you_mean
 
 HIDDEN = ("hints", "answers")
 """The fields of a sheet that would give the solution away."""
+
+LAST = "last"
+"""The file next to the store's mysteries that names the one shown last."""
 
 
 @click.command("mystery")
@@ -49,7 +54,7 @@ def mystery_command(
     \b
     splitbrain mystery                                   an easy one
     splitbrain mystery --level hard --seed 5
-    splitbrain mystery --hint 1                          the first hint about the easy one
+    splitbrain mystery --hint 1                          the first hint for the one shown last
     splitbrain mystery --answer SUSPECT                  is it this one?
 
     WHAT is the folder of a mystery. To make one that you can hand out, name a counterexample that a hunt has found,
@@ -72,16 +77,33 @@ def mystery_command(
         folder = out or Path("mystery")
         refuse_taken(folder)  # before a hunt of minutes
         hand_out(failing_run_of(what, mutant, store, report), folder, suspects=LEVELS[level])
+    elif asks and out is None and (last := _shown_last(store / "mysteries")) is not None:
+        folder = last
     else:
         folder = out or store / "mysteries" / f"{level}-{seed}"
         if not folder.exists():
             hand_out(failing_run(seed, report, level=level), folder, suspects=LEVELS[level])
+        if out is None and not asks:
+            with suppress(OSError):  # a read-only store can still show its mysteries
+                folder.with_name(LAST).write_text(folder.name, "utf-8")
     sheet = read_sheet(folder)
     if hint is not None:
         return _hint(sheet, hint)
     if answer is not None:
         return _checked(sheet, answer)
     return _revealed(folder) if reveal else _shown(folder, sheet)
+
+
+def _shown_last(mysteries: Path) -> Path | None:
+    """The folder of the mystery that was shown last. None if there is none, or if --level or --seed choose one."""
+    context = click.get_current_context()
+    if any(context.get_parameter_source(name) is not ParameterSource.DEFAULT for name in ("level", "seed")):
+        return None
+    try:
+        folder = mysteries / (mysteries / LAST).read_text("utf-8").strip()
+    except (OSError, UnicodeDecodeError):
+        return None
+    return folder if (folder / FACTS).is_file() else None
 
 
 def _shown(folder: Path, sheet: Sheet) -> Answer:
@@ -96,9 +118,9 @@ def _shown(folder: Path, sheet: Sheet) -> Answer:
     def view(out: Console) -> None:
         out.print((folder / README).read_text("utf-8").rstrip(), soft_wrap=True)
         out.print()
-        out.print(f"The folder is {folder}: `cd` there first. It works wherever splitbrain is.", soft_wrap=True)
+        out.print(f"The folder is {folder}: `cd` there first. It can be copied to any machine.", soft_wrap=True)
         if (place := answers.place_of_answer(folder)).is_file():
-            out.print(f"The answer lies beside it, in {place.name}; --reveal shows it.", soft_wrap=True)
+            out.print(f"The answer is next to it, in {place.name}; --reveal shows it.", soft_wrap=True)
 
     return Answer(document, view)
 

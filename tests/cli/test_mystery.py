@@ -107,6 +107,19 @@ def test_hints_come_one_at_a_time_and_the_answer_lies_beside_the_folder(teacher:
     assert "Answers before it writes" in splitbrain("mystery", sheet, "--reveal").out
 
 
+def test_an_answer_is_for_the_mystery_shown_last_unless_another_is_chosen(teacher: Path) -> None:
+    store = teacher / "runs"
+    easy, hard = store / "mysteries" / "easy-1", store / "mysteries" / "hard-5"
+    assert splitbrain("mystery", teacher / "forgetful.yaml", "--out", easy).code == 0
+    shutil.copytree(easy, hard)  # without its answer, which distinguishes it
+    assert splitbrain("mystery", "--reveal", store=store).code == 0
+    assert splitbrain("mystery", "--level", "hard", "--seed", 5, store=store).code == 0
+    assert "hard-5-answer.yaml" in splitbrain("mystery", "--reveal", store=store).err
+    assert splitbrain("mystery", "--level", "easy", "--reveal", store=store).code == 0
+    shutil.rmtree(hard)
+    assert splitbrain("mystery", "--reveal", store=store).code == 0
+
+
 def test_one_of_the_zoo_stands_among_others(teacher: Path) -> None:
     text = EXPERIMENT.replace(
         "{use: ledger.py:Store, mutant: wrong.py:Forgetful}", "{raft: {mutant: half-is-majority}}"
