@@ -237,11 +237,13 @@ def _print(out: Console, found: Sequence[Entry]) -> None:
     """Print one line per run. Formatted here, because rich takes seconds to lay out 10,000 rows."""
     rows = [tuple(map(one_line, _cells(entry))) for entry in found]
     head = ("run", "when", "experiment", "on", "seed", "", "avail", "p99 ms", "tags")
-    widths = [max(len(head[place]), *(len(cells[place]) for cells in rows)) for place in range(len(head))]
+    shown = len(head) if any(cells[-1] for cells in rows) else len(head) - 1  # without tags, names get their room
+    rows = [cells[:shown] for cells in rows]
+    widths = [max(len(head[place]), *(len(cells[place]) for cells in rows)) for place in range(shown)]
     if out.is_terminal or os.environ.get("COLUMNS"):
-        rest = sum(widths[:2]) + sum(widths[3:]) + 2 * (len(head) - 1)
+        rest = sum(widths[:2]) + sum(widths[3:]) + 2 * (shown - 1)
         widths[2] = max(NARROWEST, min(widths[2], out.width - rest))
-    lines = [_line(head, widths)]
+    lines = [_line(head[:shown], widths)]
     for cells in rows:
         line, style = _line(cells, widths), STYLES.get(cells[5])
         lines.append(click.style(line, fg=style) if style and out.color_system else line)

@@ -64,6 +64,12 @@ class TestList:
     def test_a_name_that_finds_no_room_keeps_its_end_where_variants_differ(self) -> None:
         assert _line(["debug-and-compare slower"], [12]) == "debug-…lower"
 
+    def test_the_column_of_tags_takes_no_room_while_no_run_has_one(self, tmp_path: Path) -> None:
+        make_run(tmp_path, 1)
+        assert splitbrain("list", store=tmp_path).out.splitlines()[0].endswith("p99 ms")
+        assert splitbrain("tag", "@last", "main", store=tmp_path).code == 0
+        assert splitbrain("list", store=tmp_path).out.splitlines()[0].endswith("tags")
+
     def test_runs_of_a_matrix_show_their_place_in_it(self, tmp_path: Path) -> None:
         for number, batch in enumerate((1, 16)):
             make_run(tmp_path, number, matrix={"system.raft.batch": batch, "system.raft.pre_vote": True}, group="g")
