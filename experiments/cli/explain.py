@@ -33,7 +33,10 @@ def explain(term: str) -> Answer:
     if not found and "." in term:  # a path, as --set takes it
         found = glossary.find(term.rpartition(".")[2])
     if not found:
-        raise BadRequest(f"nothing is called {term!r}; {did_you_mean(term, glossary.names())}")
+        advice = did_you_mean(term, glossary.names())
+        if not advice.startswith("did you mean"):  # the first few of a thousand names are no help
+            advice = "`splitbrain list terms` and `splitbrain list keys` show the words that are explained"
+        raise BadRequest(f"nothing is called {term!r}; {advice}")
 
     shown_by = list(islice(glossary.shown_by(term), None if asked_for_json() else MOST_SHOWN))
 

@@ -62,6 +62,22 @@ TERMS: dict[str, str] = {
         "A checker's result: valid, invalid, or unknown if the run can't decide it. An unknown verdict says "
         "what would help."
     ),
+    "valid": "A checker's verdict: this run keeps the guarantee. Another seed or fault may still break it.",
+    "invalid": "A checker's verdict: this run breaks the guarantee. The reason names the evidence.",
+    "holds": "The expectation is true of this run, or the measurement agrees with the claim.",
+    "violated": "The expectation is false for this run, or a checker found the run invalid.",
+    "disagrees": "The measurement contradicts a text's claim. The experiment's file gives the reason.",
+    "metric": "A figure measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",
+    "cas": "Compare and set: a write that takes effect only if the key still has the expected value.",
+    "stale": "Out of date: a stale read misses a write that was acknowledged before the read began.",
+    "zones": (
+        "A fast test of linearizability for registers whose written values are all unique. A value's zone is the "
+        "time span set by its write and its reads, and the test looks for zones that conflict."
+    ),
+    "incarnation": "The number of times that a server has restarted: 0 until its first crash.",
+    "suspects": "The possible bugs of a mystery. Check your choice with `splitbrain mystery --answer NAME`.",
+    "sim": "The simulator: all nodes run in one process, in virtual time. The same file and seed give the same run.",
+    "ray": "The fabric of real processes, with real sockets, disks and time. Choose it with `--fabric ray`.",
     "process": "One client with one operation at a time. After an unknown outcome a new process takes its place.",
     "closed-loop": (
         "Clients without a rate: each waits for its answer before it asks again. In an outage they ask less, "
@@ -89,11 +105,12 @@ TERMS: dict[str, str] = {
         "lower rate would help."
     ),
     "failed": "Operations that were answered with an error. They were certainly not done.",
-    "recovery": "For each fault: the time from its start until the service was well again.",
+    "recovery": "For each fault: the time from its start until the service worked again and kept working.",
     "messages-hit": "How many messages a fault dropped, delayed, duplicated or corrupted.",
     "unanswered": "Operations that were under way during a fault and got no answer.",
     "hit": "The servers that a fault hit. For a partition: its sides, with a bar between them.",
     "p50": "Half of the answered operations took less time than this: the median.",
+    "median": "The middle value: half of the values are smaller, and half are larger.",
     "p90": "Nine of ten answered operations took less time than this.",
     "p99": "99 of 100 answered operations took less time than this.",
     "p99.9": "999 of 1,000 answered operations took less time than this.",
@@ -125,7 +142,10 @@ TERMS: dict[str, str] = {
     "what-is-measured": "What the metric of this expectation counts.",
     "check-or-expectation": "A checker or an expectation that judged runs of both sides.",
     "other-voters": "The regions of the voters beside the leader.",
-    "simulated": "What the writes of each client took when this placement ran on the simulator: the median.",
+    "simulated": (
+        "For a run: the virtual time that passed, shown after the real time that it took. For a placement: the "
+        "median latency of each client's writes on the simulator."
+    ),
     "model": "A guarantee that a history may satisfy: an isolation level, or that each key is linearizable.",
     "outcome": "How the run ended: ok, not ok, unknown, failed or interrupted.",
     "checks": "The checkers that judged the run, each with a sign for its verdict.",
@@ -147,6 +167,19 @@ TERMS: dict[str, str] = {
     "95%-interval": (
         "Where the true change lies, as far as these runs can show. If the experiment were repeated many times, 95 of "
         "100 such intervals would hold it."
+    ),
+    "baseline": "The side that all others are compared with: the first, unless `--baseline` names another.",
+    "pt": "Percentage points: the difference between two shares. From 99% to 98% is -1 pt.",
+    "worse": "The metric changed in its bad direction, by enough to matter and by more than chance explains.",
+    "better": "The metric changed in its good direction, by enough to matter and by more than chance explains.",
+    "changed": "The metric changed by more than chance explains, but the change is neither clearly good nor bad.",
+    "no-detectable-change": "The 95% interval rules out a change that is large enough to matter.",
+    "too-few-runs-to-say": "The runs neither show nor rule out a change that matters. Run more seeds with `--repeat`.",
+    "no-noise-estimate": "Each side has one run, so chance alone may explain the difference. Use `--repeat 8`.",
+    "identical": "Both sides have the same digest: they are the same run, bit for bit.",
+    "not-comparable": "One side has no value for this metric.",
+    "Holm": (
+        "A correction for testing several metrics at once. It keeps the chance of any false alarm among them at 5%."
     ),
     "percentile": "The share of operations that took less time than the value beside it.",
     "what-differs": "Settings, versions and machines that are not the same on all sides.",

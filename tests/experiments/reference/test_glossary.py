@@ -3,8 +3,10 @@
 import ast
 from collections.abc import Iterator
 from pathlib import Path
+from typing import get_args
 
 import pytest
+from support.command import splitbrain
 
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
@@ -12,6 +14,7 @@ from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.cli.run_view import OPERATION_COLUMNS
 from splitbrain.experiments.cli.services_table import COLUMNS
+from splitbrain.experiments.compare.comparison import Word
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.metrics.staleness_curves import HEAD
 from splitbrain.experiments.reference import file_keys, glossary
@@ -117,6 +120,17 @@ def test_every_column_is_explained() -> None:
     assert len(made) > 60, "the tables are made in another way now; look there"
     columns = made | {*OPERATION_COLUMNS, *BY_REGION, *COLUMNS, HEAD[0]}
     assert {head for head in columns if glossary.named(head) not in known} == set()
+
+
+def test_the_words_of_verdicts_and_comparisons_are_explained() -> None:
+    words = (*get_args(Word), "valid", "invalid", "holds", "violated", "sim", "ray", "pt", "Holm", "incarnation")
+    assert [word for word in words if not glossary.find(word)] == []
+
+
+def test_a_word_that_is_like_no_other_is_answered_with_where_to_look() -> None:
+    refused = splitbrain("explain", "zzzzzzzz")
+    assert refused.code == 2
+    assert "`splitbrain list terms`" in refused.err
 
 
 def test_every_key_of_the_file_is_explained() -> None:
