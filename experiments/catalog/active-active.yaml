@@ -30,10 +30,10 @@ variants:
   stubborn-resolvers: {services.store.carts.conflicts: add-wins-set, services.resolver.resolver.keeps: 30s}
 claim:
   - {id: C14, says: "last-writer-wins drops one of two concurrent writes", shown_by: "last-writer: items_lost >= 1"}
-  - {id: C14, says: "dotted version vectors surface both writes", metric: siblings.items_lost, figure: 0, verdict: holds}
-  - {id: C14, says: "a merge keeps both", metric: merge.items_lost, figure: 0, verdict: holds}
+  - {id: C14, says: "dotted version vectors keep both concurrent writes as siblings", metric: siblings.items_lost, figure: 0, verdict: holds}
+  - {id: C14, says: "a merge keeps both concurrent writes", metric: merge.items_lost, figure: 0, verdict: holds}
   - id: C14
-    says: "a lost region is missed for the time of its detection and the lifetime of an answer"
+    says: "the outage after a region fails lasts for the detection time plus the lifetime of a DNS answer"
     shown_by: add-wins-set.rto_ms <= add-wins-set.detection_ms + 6300ms
 expect:
   - "last-writer: items_lost >= 1"

@@ -23,7 +23,7 @@ variants:
   reads-100: {}
   reads-1000: {workload.register.keys: 2}
 claim:
-  - {id: C10, says: "XFetch refills a value about 3 times an expiry", metric: "reads-100.queries_per_expiry", figure: 3, within: 35%, verdict: holds}
-  - {id: C10, says: "XFetch does so with more readers, too", metric: "reads-1000.queries_per_expiry", figure: 3, within: 50%, verdict: holds}
+  - {id: C10, says: "XFetch refills a value about 3 times per expiry", metric: "reads-100.queries_per_expiry", figure: 3, within: 35%, verdict: holds}
+  - {id: C10, says: "XFetch refills about as often with more readers", metric: "reads-1000.queries_per_expiry", figure: 3, within: 50%, verdict: holds}
 expect:
   - "availability >= 99%"

@@ -31,11 +31,11 @@ variants:
   early-restart: {services.web.web.cure: early, chaos: [{at: 5s, crash: {nodes: cache}, for: 100ms}]}
   lease-restart: {services.web.web.cure: lease, chaos: [{at: 5s, crash: {nodes: cache}, for: 100ms}]}
 claim:
-  - {id: C10, says: "without a cure every request asks the database", shown_by: "none: queries_per_expiry >= 1000"}
-  - {id: C10, says: "a shared lock lets about 1 query an expiry through", metric: "shared-lock.queries_per_expiry", figure: 1, verdict: holds}
-  - {id: C10, says: "a lease lets about 1 through, too", metric: "lease.queries_per_expiry", figure: 1, verdict: holds}
-  - {id: C10, says: "a local lock lets 1 a server through", metric: "local-lock.queries_per_expiry_server_max", figure: 1, verdict: holds}
-  - {id: C10, says: "with local locks it is one for each of the 200 servers", metric: "local-lock.queries_per_expiry", figure: 200, within: 15%, verdict: holds}
+  - {id: C10, says: "without protection every request queries the database", shown_by: "none: queries_per_expiry >= 1000"}
+  - {id: C10, says: "a shared lock allows about 1 query per expiry", metric: "shared-lock.queries_per_expiry", figure: 1, verdict: holds}
+  - {id: C10, says: "a lease allows about 1 query per expiry", metric: "lease.queries_per_expiry", figure: 1, verdict: holds}
+  - {id: C10, says: "a local lock allows 1 query per server", metric: "local-lock.queries_per_expiry_server_max", figure: 1, verdict: holds}
+  - {id: C10, says: "local locks allow one query from each of the 200 servers", metric: "local-lock.queries_per_expiry", figure: 200, within: 15%, verdict: holds}
 expect:
   - "none: availability <= 60%" # no request is served after the first expiry
   - "none: queries_per_expiry >= 1000"

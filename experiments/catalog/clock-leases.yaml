@@ -21,7 +21,7 @@ variants:
   monotonic: {} # uses the time since the start, which can't be set
 claim:
   - {id: C05, says: "a lease on the wall clock lets work be done twice", shown_by: "lease: doubled_messages >= 1"}
-  - {id: C05, says: "a de-duplication window on the wall clock does so, too", shown_by: "window: doubled_messages >= 1"}
+  - {id: C05, says: "a de-duplication window on the wall clock lets work be done twice", shown_by: "window: doubled_messages >= 1"}
 expect:
   - "lease: doubled_messages >= 1"
   - "window: doubled_messages >= 1"

@@ -16,10 +16,10 @@ variants:
   dvv: {system.dynamo.conflicts: dvv}
   hybrid: {system.dynamo.conflicts: hybrid} # one stamp, and the later write wins
 claim:
-  - {id: C06, says: "dotted version vectors cap what a vector by client grows to", shown_by: "vv-client.clock_bytes_mean >= 10 * dvv.clock_bytes_mean"}
+  - {id: C06, says: "dotted version vectors stay much smaller than vectors with an entry per client", shown_by: "vv-client.clock_bytes_mean >= 10 * dvv.clock_bytes_mean"}
   - {id: C06, says: "a vector clock grows with every client that ever wrote (400)", metric: vv-client.vector_entries_mean, figure: 400, within: 20%}
-  - {id: C06, says: "a hybrid clock caps it, and hides concurrent writes", shown_by: "hybrid: writes_lost >= 1"}
-  - {id: C06, says: "vectors that are pruned show false conflicts", shown_by: "vv-pruned: false_conflicts >= 1"}
+  - {id: C06, says: "a hybrid clock has a fixed size, but hides concurrent writes", shown_by: "hybrid: writes_lost >= 1"}
+  - {id: C06, says: "pruned vectors show false conflicts", shown_by: "vv-pruned: false_conflicts >= 1"}
 expect:
   - "vv-client.clock_bytes_mean >= 10 * dvv.clock_bytes_mean"
   - "vv-client: writes_lost <= 0"

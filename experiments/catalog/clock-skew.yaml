@@ -24,10 +24,10 @@ variants:
     services.time.regions: {us: 1, eu: 1, ap: 1}
 claim:
   - {id: C05, says: "with clocks that drift, last-writer-wins loses acknowledged writes", shown_by: "wall: writes_lost_to_older >= 1"}
-  - {id: C05, says: "nobody notices that last-writer-wins loses writes", shown_by: "wall: availability >= 99%"}
+  - {id: C05, says: "clients see no errors while last-writer-wins loses writes", shown_by: "wall: availability >= 99%"}
   - {id: C05, says: "hybrid clocks keep causal order", shown_by: "hybrid: causal is valid"}
-  - {id: C05, says: "commit wait buys external consistency", shown_by: "commit-wait: linearizable is valid"}
-  - {id: C05, says: "commit wait costs its uncertainty in latency", shown_by: "commit-wait: latency_p99_ms[region=ap,op=write] >= 600ms"}
+  - {id: C05, says: "commit wait provides external consistency", shown_by: "commit-wait: linearizable is valid"}
+  - {id: C05, says: "commit wait adds the clock uncertainty to the latency", shown_by: "commit-wait: latency_p99_ms[region=ap,op=write] >= 600ms"}
 expect:
   - "wall: writes_lost_to_older >= 1"
   - "wall: availability >= 99%"

@@ -24,7 +24,7 @@ variants:
   dvvset: {system.dynamo.conflicts: dvvset}
 claim:
   - {id: C06, says: "a vector clock grows with every client that ever wrote (40 of them)", metric: "vv-client.vector_entries_mean", figure: 40, within: 20%, verdict: holds}
-  - {id: C06, says: "dotted version vectors cap it at the replicas (3)", metric: "dvvset.clock_entries_mean", figure: 3, within: 10%, verdict: holds}
+  - {id: C06, says: "dotted version vectors have at most one entry per replica (3)", metric: "dvvset.clock_entries_mean", figure: 3, within: 10%, verdict: holds}
 expect:
   - "lww: writes-kept is invalid" # of two concurrent writes one vanishes
   - "vv-server: writes-kept is invalid" # a counter per server can't express that a client had not seen a write

@@ -17,8 +17,8 @@ variants:
   separate-steps: {services.db.transactions.level: read-committed}
 claim:
   - {id: C01, says: "a history can be serializable and not linearizable", shown_by: "stale-reads: linearizable is invalid"}
-  - {id: C01, says: "one can be linearizable for each key and not serializable", shown_by: "separate-steps: serializable is invalid"}
-  - {id: C01, says: "strict serializable is both", shown_by: "strict: strict-serializable is valid"}
+  - {id: C01, says: "a history can be linearizable for each key and not serializable", shown_by: "separate-steps: serializable is invalid"}
+  - {id: C01, says: "a strict serializable history is both serializable and linearizable", shown_by: "strict: strict-serializable is valid"}
 expect:
   - "strict: strict-serializable is valid"
   - "strict: serializable is valid"

@@ -35,16 +35,16 @@ variants:
   look-first: {services.slow.worker.looks_first: true, services.consumer.worker.looks_first: true}
   unique-key: {services.inbox.inbox.knows_copies: true} # in the transaction of the effect itself
 claim:
-  - {id: C20, says: "a slow consumer is evicted, and its messages have a second effect", shown_by: "defaults: doubled_messages >= 1"}
+  - {id: C20, says: "a slow consumer is evicted, and its messages are processed twice", shown_by: "defaults: doubled_messages >= 1"}
   - id: C20
-    says: "more records a poll and less time keep it in the group"
+    says: "more records per poll and a shorter timeout keep a slow consumer in the group"
     metric: backwards.evictions
     figure: 0
     verdict: disagrees
     because: "both make an eviction more likely; here even the fast consumers are evicted"
-  - {id: C20, says: "fewer records a poll and more time keep it in the group", metric: forwards.evictions, figure: 0, verdict: holds}
-  - {id: C20, says: "batches keep it in the group too", metric: batches.evictions, figure: 0, verdict: holds}
-  - {id: C20, says: "a unique key prevents second effects", metric: unique-key.doubled_messages, figure: 0, verdict: holds}
+  - {id: C20, says: "fewer records per poll and a longer timeout keep a slow consumer in the group", metric: forwards.evictions, figure: 0, verdict: holds}
+  - {id: C20, says: "batching keeps a slow consumer in the group", metric: batches.evictions, figure: 0, verdict: holds}
+  - {id: C20, says: "a unique key prevents duplicate effects", metric: unique-key.doubled_messages, figure: 0, verdict: holds}
 expect:
   - "defaults: evictions >= 1"
   - "defaults: doubled_messages >= 1"

@@ -20,7 +20,7 @@ matrix:
   services.db.database.query: [3ms, 10ms, 30ms, 100ms]
   services.balances.balances.row: [3ms, 10ms, 30ms, 100ms]
 claim:
-  - {id: C12, says: "it pays off from about 10 reads a write on", metric: break_even_reads, figure: 10, verdict: disagrees, because: "from 0.03 to 40, by what joins and rows cost"}
-  - {id: C12, says: "it pays off from about 100 reads a write on", metric: break_even_reads, figure: 100, verdict: disagrees, because: "the same"}
+  - {id: C12, says: "a read model pays off above about 10 reads per write", metric: break_even_reads, figure: 10, verdict: disagrees, because: "the break-even ratio ranges from 0.03 to 40, depending on the cost of joins and rows"}
+  - {id: C12, says: "a read model pays off above about 100 reads per write", metric: break_even_reads, figure: 100, verdict: disagrees, because: "the break-even ratio is at most 40, and depends on the cost of joins and rows"}
 expect:
   - model_lag_p50_ms >= 1ms # the age of the balances that it shows

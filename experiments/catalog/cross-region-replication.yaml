@@ -29,14 +29,14 @@ claim:
     metric: asynchronous.standby_lag_p50_ms
     figure: 80ms
     verdict: disagrees
-    because: it hears of a write after one way, 40 ms
+    because: a write reaches the replica after the one-way delay of 40 ms
   - {id: C22, says: "a synchronous write takes 80 ms more", metric: "synchronous.latency_p50_ms[region=us,op=write]", figure: 80ms}
   - id: C22
     says: a warm standby takes over within minutes
     metric: server-lost-quorum.longest_outage_ms
     figure: 1min
     verdict: disagrees
-    because: as soon as the monitor takes the primary for dead, here after 1 s; minutes go by where people decide
+    because: it takes over as soon as the monitor declares the primary dead, here after 1 s; a manual failover takes minutes
 expect:
   - "asynchronous: standby_lag_p50_ms >= 40ms" # the lag is at least the one-way delay ...
   - "asynchronous: standby_lag_p50_ms <= 80ms" # ... and does not include the way back
@@ -62,7 +62,7 @@ size:
     lag:
       sum: round_trip / 2
       says: 80 ms..200 ms
-      because: a standby has it after one way, if there is no backlog
+      because: without a backlog, a write reaches the standby after the one-way delay
       measured: asynchronous.standby_lag_p50_ms
     slower_writes:
       sum: round_trip
@@ -77,9 +77,9 @@ size:
     transfer: {sum: log * transfer_price, says: 210 USD/month}
     seeding_once: {sum: database * transfer_price, says: 1000 USD}
     servers: {sum: standbys * server_price, says: 3000 USD/month..5000 USD/month}
-    disks: {sum: standbys * database * disk_price, because: "left out, though each standby has the whole database"}
+    disks: {sum: standbys * database * disk_price, because: "the text omits the disks, though each standby stores the whole database"}
     in_all:
       sum: transfer + servers + disks
       says: 4000 USD/month..5500 USD/month
-      because: without the disks
+      because: the text's total omits the disks
   run: {writes: 200/s, reads: 200/s}

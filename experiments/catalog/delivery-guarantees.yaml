@@ -29,9 +29,9 @@ claim:
   - {id: C09, says: "at most once loses messages in a crash", shown_by: "at-most-once: lost_messages >= 1"}
   - {id: C09, says: "at least once repeats messages after a crash", shown_by: "at-least-once: doubled_messages >= 1"}
   - {id: C09, says: "at most once repeats no message", metric: at-most-once.doubled_messages, figure: 0, verdict: holds}
-  - {id: C09, says: "at least once loses none", metric: at-least-once.lost_messages, figure: 0, verdict: holds}
-  - {id: C09, says: "with idempotency keys each has one effect", metric: idempotency-keys.doubled_messages, figure: 0, verdict: holds}
-  - {id: C09, says: "with transactions each has one effect", metric: transactions.doubled_messages, figure: 0, verdict: holds}
+  - {id: C09, says: "at least once loses no message", metric: at-least-once.lost_messages, figure: 0, verdict: holds}
+  - {id: C09, says: "with idempotency keys each message has one effect", metric: idempotency-keys.doubled_messages, figure: 0, verdict: holds}
+  - {id: C09, says: "with transactions each message has one effect", metric: transactions.doubled_messages, figure: 0, verdict: holds}
 expect:
   - "at-most-once: lost_messages >= 1"
   - "at-most-once: doubled_messages <= 0"

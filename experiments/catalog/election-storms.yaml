@@ -34,7 +34,7 @@ variants:
     chaos: *flapping
 check: [raft-safety, linearizable]
 claim:
-  - {id: C03, says: "there are not even two when messages and leaders get lost", shown_by: "leaders_per_term_max == 1"}
+  - {id: C03, says: "a term has at most one leader even when messages are lost and leaders fail", shown_by: "leaders_per_term_max == 1"}
 expect:
   - leaders_per_term_max == 1
   - "lossy-30: availability >= 20%"

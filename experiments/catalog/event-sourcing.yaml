@@ -31,14 +31,14 @@ variants:
     services.oldest.ledger.snapshot_every: null
   snapshots: {}
 claim:
-  - {id: C13, says: "any past state is there again by replay to its moment", shown_by: "snapshots: ledger is valid"}
+  - {id: C13, says: "a replay of the events restores any past state", shown_by: "snapshots: ledger is valid"}
   - id: C13
-    says: "with a snapshot every 100 events, n / 100 of n events are read again"
+    says: "with a snapshot every 100 events, a replay reads n / 100 of n events"
     metric: snapshots.replayed_max
     figure: 3 # of the 300 or so that are there in the end
     verdict: disagrees
-    because: "those behind the last snapshot are, up to 99 however many there are"
-  - {id: C13, says: "with a snapshot every 100 events 99 are read again, at most", metric: snapshots.replayed_max, figure: 99, within: 0%}
+    because: "a replay reads the events after the last snapshot: at most 99, however large n is"
+  - {id: C13, says: "with a snapshot every 100 events, a replay reads at most 99", metric: snapshots.replayed_max, figure: 99, within: 0%}
 expect:
   - "no-snapshots: replayed_max >= 200"
   - "unchecked: overdrawn >= 1"

@@ -23,7 +23,7 @@ variants:
   phi-lossy: {system.dynamo.detector: phi, chaos: *lossy}
 claim:
   - id: SWIM # the paper gives e/(e-1) periods, for servers whose periods begin together
-    says: "a dead server is suspected after about two protocol periods: until somebody probes it, and until that fails"
+    says: "a dead server is suspected after about two protocol periods: the wait for a probe, plus the probe's timeout"
     metric: swim.death_suspected_mean_ms
     figure: 600ms
     within: 60% # a run has a dozen crashes

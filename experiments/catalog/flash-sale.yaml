@@ -45,7 +45,7 @@ claim:
   - {id: C21, says: "serializable does not oversell", metric: serializable.oversold, figure: 0, verdict: holds}
   - {id: C21, says: "select for update does not oversell", metric: for-update.oversold, figure: 0, verdict: holds}
   - {id: C21, says: "a conditional update does not oversell", metric: conditional.oversold, figure: 0, verdict: holds}
-  - {id: C21, says: "the totals of a repeatable-read report stay right, if that is a snapshot", metric: steady-reports.wrong_totals, figure: 0, verdict: holds}
+  - {id: C21, says: "a report's totals stay correct if repeatable read uses a snapshot", metric: steady-reports.wrong_totals, figure: 0, verdict: holds}
 expect:
   - "read-committed: oversold >= 1"
   - "serializable: oversold <= 0"

@@ -47,30 +47,30 @@ claim:
     says: "a group inside one region commits in under 10 ms"
     shown_by: "inside-us: latency_p50_ms[region=us-east-1,op=transfer] <= 10ms"
   - id: C19
-    says: "a leader in the eastern US commits in 90 ms, by the way to the EU"
+    says: "a leader in the eastern US commits in 90 ms, the round trip to the EU"
     metric: "one-group.latency_p50_ms[region=us-east-1,op=transfer]"
     figure: 90ms
     verdict: disagrees
-    because: "Ireland is 70 ms away; 90 ms is the way to Frankfurt"
+    because: "Ireland is 70 ms away; 90 ms is the round trip to Frankfurt"
   - id: C19
-    says: "a client in Singapore pays 160 ms more"
+    says: "a client in Singapore waits 160 ms longer"
     metric: "one-group.latency_p50_ms[region=ap-southeast-1,op=transfer]"
     figure: 250ms
     verdict: disagrees
-    because: "that way takes 219 ms"
+    because: "the round trip from Singapore takes 219 ms"
   - id: C19
     says: "a transaction across regions takes 100 to 200 ms"
     metric: "abroad-by-commit.latency_p50_ms[region=us-east-1,op=transfer]"
     figure: 150ms
     within: 33%
     verdict: disagrees
-    because: "from the US to the EU it takes one round trip of 70 ms, and no clock is waited for; a client in Singapore pays 219 ms more"
+    because: "from the US to the EU it takes one round trip of 70 ms, with no commit wait; a client in Singapore waits 219 ms longer"
   - id: C19
-    says: "a merchant abroad reads what is 2 s old"
+    says: "a merchant abroad reads data that is 2 s old"
     metric: merchant.event_lag_p50_ms
     figure: 2s
     verdict: disagrees
-    because: "a relay that follows the log is a round trip behind; 2 s is the age that one has who looks every few seconds"
+    because: "a relay that follows the log is a round trip behind; data is 2 s old only if the relay polls every few seconds"
 expect:
   # A commit waits for the nearest follower, and a remote client also waits for its own round trip to the leader.
   - "one-group: latency_p50_ms[region=us-east-1,op=transfer] >= 60ms"

@@ -28,8 +28,8 @@ variants:
   reads-coalesce: {workload.calls.mix: *reads, services.likes.likes.cure: coalesce}
 claim:
   - {id: C08, says: "one celebrity key saturates its shard", metric: "none.utilisation_max[service=shard]", figure: 100%, verdict: holds}
-  - {id: C08, says: "salting spreads it", metric: salt.availability, figure: 100%, within: 1%, verdict: holds}
-  - {id: C08, says: "splitting spreads it, too", metric: split.availability, figure: 100%, within: 1%, verdict: holds}
+  - {id: C08, says: "salting spreads the load of a hot key", metric: salt.availability, figure: 100%, within: 1%, verdict: holds}
+  - {id: C08, says: "splitting off a hot key to its own shard ends the overload", metric: split.availability, figure: 100%, within: 1%, verdict: holds}
 expect:
   - "hot_keys_found == 1" # out of 1,000
   - "none: availability <= 85%"

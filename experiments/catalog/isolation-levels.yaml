@@ -20,12 +20,12 @@ variants:
 claim:
   - {id: C02, says: "read uncommitted allows dirty reads", shown_by: "read-uncommitted: dirty_reads >= 1"}
   - {id: C02, says: "read committed allows non-repeatable reads", shown_by: "read-committed: nonrepeatable_reads >= 1"}
-  - {id: C02, says: "repeatable read by locks allows phantoms", shown_by: "repeatable-read: phantom_reads >= 1"}
-  - {id: C02, says: "snapshots allow write skew", shown_by: "snapshot: write_skews >= 1"}
+  - {id: C02, says: "lock-based repeatable read allows phantoms", shown_by: "repeatable-read: phantom_reads >= 1"}
+  - {id: C02, says: "snapshot isolation allows write skew", shown_by: "snapshot: write_skews >= 1"}
   - {id: C02, says: "read committed has no dirty reads", metric: "read-committed.dirty_reads", figure: 0, verdict: holds}
   - {id: C02, says: "repeatable read has no non-repeatable reads", metric: "repeatable-read.nonrepeatable_reads", figure: 0, verdict: holds}
-  - {id: C02, says: "snapshots have no non-repeatable reads", metric: "snapshot.nonrepeatable_reads", figure: 0, verdict: holds}
-  - {id: C02, says: "snapshots have no phantoms", metric: "snapshot.phantom_reads", figure: 0, verdict: holds}
+  - {id: C02, says: "snapshot isolation has no non-repeatable reads", metric: "snapshot.nonrepeatable_reads", figure: 0, verdict: holds}
+  - {id: C02, says: "snapshot isolation has no phantoms", metric: "snapshot.phantom_reads", figure: 0, verdict: holds}
   - {id: C02, says: "serializable has no phantoms", metric: "serializable.phantom_reads", figure: 0, verdict: holds}
   - {id: C02, says: "serializable has no write skew", metric: "serializable.write_skews", figure: 0, verdict: holds}
 expect:

@@ -30,8 +30,8 @@ variants:
     workload.5.shop.level: read-committed
   committed-dashboard: {workload.5.shop.level: read-committed}
 claim:
-  - {id: C21, says: "methods that each have the level they need lose no charge", metric: declared.lost_updates, figure: 0, verdict: holds}
-  - {id: C21, says: "reports have no wrong totals if each method has the level it needs", metric: declared.wrong_totals, figure: 0, verdict: holds}
+  - {id: C21, says: "no charge is lost if each method has the isolation level it needs", metric: declared.lost_updates, figure: 0, verdict: holds}
+  - {id: C21, says: "reports have no wrong totals if each method has the isolation level it needs", metric: declared.wrong_totals, figure: 0, verdict: holds}
 expect:
   - "declared: lost_updates <= 0"
   - "declared: write_skews <= 0"

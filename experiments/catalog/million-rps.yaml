@@ -26,8 +26,8 @@ variants:
   no-cache: {services.cache.cache.lifetime: 1ms, services.site.site.cure: none}
   no-edge: {workload.1.service: balancer}
 claim:
-  - {id: C18, says: "one network card is too small for all answers", shown_by: "one-balancer: availability[workload=pages] <= 10%"}
-  - {id: C18, says: "the store sees only the 1% of misses", shown_by: "whole.operations[service=db] <= 0.02 * whole.operations[workload=pages]"}
+  - {id: C18, says: "one network card cannot carry all responses", shown_by: "one-balancer: availability[workload=pages] <= 10%"}
+  - {id: C18, says: "the database sees only the 1% of requests that miss the cache", shown_by: "whole.operations[service=db] <= 0.02 * whole.operations[workload=pages]"}
 expect:
   - "whole: availability >= 99%"
   - "one-balancer: availability[workload=pages] <= 10%"

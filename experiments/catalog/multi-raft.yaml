@@ -19,7 +19,7 @@ variants:
   groups-16: {system.multi-raft.groups: 16}
   groups-32: {system.multi-raft.groups: 32}
 claim:
-  - {id: C04, says: "many groups scale on", shown_by: "groups-4.throughput_ops_s >= 1.2 * groups-2.throughput_ops_s"}
+  - {id: C04, says: "throughput grows with the number of Raft groups", shown_by: "groups-4.throughput_ops_s >= 1.2 * groups-2.throughput_ops_s"}
 expect:
   - "groups-2.throughput_ops_s >= 1.2 * groups-1.throughput_ops_s"
   - "groups-4.throughput_ops_s >= 1.2 * groups-2.throughput_ops_s"

@@ -35,7 +35,7 @@ variants:
 claim:
   - {id: C07, says: "adding a node moves about 1/n of the keys with consistent hashing", metric: "ring.keys_moved_share", figure: 17%, within: 50%, verdict: holds}
   - {id: C07, says: "adding a node moves most of the keys with modulo", metric: "modulo.keys_moved_share", figure: 83%, within: 15%, verdict: holds}
-  - {id: C07, says: "by hash a range query asks every shard", metric: "ring.scan_shards_mean", figure: 5.5, within: 15%, verdict: holds}
+  - {id: C07, says: "with hash partitioning a range query goes to every shard", metric: "ring.scan_shards_mean", figure: 5.5, within: 15%, verdict: holds}
 expect:
   - "ring: availability >= 99%"
   - "first-letter: fullest_server >= 1.5"

@@ -27,14 +27,14 @@ variants:
   both-dies-shares: {services.api.api: {limit: both, without_limiter: shares}, chaos: [{at: 1s, crash: {nodes: limiter}}]}
 claim:
   - {id: C11, says: "10 servers with 100/s each let one customer through at 1,000/s", metric: "local.throughput_ops_s[workload=greedy]", figure: 1000/s, verdict: holds}
-  - {id: C11, says: "a central limiter holds 100/s", metric: "central.throughput_ops_s[workload=greedy]", figure: 100/s, verdict: holds}
-  - {id: C11, says: "a local first pass and a central limiter hold it accurately", metric: "both.throughput_ops_s[workload=greedy]", figure: 100/s, verdict: holds}
+  - {id: C11, says: "a central limiter enforces 100/s", metric: "central.throughput_ops_s[workload=greedy]", figure: 100/s, verdict: holds}
+  - {id: C11, says: "a local first pass and a central limiter enforce 100/s accurately", metric: "both.throughput_ops_s[workload=greedy]", figure: 100/s, verdict: holds}
   - id: C11
-    says: "first passes still hold 100/s when the central limiter fails"
+    says: "local first-pass limits still enforce 100/s when the central limiter fails"
     metric: "both-dies.throughput_ops_s[workload=greedy]"
     figure: 100/s
     verdict: disagrees
-    because: "the first pass alone allows each server's 100/s, 1,000 in all; the others are served, which is what survives"
+    because: "each server's local limit allows 100/s, or 1,000/s in total; the other customers are still served"
 expect:
   - "none: availability[workload=others] <= 30%" # one customer takes down the rest
   - "local: availability[workload=others] >= 99%"

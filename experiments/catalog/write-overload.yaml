@@ -28,9 +28,9 @@ variants:
   shedding: {services.intake.intake: {connections: 20, workers: 20, queue: 20}}
 claim:
   - {id: C15, says: "a write-behind cache loses acknowledged writes in a crash", shown_by: "write-behind: lost_messages >= 1"}
-  - {id: C15, says: "a log-structured engine takes more writes", shown_by: "log-structured: availability >= 95%"}
-  - {id: C15, says: "batches take more writes", shown_by: "batches: availability >= 95%"}
-  - {id: C15, says: "a queue spreads the rush over the time after it", shown_by: "queue: availability >= 95%"}
+  - {id: C15, says: "a log-structured engine sustains more writes", shown_by: "log-structured: availability >= 95%"}
+  - {id: C15, says: "batching sustains more writes", shown_by: "batches: availability >= 95%"}
+  - {id: C15, says: "a queue absorbs a burst of writes and drains afterwards", shown_by: "queue: availability >= 95%"}
 expect:
   - "one-by-one: availability <= 50%"
   - "one-by-one: in_flight_max[service=store] >= 40" # all connections are in use, and further requests wait for one

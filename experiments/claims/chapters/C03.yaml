@@ -11,7 +11,8 @@ text:
 picture: leaders_per_term_max
 look_at: bully
 questions:
-  - ask: During the partition, the region with fewer servers has no leader. What share of its clients' requests does Raft answer?
+  - ask: During the partition, the region with fewer servers has no leader. What share of its clients' requests does Raft answer
+      over the whole run?
     run: run split-brain --variant raft
     look: "availability[region=us-east-1]"
   - ask: If the partition isolates only the leader, for how long are there two leaders, each in a different term?

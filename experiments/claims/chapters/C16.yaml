@@ -13,7 +13,8 @@ questions:
     run: run distributed-transactions --variant two-phase-commit-group
     look: blocked_max_ms
   - ask: A shop sends an event to the warehouse for each order. An outbox stores the order and its event in one write and sends
-      the event later. How many events are lost without it?
+      the event later. How many events are lost if the shop instead calls the warehouse after the write (the variant
+      call-after)?
     run: run outbox
     look: events_lost
   - ask: This command gives you a system with one small bug. Can you find it?

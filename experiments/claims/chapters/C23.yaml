@@ -11,8 +11,8 @@ look_at: slower
 questions:
   - ask: Which of the two changes is more than noise?
     run: compare debug-and-compare
-  - ask: Reduce the difference in CPU time per message to 1%. Does the variant slower still have a higher latency than before with
-      all eight seeds?
+  - ask: Raise the baseline's CPU time per message until the variant slower needs only 1% more. Does slower still have the higher
+      latency with each of the eight seeds?
     run: run debug-and-compare --set cluster.cpu.message=1832us
     look: latency_p50_ms
   - ask: Do two runs with the same seed give exactly the same result?
