@@ -1,4 +1,4 @@
-"""docs/own.md does what it shows: a system and a fault in files of the user's."""
+"""docs/own.md does what it shows: a system, a fault and a workload in files of the user's."""
 
 import re
 from pathlib import Path
@@ -19,7 +19,7 @@ ROOT = Path(__file__).parents[2]
 def folder(tmp_path: Path) -> Path:
     """The document's files, each named by its first line."""
     blocks = re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", (ROOT / "docs" / "own.md").read_text(), flags=re.S)
-    assert [name for name, _ in blocks] == ["store.py", "brownout.py", "store.yaml"]
+    assert [name for name, _ in blocks] == ["store.py", "brownout.py", "store.yaml", "hot.py"]
     for name, text in blocks:
         (tmp_path / name).write_text(text)
     return tmp_path
@@ -32,6 +32,15 @@ def test_its_store_keeps_what_it_writes_to_disk_and_nothing_else(folder: Path) -
     again = splitbrain.run(runs.runs[0].stored.path / "plan.json", store=folder / "runs").runs[0]
     assert again.stored.summary.digest == runs.runs[0].stored.summary.digest
     assert len(load_recording(again.stored.path).faults) == 1
+
+
+def test_its_workload_uses_its_setting_and_can_be_judged(folder: Path) -> None:
+    (line,) = re.findall(r"`(workload: .*?)`", (ROOT / "docs" / "own.md").read_text())
+    file = folder / "store.yaml"
+    file.write_text(re.sub("workload: .*", line, file.read_text()))
+    (run,) = splitbrain.run(file, variant="durable", store=folder / "runs").runs
+    assert run.verdicts["linearizable"].valid is True
+    assert {(one.function, one.key) for one in run.recording().history} == {("read", "k7"), ("write", "k7")}
 
 
 def test_its_store_is_broken_by_the_class_that_the_page_for_teachers_has(folder: Path) -> None:
