@@ -194,14 +194,14 @@ def test_a_host_that_got_no_processor_for_a_while_says_so(pair: Pair) -> None:
 
 def test_what_was_due_before_its_nodes_started_makes_no_host_late(tmp_path: Path) -> None:
     """Others send to a restarted host while it still reads its disk."""
-    hour_ns = 3600 * SECOND
-    pair = Pair(SETUP, tmp_path, began_ago_ns=hour_ns)
+    ago_ns = 60 * SECOND
+    pair = Pair(SETUP, tmp_path, began_ago_ns=ago_ns)
     assert pair.insider().send(msgspec.msgpack.encode([(0, 1, 0, ["Beat", 0, LAST, 0])] * 200))
-    until(lambda: LAST in [beat.number for beat in heard_by(pair, 0)], "what was due an hour ago")
+    until(lambda: LAST in [beat.number for beat in heard_by(pair, 0)], "what was due a minute ago")
     pair.stop()
     pair.observer.close()
     pair.context.destroy(linger=0)
-    assert pair.loops[0].last_traffic.lag_p99_ns < hour_ns // 2
+    assert pair.loops[0].last_traffic.lag_p99_ns < ago_ns // 2
 
 
 def test_what_a_fault_did_is_known_while_it_lasts(pair: Pair) -> None:
