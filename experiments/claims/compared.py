@@ -53,4 +53,4 @@ def _text(row: MetricRow) -> str:
     """The change of the metric with its 95% interval, as `worse: +22% (+18% to +27%)`."""
     if row.ratio is None or row.low is None or row.high is None:
         return row.word
-    return f"{row.word}: {row.ratio - 1:+.0%} ({row.low - 1:+.0%} to {row.high - 1:+.0%})"
+    return f"{row.word}: {row.ratio - 1:+z.0%} ({row.low - 1:+z.0%} to {row.high - 1:+z.0%})"

@@ -199,7 +199,7 @@ def _with_unanswered(row: MetricRow, matched: Matched) -> MetricRow:
     if a is None or b is None or abs(b - a) < answered.least:
         return row
     misleading = row.word == ("better" if b < a else "worse")
-    note = f"of those answered: {1 - a:.2%} got no answer on a, {1 - b:.2%} on {row.of}"
+    note = f"only answered operations count: {1 - a:.2%} got no answer on a, {1 - b:.2%} on {row.of}"
     notes = "; ".join(filter(None, (row.note, note)))
     return msgspec.structs.replace(row, word="changed" if misleading else row.word, note=notes)
 

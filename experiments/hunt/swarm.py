@@ -30,7 +30,7 @@ from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of
 from splitbrain.experiments.spec.fitted import bearing, fit
-from splitbrain.experiments.spec.load import read_extended, spec_of, validate
+from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, validate
 from splitbrain.experiments.spec.models import checks_of
 from splitbrain.experiments.spec.overrides import assigned, merged, without
 from splitbrain.experiments.spec.parts import system_of, systems_of
@@ -79,7 +79,10 @@ class Swarm(NamedTuple):
 
 
 def swarm_of(path: Path, sets: Mapping[str, str] | None = None, *, mutant: str | None = None) -> Swarm:
-    """Read a file for hunting. Raises InvalidFile, also for a value under `vary` that its path does not take."""
+    """Read a file for hunting; `sets` win over its variants and over `vary`.
+
+    Raises InvalidFile, also for a value under `vary` that its path does not take.
+    """
     tree = read_extended(path)
     spec_of(tree, path, sets or {})  # reports all errors of the file as written
     return _swarm(tree, sets or {}, mutant)
@@ -122,11 +125,13 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
     for where, text in sets.items():
         tree = merged(tree, assigned(where, text))
     spaces = []
-    for place in places(tree):
+    for written in places(tree):
+        place = set_again(written, sets)
         file, problems = validate(place.tree, variant_names(tree))
         if file is None:
             raise InvalidFile(problems)
-        spaces.append(_search_space(place.tree, file, mutant))
+        space = _search_space(place.tree, file, mutant)
+        spaces.append(space._replace(vary={path: values for path, values in space.vary.items() if path not in sets}))
         _check_values(place.tree, spaces[-1])
         _check_themes(place.tree, spaces[-1])
     return Swarm(spaces[0].base["name"], tuple(spaces))

@@ -61,7 +61,7 @@ def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | No
     problems: list[Problem] = []
     warnings: list[Problem] = []
     for written in places(tree):
-        place = _set_again(written, sets) if chosen is not None and written.variant == chosen else written
+        place = set_again(written, sets) if chosen is not None and written.variant == chosen else written
         file, found = validate(place.tree, variants)
         problems += found
         if file is not None:
@@ -115,7 +115,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
     return overrides.merged(read_extended(base, chain), overrides.without(tree, ("extends",)))
 
 
-def _set_again(place: Place, sets: Mapping[str, str]) -> Place:
+def set_again(place: Place, sets: Mapping[str, str]) -> Place:
     """Apply again those of `sets` that the place's variant has overridden."""
     own = [f"{path}." for path in place.params if path not in place.matrix]
     for path, text in sets.items():

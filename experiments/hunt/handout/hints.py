@@ -24,9 +24,10 @@ def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[s
         if term.kind == "checker":
             yield f"{violation} failed. Its rule is: {term.line}"
     if not document.get("chaos"):
-        yield "It takes no fault at all."
+        yield "The failure needs no fault at all."
     elif names := needed(document):
-        yield f"It takes {' and '.join(names)}: without {'it' if len(names) == 1 else 'any of them'} the run passes."
+        steps = "this step" if len(names) == 1 else "any one of these steps"
+        yield f"The run passes without {steps}: {', '.join(names)}."
     if (near := nearest(document, trial.reasons[violation])) is not None:
         yield f"A run passes that is almost the same: {near.change}."
         if near.here:

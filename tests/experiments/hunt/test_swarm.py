@@ -147,7 +147,7 @@ def test_only_variants_that_are_judged_for_it_are_drawn() -> None:
     swarm = SWARMS["hunt-raft"]
     live = [space._replace(checkers=("liveness",)) for space in swarm.spaces if "liveness" in space.checkers]
     assert list(judged_by(swarm, {"liveness"}).spaces) == live
-    every = {"raft-safety", "staleness", "monotonic-reads", "liveness", "commands"}
+    every = {"raft-safety", "staleness", "monotonic-reads", "liveness", "commands", "linearizable"}
     assert len(judged_by(swarm, every).spaces) == len(swarm.spaces)
     assert judged_by(swarm, {"nobody"}) == swarm
 
@@ -166,6 +166,13 @@ def test_what_is_drawn_needs_no_checking(name: str, seed: int) -> None:
     """The plan is the same as by way of all that a person's file is checked for."""
     document = draw_document(SWARMS[name], seed)
     assert plan_of_drawn(document) == plan_of(document)
+
+
+def test_what_the_command_line_sets_wins_over_variants_and_draws() -> None:
+    swarm = swarm_of(CATALOG / "hunt-bully.yaml", {"cluster.nodes": "6"})
+    assert {draw_document(swarm, seed)["cluster"]["nodes"] for seed in range(20)} == {6}
+    swarm = swarm_of(CATALOG / "hunt-raft.yaml", {"system.raft.check_quorum": "true"})
+    assert all(space.base["system"]["raft"]["check_quorum"] for space in swarm.spaces)
 
 
 def test_all_that_may_vary_does() -> None:
@@ -230,12 +237,21 @@ def test_a_quorum_is_forced_only_of_all_servers_that_may_know_anything() -> None
         times.append(len(forced))
         for step in forced:
             known = {name for name in server_names(document) if not _is_out(name, document["chaos"], _at_ns(step))}
-            assert known == set(step["force_quorum"]["nodes"])
+            quorum = set(step["force_quorum"]["nodes"])
+            assert known >= quorum
+            assert all(_returns_too_late(name, quorum, document["chaos"], _at_ns(step)) for name in known - quorum)
     assert {0, 1, 2} >= {*times} > {1}
 
 
 def _at_ns(step: dict[str, Any]) -> int:
     return duration_ns(step.get("at", "0s"))
+
+
+def _returns_too_late(name: str, quorum: set[str], steps: list[dict[str, Any]], at_ns: int) -> bool:
+    """Whether a server is down when a quorum is forced, and until all of that quorum are gone for good."""
+    crashes = [step for step in steps if name in step.get("crash", {}).get("nodes", ()) and _at_ns(step) < at_ns]
+    back_ns = max((_at_ns(step) + duration_ns(step["for"]) for step in crashes), default=0)
+    return back_ns > at_ns and all(_is_out(other, steps, back_ns + 1) for other in quorum)
 
 
 def _is_out(name: str, steps: list[dict[str, Any]], at_ns: int) -> bool:
