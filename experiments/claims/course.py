@@ -101,7 +101,8 @@ def _statements(row: JudgedRow) -> Markup:
         one = same[0]
         verdict = word(one.as_declared, yes=one.verdict, no=f"{one.verdict}, not {one.declared}")
         because = h("span", one.because, cls="more")
-        lines.append([one.says, figure_text(one), *map(measured_text, same), [verdict, because]])
+        says = [one.says, h("span", one.metric if one.figure else one.shown_by, cls="more")]
+        lines.append([says, figure_text(one), *map(measured_text, same), [verdict, because]])
     return table(["says", "figure", *row.statements, "verdict"], lines, stack=True)
 
 
