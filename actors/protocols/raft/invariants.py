@@ -71,8 +71,7 @@ class Invariants(Elections, Reads, Membership):
                 assert not peer.holds_lease(), "no server leads while an earlier leader holds its lease"
 
     def check_votes(self, peers: Mapping[NodeId, "Invariants"]) -> None:
-        """Election safety: a new leader has a quorum's votes. Servers that are down or in a later term count as
-        votes."""
+        """Election safety: a new leader has a quorum's votes; servers that are down or in a later term may count."""
         me, term = self.node.id, self.term
         others = [
             node for node, peer in peers.items() if peer.term <= term and (peer.term, peer.voted_for) != (term, me)
@@ -95,13 +94,11 @@ class Invariants(Elections, Reads, Membership):
         return self.log.id_at(self.stored) if is_writing else self.log.last_id
 
     def era(self) -> int:
-        """The number of the forced quorum that its membership stems from; 0: none. Quorums of two eras need not
-        overlap."""
+        """The number of the forced quorum that its members stem from; 0: none. Two eras' quorums need not overlap."""
         return self.configuration.forced // FORCED_TERMS
 
     def check_match(self, peer: "Invariants", match: int) -> None:
-        """Check a follower's entry at its match index: its disk may have lost the entry, but it is never a different
-        one."""
+        """A follower's disk may have lost the entry at its match index, but it never holds a different one there."""
         mine, its = self.log, peer.log
         if mine.start <= match and its.start <= match <= its.last_index:
             assert mine.term_at(match) == its.term_at(match), "a follower acknowledges only entries of its leader"

@@ -14,7 +14,7 @@ questions:
     run: run consumer-rebalance --variant look-first
     look: doubled_messages
   - ask: With a fifth of the messages per poll and twice the time limit, how slow may a consumer be? Try 30 ms per message instead
-      of 8.
+      of 12.
     run: run consumer-rebalance --variant forwards --set services.slow.worker.work=30ms
     look: evictions
   - ask: Is the slow consumer still evicted if it processes batches of 100 messages in the time of one?
