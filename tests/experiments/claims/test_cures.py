@@ -36,7 +36,7 @@ WITHOUT = {  # claim -> its file's variant with a cure, and that variant with th
 WHOLE_FILES = {  # claim -> keys of its file that keep it small, and those that take away what it is about
     "C12": (
         {"repeat": 1},
-        {"matrix": {"services.db.database.query": ["10ms"], "services.balances.balances.row": ["90ms"]}},
+        {"matrix": {"services.db.database.query": ["4ms"], "services.balances.balances.row": ["30ms"]}},
     ),
     "C17": (
         {"repeat": 3},
