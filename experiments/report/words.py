@@ -69,6 +69,8 @@ def duration(time_ns: float) -> Figure:
 
 def seconds(time_ns: int) -> str:
     """A length or a moment of a run, in seconds."""
+    if time_ns >= 999e9:
+        return f"{time_ns / 1e9:,.0f} s"  # three digits would take an exponent
     return f"{time_ns / 1e9:.3g} s" if time_ns >= 100_000 else "0 s"
 
 
