@@ -45,7 +45,8 @@ def _change(claim: str, says: str, comparison: Comparison | None, *, is_real: bo
         return own_statement(claim, says, figure=figure, found="no runs", holds=None, runs=0)
     (row,) = comparison.shown
     lacks_runs = row.word == "too few runs to say" and any(side.too_small for side in comparison.sides)
-    holds = None if lacks_runs or row.word in UNJUDGED else row.word == "worse" if is_real else row.word not in CHANGES
+    is_as_expected = row.word == "worse" if is_real else row.word not in CHANGES
+    holds = None if lacks_runs or row.word in UNJUDGED else is_as_expected
     return own_statement(claim, says, figure=figure, found=_text(row), holds=holds, runs=row.runs_a + row.runs_b)
 
 

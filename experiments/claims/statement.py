@@ -2,9 +2,8 @@
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.expect.grammar import Comparison, Number, VerdictIs
-from splitbrain.experiments.judge.claims import JudgedClaim
-from splitbrain.experiments.report.claim_words import values_text
-from splitbrain.experiments.report.words import figure
+from splitbrain.experiments.judge.claims import JudgedClaim, Measured
+from splitbrain.experiments.report.claim_words import values_text, with_range
 
 BOUNDS = {">=": "{} or more", "<=": "{} or less", ">": "above {}", "<": "below {}", "==": "{}", "!=": "not {}"}
 
@@ -50,10 +49,9 @@ def measured_text(one: JudgedClaim) -> str:
         return one.shown_by
     if one.verdict == "unjudged":
         return "no value"
-    if not one.shown_by:
+    if one.measured is not None and one.low is not None and one.high is not None:
         metric = expect.reference(one.metric)
-        middle, low, high = (figure(metric.name + metric.labels, value) for value in (one.measured, one.low, one.high))
-        return str(middle) if str(low) == str(high) else f"{middle} ({low} to {high})"
+        return with_range(Measured(metric.name + metric.labels, one.measured, one.low, one.high))
     line = expect.parse(one.shown_by).claim
     if isinstance(line, VerdictIs):
         return f"{line.checker} is {'valid' if line.valid == (one.verdict == 'holds') else 'invalid'}"
