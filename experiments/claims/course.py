@@ -6,8 +6,9 @@ from typing import Any
 
 from splitbrain.experiments.claims.chapter import Chapter, chapter_of
 from splitbrain.experiments.claims.judged import JudgedRow
-from splitbrain.experiments.claims.statement import figure_text, measured_text
+from splitbrain.experiments.claims.statement import figure_text
 from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.report.group_page import metrics_of, side_by_side, strip_of
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.page import Page, Section

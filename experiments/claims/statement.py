@@ -1,9 +1,9 @@
-"""One statement of a claim: how a function of the claim's own makes it, and its figure and measurement as text."""
+"""One statement of a claim: how a function of the claim's own makes it, and its figure as text."""
 
 from splitbrain.experiments import expect
-from splitbrain.experiments.expect.grammar import Comparison, Number, VerdictIs
-from splitbrain.experiments.judge.claims import JudgedClaim, Measured
-from splitbrain.experiments.report.claim_words import values_text, with_range
+from splitbrain.experiments.expect.grammar import Comparison, Number
+from splitbrain.experiments.judge.claims import JudgedClaim
+from splitbrain.experiments.report import claim_words
 
 BOUNDS = {">=": "{} or more", "<=": "{} or less", ">": "above {}", "<": "below {}", "==": "{}", "!=": "not {}"}
 
@@ -17,7 +17,7 @@ def own_statement(
         found: what was measured, in words.
         holds: None if the runs can't decide it.
     """
-    return JudgedClaim(
+    return claim_words.OwnStatement(
         id=claim,
         says=says,
         metric="",
@@ -44,15 +44,5 @@ def figure_text(one: JudgedClaim) -> str:
 
 
 def measured_text(one: JudgedClaim) -> str:
-    """What a fabric measured: the median with the range of several runs, or a checker's verdict."""
-    if one.shown_by and one.figure:  # see `own_statement`
-        return one.shown_by
-    if one.verdict == "unjudged":
-        return "no value"
-    if one.measured is not None and one.low is not None and one.high is not None:
-        metric = expect.reference(one.metric)
-        return with_range(Measured(metric.name + metric.labels, one.measured, one.low, one.high))
-    line = expect.parse(one.shown_by).claim
-    if isinstance(line, VerdictIs):
-        return f"{line.checker} is {'valid' if line.valid == (one.verdict == 'holds') else 'invalid'}"
-    return values_text(one)
+    """`claim_words.measured_text`, under the name and with the parameter of earlier releases."""
+    return claim_words.measured_text(one)

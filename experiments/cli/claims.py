@@ -15,7 +15,7 @@ from splitbrain.cluster.fabric import fabric_session
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.judged import JudgedRow, document_of, judge_row
 from splitbrain.experiments.claims.runs import Runs, Scope, finished, plans_for, run, stored
-from splitbrain.experiments.claims.statement import figure_text, measured_text
+from splitbrain.experiments.claims.statement import figure_text
 from splitbrain.experiments.claims.table import CLAIMS, Claim
 from splitbrain.experiments.cli.output import (
     INTERRUPTED,
@@ -29,6 +29,7 @@ from splitbrain.experiments.cli.output import (
 )
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.store.summary import Summary
 
 COURSE = "Write a course there, as pages to read: a chapter for each claim, with pictures of its runs."

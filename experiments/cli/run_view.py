@@ -8,7 +8,6 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.cli.output import plain_table
 from splitbrain.experiments.cli.services_table import services_table
@@ -21,7 +20,7 @@ from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.report import caveats
-from splitbrain.experiments.report.claim_words import values_text
+from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.report.words import judged_by, recovery_text, seconds, what_broke
 from splitbrain.experiments.store import Expected, Summary
 from splitbrain.experiments.store.summary import Effects
@@ -83,18 +82,6 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
     out.print()
     out.print(table)
     out.print()
-
-
-def measured_text(claim: JudgedClaim) -> str:
-    """The median in the metric's unit, or, for a claim shown by an expectation, that expectation's values."""
-    if claim.shown_by:
-        return values_text(claim) or claim.shown_by
-    if claim.measured is None:
-        return "no value"
-    unit = METRICS[expect.reference(claim.metric).name].unit
-    if unit == "share":
-        return f"{100 * claim.measured:.4g}%"
-    return f"{claim.measured:,.4g}{'' if unit == 'count' else f' {unit}'}"
 
 
 def print_broken(out: Console, path: Path, judged: Summary | Judged) -> bool:

@@ -1,7 +1,28 @@
-"""The measured values of a claim that is shown by an expectation, as text."""
+"""What was measured of a claim, as text: the same in the terminal, in reports and in the course."""
 
+from splitbrain.experiments import expect
+from splitbrain.experiments.expect.grammar import VerdictIs
 from splitbrain.experiments.judge.claims import JudgedClaim, Measured
 from splitbrain.experiments.report.words import figure
+
+
+class OwnStatement(JudgedClaim, frozen=True, kw_only=True):
+    """A statement that a function judged, because no metric can. Its `shown_by` is the finding in words."""
+
+
+def measured_text(claim: JudgedClaim) -> str:
+    """The median with the range of several runs, a checker's verdict, or the finding of an `OwnStatement`."""
+    if isinstance(claim, OwnStatement):
+        return claim.shown_by
+    if claim.verdict == "unjudged":
+        return "no value"
+    if claim.measured is not None and claim.low is not None and claim.high is not None:
+        metric = expect.reference(claim.metric)
+        return with_range(Measured(metric.name + metric.labels, claim.measured, claim.low, claim.high))
+    line = expect.parse(claim.shown_by).claim
+    if isinstance(line, VerdictIs):
+        return f"{line.checker} is {'valid' if line.valid == (claim.verdict == 'holds') else 'invalid'}"
+    return values_text(claim) or claim.shown_by
 
 
 def values_text(claim: JudgedClaim) -> str:

@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from statistics import median
 from typing import Any
 
-from splitbrain.experiments import expect
 from splitbrain.experiments.compare.shift import PER_MILLE, percentiles_ms
 from splitbrain.experiments.compare.sides import Runs, by_point
 from splitbrain.experiments.judge import judge_group
@@ -13,7 +12,7 @@ from splitbrain.experiments.metrics import KEY_METRICS, METRICS
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.report import figures, verdicts
-from splitbrain.experiments.report.claim_words import values_text
+from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.models_map import models_map
 from splitbrain.experiments.report.page import Page, Section
@@ -143,12 +142,7 @@ def _together(expected: Sequence[GroupExpected], claims: Sequence[JudgedClaim]) 
     return h("div", parts)
 
 
-def value_of(claim: JudgedClaim) -> str:
-    """The value that a claim was judged by."""
-    if claim.shown_by:
-        return values_text(claim) or claim.shown_by
-    metric = expect.reference(claim.metric)
-    return "no value" if claim.measured is None else str(figure(metric.name + metric.labels, claim.measured))
+value_of = measured_text  # its name in earlier releases
 
 
 def _files(runs: Sequence[StoredRun]) -> list[Markup]:
@@ -168,7 +162,7 @@ def _claims(claims: Sequence[JudgedClaim]) -> Markup:
         [
             claim.id,
             claim.says,
-            value_of(claim),
+            measured_text(claim),
             [
                 word(claim.as_declared, yes=claim.verdict, no=f"{claim.verdict}, not {claim.declared}"),
                 h("span", claim.because, cls="more"),
