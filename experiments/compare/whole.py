@@ -14,6 +14,7 @@ from splitbrain.experiments.compare.shift import shift_rows
 from splitbrain.experiments.compare.sides import Matched, Ready, Runs, match, ready, unmatched
 from splitbrain.experiments.metrics import METRICS, measure
 from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.actors import workload_of
 from splitbrain.experiments.store import StoredRun, load_recording
 from splitbrain.experiments.store.origin import versions
@@ -123,11 +124,13 @@ def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]
     for letter, pairs in matched.items():
         if not pairs.paired and max(len(pairs.a), len(pairs.b)) > 1:
             yield f"a and {letter} share no seed, so runs can't be paired; with the same seeds fewer would do"
-        if pairs.alone:
-            yield f"{pairs.alone} run(s) of a and {letter} have no partner of their seed and variant: left out"
+        named = 0  # runs of the variants that a note names
         for own, other, paired in (("a", letter, pairs.a), (letter, "a", pairs.b)):
             if names := unmatched(runs[own], paired):
+                named += sum(point_name(run.plan) in names for run in runs[own])
                 yield f"left out of {own}, with no partner in {other}: {', '.join(names)}"
+        if pairs.alone > named:
+            yield f"{pairs.alone - named} run(s) of a and {letter} have no partner of their seed and variant: left out"
     commits = {run.origin.commit for one in sides for run in one.runs}
     if any(commit and commit.endswith("-dirty") for commit in commits):
         yield "a run's code had uncommitted changes, so equal commits need not mean equal code"

@@ -165,9 +165,17 @@ class TestMatching:
     def test_a_variant_without_a_partner_is_named(self, left: str, right: str, expected: list[str]) -> None:
         a, b = ([stored(seed, variant=name) for seed in (1, 2) for name in names] for names in (left, right))
         notes = compare_sides([Runs("a", a), Runs("b", b)]).notes
-        assert [note for note in notes if note.startswith("left out of")] == expected
+        assert [note for note in notes if "no partner" in note] == expected
         matched = match(a, b)
         assert [run.plan.variant for run in matched.a] == [run.plan.variant for run in matched.b]
+
+    def test_runs_without_a_partner_are_counted_unless_their_variant_is_named(self) -> None:
+        a = [stored(seed, variant=name) for seed in (1, 2, 3) for name in "xy"]
+        b = [stored(seed, variant="y") for seed in (1, 2)]
+        assert [note for note in compare_sides([Runs("a", a), Runs("b", b)]).notes if "no partner" in note] == [
+            "left out of a, with no partner in b: x",
+            "1 run(s) of a and b have no partner of their seed and variant: left out",
+        ]
 
     def test_a_variant_is_named_if_the_sides_share_none_and_it_is_left_over(self) -> None:
         a, b = [stored(variant="x"), stored(variant="y")], [stored(variant="z")]
