@@ -79,6 +79,10 @@ class ReplicatedSettings(ServiceSettings, frozen=True):
             found.append(("raft", "reads: log asks the leader, reads: stale any server, without a bound"))
         return found
 
+    def misfits(self, servers: int) -> list[tuple[str, str]]:
+        """See `Settings.misfits`."""
+        return [("raft", message) for _, message in self.raft.misfits(servers)] if servers > 1 else []
+
 
 class ReplicatedService(Service):
     """A service that may have several servers. Then each is a `Replica`; a single server runs the service directly."""

@@ -82,10 +82,6 @@ class RowsSettings(ReplicatedSettings, frozen=True):
         found = super().problems()
         return found + ([("client_expiry_ns", "it must be 1ms at least")] if self.client_expiry_ns < MS else [])
 
-    def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
-        return [("raft", message) for _, message in self.raft.misfits(servers)] if servers > 1 else []
-
 
 class Name(NamedTuple):
     """The name of a request. A process sends one request at a time, so its later requests have larger serials."""

@@ -78,10 +78,6 @@ class EventStoreSettings(ReplicatedSettings, frozen=True):
         """See `Settings.problems`."""
         return super().problems() + ([("page", "it must be 1 at least")] if self.page < 1 else [])
 
-    def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
-        return [("raft", message) for _, message in self.raft.misfits(servers)] if servers > 1 else []
-
 
 class EventStore(ReplicatedService):
     """One server, or the leader of several."""

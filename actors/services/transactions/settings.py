@@ -21,7 +21,3 @@ class TransactionSettings(ReplicatedSettings, frozen=True):
         if self.checkpoint_every < 1:
             found.append(("checkpoint_every", "there must be 1 commit at least"))
         return found
-
-    def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
-        return [("raft", message) for _, message in self.raft.misfits(servers)] if servers > 1 else []
