@@ -5,7 +5,6 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, plain_table, store_option
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import entries
@@ -71,11 +70,6 @@ def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> A
 
 
 def _age_ns(text: str | None) -> int | None:
-    from splitbrain.experiments.spec.quantities import duration_ns
+    from splitbrain.experiments.cli.durations import option_ns
 
-    if text is None:
-        return None
-    try:
-        return duration_ns(text)
-    except ValueError as error:
-        raise BadRequest(f"--older-than {text}: {error}; write 30d or 12h") from error
+    return None if text is None else option_ns("--older-than", text, "write 30d or 12h")

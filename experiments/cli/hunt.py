@@ -12,6 +12,7 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.durations import option_ns
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
     INTERRUPTED,
@@ -29,7 +30,6 @@ from splitbrain.experiments.hunt.search import Effort, Progress
 from splitbrain.experiments.hunt.shrink import Progress as Shrinking
 from splitbrain.experiments.hunt.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.run.request import Changes, overrides
-from splitbrain.experiments.spec.quantities import duration_ns
 
 TOLD_EVERY_S = 5.0
 SHOWN = 5  # of a kind
@@ -102,10 +102,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
 
 def seconds(budget: str) -> float:
     """Parse the value of --budget into seconds. Raises BadRequest if it is not a duration."""
-    try:
-        return duration_ns(budget) / 1e9
-    except ValueError as error:
-        raise BadRequest(f"--budget {budget}: {error}") from error
+    return option_ns("--budget", budget) / 1e9
 
 
 def _progress(stderr: Console, runs: int) -> Callable[[Progress], None]:

@@ -11,12 +11,12 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.durations import option_ns
 from splitbrain.experiments.cli.output import Answer, answering, file_or_terminal, store_option
 from splitbrain.experiments.exporters import openmetrics
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.exporters.entries import recorded
 from splitbrain.experiments.exporters.files import write_lines
-from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoredRun, find_runs
 
 
@@ -95,10 +95,7 @@ def series(stored: StoredRun, step_ns: int | None) -> openmetrics.Series:
 def _step_ns(text: str | None) -> int | None:
     if text is None:
         return None
-    try:
-        step_ns = duration_ns(text)
-    except ValueError as error:
-        raise BadRequest(f"--step {text}: {error}") from error
+    step_ns = option_ns("--step", text)
     if step_ns < openmetrics.LEAST_STEP_NS:
         raise BadRequest(f"--step {text}: Prometheus keeps milliseconds; take 1ms or more")
     return step_ns

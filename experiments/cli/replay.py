@@ -24,6 +24,7 @@ from splitbrain.cluster.sim.replay import (
 )
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.durations import option_ns
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
 from splitbrain.experiments.cli.replay_counterexample import counterexample_again, marks_in
 from splitbrain.experiments.cli.replay_flight import fly_again, recorded_flight, recorded_run, same_flight
@@ -34,7 +35,6 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoredRun
 
 LONG = 400  # characters
@@ -84,7 +84,7 @@ def replay_command(
         return counterexample_again(marks, try_plan(plan))
     topology = plan_actors.topology_of(plan)
     nodes = range(len(topology.regions)) if node is None else [node_of(node, topology)]
-    until_ns = None if until is None else _time(until, "--until")
+    until_ns = None if until is None else option_ns("--until", until)
     setup, director = runner.setup_of(plan, name="replay"), runner.controller_of(plan)
     at = None if around is None else _around(around)
     watched = None if watch is None else _watched(watch, topology)
@@ -120,16 +120,9 @@ def node_of(name: str, topology: Topology) -> NodeId:
     return names.index(name)
 
 
-def _time(given: str, option: str) -> int:
-    try:
-        return duration_ns(given)
-    except ValueError as error:
-        raise BadRequest(f"{option} {given}: {error}") from error
-
-
 def _around(given: str) -> Around:
     number = given.removeprefix("#")
-    return Around(number=int(number)) if number.isdigit() else Around(time_ns=_time(given, "--around"))
+    return Around(number=int(number)) if number.isdigit() else Around(time_ns=option_ns("--around", given))
 
 
 def _watched(given: str, topology: Topology) -> Watched:

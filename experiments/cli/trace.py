@@ -9,13 +9,13 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.durations import option_ns
 from splitbrain.experiments.cli.output import Answer, answering, file_or_terminal, store_option
 from splitbrain.experiments.exporters import chrome_trace, otlp
 from splitbrain.experiments.exporters.entries import outline
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.exporters.spans import Happened, Span, check_recorded, happenings
 from splitbrain.experiments.recording import FaultRecord, Recording
-from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoredRun, find_run, tabled
 
 FORMATS = ("chrome", "otlp")
@@ -55,7 +55,8 @@ def trace(
     elif out is not None:
         raise BadRequest(f"--out {out}: --why writes no file; leave one of them out, or use --json")
     stored = find_run(store, run)
-    from_ns, to_ns = _time_ns("--from", begin) or 0, _time_ns("--until", end)
+    from_ns = 0 if begin is None else option_ns("--from", begin)
+    to_ns = None if end is None else option_ns("--until", end)
     if to_ns is not None and to_ns <= from_ns:
         raise BadRequest(f"--until {end} must be later than --from {begin or '0s'}")
     check_recorded(stored)
@@ -133,12 +134,3 @@ def _in_window(recording: Recording, from_ns: int, to_ns: int) -> list[FaultReco
         for fault in recording.faults
         if fault.injected_ns <= to_ns and (fault.healed_ns is None or fault.healed_ns >= from_ns)
     ]
-
-
-def _time_ns(option: str, text: str | None) -> int | None:
-    if text is None:
-        return None
-    try:
-        return duration_ns(text)
-    except ValueError as error:
-        raise BadRequest(f"{option} {text}: {error}") from error

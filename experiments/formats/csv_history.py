@@ -10,7 +10,7 @@ from typing import Any, BinaryIO, NamedTuple
 
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError
-from splitbrain.experiments.formats.events import ROWS, Pairing, Skip
+from splitbrain.experiments.formats.events import ROWS, Pairing, Skip, skip_or_raise
 from splitbrain.experiments.formats.fields import Table, meaning_of, table_of
 from splitbrain.experiments.formats.lines import LINE_BYTES, chunks
 from splitbrain.experiments.formats.notes import Notes
@@ -87,11 +87,11 @@ def _tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
     numbers: list[int] = []
     for number, cells in _rows(lines, header):
         if any(cells[len(header.names) :]):
-            _refuse(HistoryError(f"{len(cells)} cells under {len(header.names)} names", line=number), skip)
+            skip_or_raise(HistoryError(f"{len(cells)} cells under {len(header.names)} names", line=number), skip)
             continue
         wrong = next((cell for cell in cells if cell in OF_SPREADSHEETS), None)
         if wrong is not None:
-            _refuse(HistoryError(f"{wrong} is a spreadsheet's error, and no value", line=number), skip)
+            skip_or_raise(HistoryError(f"{wrong} is a spreadsheet's error, and no value", line=number), skip)
             continue
         records.append({name: header.value(name, cell) for name, cell in zip(header.names, cells, strict=False)})
         numbers.append(number)
@@ -127,12 +127,6 @@ def _lines(file: BinaryIO, skip: Skip) -> Iterator[tuple[int, str]]:
         except UnicodeDecodeError as error:
             raise HistoryError(NOT_UTF8, line=chunk.line + chunk.data.count(b"\n", 0, error.start)) from error
         yield from enumerate(lines, chunk.line)
-
-
-def _refuse(error: HistoryError, skip: Skip) -> None:
-    if skip is None:
-        raise error
-    skip(error)
 
 
 def value_of(cell: str) -> Any:

@@ -206,3 +206,10 @@ def _end(invoke: Event, end: Event | None) -> tuple[int, Any, str | None]:
     if reason is None and isinstance(end.value, str) and isinstance(invoke.value, tuple):
         reason = end.value  # some logs put the error in place of the value
     return failure(invoke.function, reason, UNSET)
+
+
+def skip_or_raise(error: HistoryError, skip: Skip) -> None:
+    """Report a wrong line to `skip`; without one, raise its error."""
+    if skip is None:
+        raise error
+    skip(error)

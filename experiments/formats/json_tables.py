@@ -10,7 +10,7 @@ from typing import Any, BinaryIO
 import msgspec
 
 from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError
-from splitbrain.experiments.formats.events import ROWS, Skip
+from splitbrain.experiments.formats.events import ROWS, Skip, skip_or_raise
 from splitbrain.experiments.formats.fields import Table, default_of, meaning_of, table_of
 from splitbrain.experiments.formats.lines import LINE_BYTES, Chunk, chunks, numbered
 from splitbrain.experiments.formats.notes import Notes
@@ -105,7 +105,7 @@ def _one_by_one(chunk: Chunk, skip: Skip, notes: Notes) -> Table:
             if not isinstance(record, dict):
                 raise ValueError(f"{str(record)[:40]!r} is not an object")
         except (ValueError, RecursionError) as error:
-            _refuse(HistoryError(_why(error), line=number), skip)
+            skip_or_raise(HistoryError(_why(error), line=number), skip)
             continue
         records.append(record)
         lines.append(number)
@@ -118,12 +118,6 @@ def _why(error: Exception) -> str:
     if isinstance(error, UnicodeDecodeError):
         return NOT_UTF8
     return f"not an operation in JSON: {error}"
-
-
-def _refuse(error: HistoryError, skip: Skip) -> None:
-    if skip is None:
-        raise error
-    skip(error)
 
 
 def _of_stream(parts: Iterable[Chunk], skip: Skip, notes: Notes) -> Iterator[Table]:
@@ -160,7 +154,7 @@ def _records(parts: Iterator[Chunk], skip: Skip) -> Iterator[tuple[int, dict[str
             continue
         if wrong is None:
             return
-        _refuse(HistoryError(_why(wrong), line=line), skip)
+        skip_or_raise(HistoryError(_why(wrong), line=line), skip)
         at = text.find("\n", at) + 1 or len(text)
 
 

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from splitbrain.actors.election import RoleChanged
@@ -267,8 +267,8 @@ def _instead(word: str, topology: Topology) -> str:
     return f"; {did_you_mean(word, known)}"
 
 
-def _condition(path: Path, text: str, parse: Callable[[str], Any] = conditions.parse) -> Iterator[Finding]:
+def _condition(path: Path, text: str) -> Iterator[Finding]:
     try:
-        parse(text)
+        conditions.parse(text)
     except conditions.MalformedCondition as error:
         yield path, str(error)

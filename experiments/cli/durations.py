@@ -1,0 +1,12 @@
+"""Options whose value is a duration."""
+
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.spec.quantities import duration_ns
+
+
+def option_ns(option: str, text: str, advice: str = "") -> int:
+    """The value of an option in ns. Raises BadRequest, which ends with the advice, if it is not a duration."""
+    try:
+        return duration_ns(text)
+    except ValueError as error:
+        raise BadRequest(f"{option} {text}: {error}{advice and f'; {advice}'}") from error
