@@ -1,8 +1,9 @@
 """A `Recording` holds the data of a run that checkers and metrics read: operations, events and faults. Read
-`recording.py` first: it builds one from the journal. `long_history.py` keeps large histories on disk, and `services.py`
-gives the view of one service.
+`recording.py` first: it defines one. `recorder.py` builds one from the journal, `long_history.py` keeps large histories
+on disk, and `services.py` gives the view of one service.
 """
 
+from splitbrain.experiments.recording.recorder import HeldHistory, History, Recorder, record
 from splitbrain.experiments.recording.recording import (
     ELSEWHERE,
     MANY,
@@ -12,16 +13,12 @@ from splitbrain.experiments.recording.recording import (
     Events,
     FaultRecord,
     HeldEvents,
-    HeldHistory,
-    History,
     KnownOf,
     Observed,
-    Recorder,
     Recording,
     Reread,
     Unsent,
     of_kinds,
-    record,
     too_many,
 )
 

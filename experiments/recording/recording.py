@@ -1,17 +1,16 @@
 """A recording: the data of a finished run, in the form that checkers read."""
 
 import heapq
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import chain, islice
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, overload
+from typing import TYPE_CHECKING, NamedTuple, overload
 
 import msgspec
 
-from splitbrain.actors.events.logs import Committed
-from splitbrain.actors.history import Abandoned, Invoke, Operation, Return, operations
+from splitbrain.actors.history import Abandoned, Invoke, Operation, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import (
     Deployed,
@@ -28,7 +27,6 @@ from splitbrain.cluster.journal import (
     ToldItself,
     Traffic,
     Waited,
-    Written,
 )
 from splitbrain.cluster.topology import Topology
 
@@ -296,177 +294,3 @@ class Events:
         else:
             rare[kind] = None
             self.let_go.add(kind)
-
-
-class History(Protocol):
-    """Collects the events of clients, and makes a history of them."""
-
-    def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> None:
-        """Add one event."""
-
-    def told(self) -> Sequence[Operation]:
-        """The whole history, in order of invocation; `take` must not be called after this."""
-
-
-class HeldHistory:
-    """A history in memory."""
-
-    def __init__(self) -> None:
-        self._events: list[tuple[int, NodeId, Invoke | Return]] = []
-
-    def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> None:
-        """See `History.take`."""
-        self._events.append((time_ns, node, item))
-
-    def told(self) -> Sequence[Operation]:
-        """See `History.told`."""
-        return operations(self._events)
-
-
-def record(
-    topology: Topology,
-    duration_ns: int,
-    warm_up_ns: int,
-    entries: Iterable[Written],
-    *,
-    again: Callable[[], Iterable[Entry]] | None = None,
-    told_until_ns: int = 0,
-    common: Common | None = None,
-) -> Recording:
-    """Sort journal entries (of all hosts, in order of time) into a recording.
-
-    Args:
-        again: returns the same entries once more; None: the recording must hold all events, however many they are.
-        told_until_ns: the time of the last event, if its entry is not among these.
-        common: figures of the events that were left out of the entries because they are too many.
-    """
-    recorder = Recorder(again=again, told_until_ns=told_until_ns, common=common)
-    recorder.take(entries)
-    return recorder.told(topology, duration_ns, warm_up_ns)
-
-
-class Recorder:
-    """Sorts journal entries into a recording, in batches of any size."""
-
-    def __init__(
-        self,
-        *,
-        again: Callable[[], Iterable[Entry]] | None = None,
-        history: History | None = None,
-        told_until_ns: int = 0,
-        common: Common | None = None,
-    ) -> None:
-        """Args:
-        history: collects the events of clients; None: the recording holds them, however many they are.
-        """
-        self._history = history or HeldHistory()
-        self._events = Events(again, common)
-        self._messages: list[Observed] = []
-        self._abandoned: list[Unsent] = []
-        self._injected: dict[int, tuple[int, FaultInjected]] = {}
-        self._healed: dict[int, int] = {}
-        self._touched: Counter[int] = Counter()
-        self._skipped: list[FaultSkipped] = []
-        self._traffic: list[Traffic] = []
-        self._bound_ns, self._end_ns = 0, told_until_ns
-        self._reach = None if common is None else common.reach
-        self._places: dict[type[Event], Callable[[int, NodeId, Any], None]] = {
-            **dict.fromkeys(ELSEWHERE, self._take_rare),
-            **dict.fromkeys(TRACED, lambda *_: None),
-            Invoke: self._history.take,
-            Return: self._history.take,
-            Committed: self._take_commit,
-        }
-
-    def take(self, entries: Iterable[Written]) -> None:
-        """The next entries, of all hosts in order of time."""
-        places, others, let_go, end_ns = self._places, self._events.take, self._events.let_go, self._end_ns
-        reach, passed = -1, 0
-        for time_ns, node, item in entries:
-            if time_ns > end_ns:
-                end_ns = time_ns
-            kind = type(item)
-            if kind not in let_go:
-                places.get(kind, others)(time_ns, node, item)
-                continue
-            passed += 1  # most events of a long run
-            if isinstance(item, Committed) and item.index > reach:
-                reach = item.index
-        self._end_ns = end_ns
-        self._events.count(passed)
-        if self._reach is not None and reach > self._reach:
-            self._reach = reach
-
-    def hold_less(self) -> None:
-        """See `Events.hold_less`."""
-        self._events.hold_less()
-
-    def _take_commit(self, time_ns: int, node: NodeId, item: Committed) -> None:
-        if self._reach is None or item.index > self._reach:
-            self._reach = item.index
-        self._events.take(time_ns, node, item)
-
-    def _take_rare(self, time_ns: int, node: NodeId, item: Event) -> None:
-        match item:
-            case MessageSent():
-                self._messages.append(Observed(time_ns, node, item))
-            case Abandoned():
-                self._abandoned.append(Unsent(node, item.intended_ns, item.workload))
-            case FaultInjected():
-                self._injected[item.number] = (time_ns, item)
-            case FaultHealed():
-                self._healed[item.number] = time_ns
-            case FaultTouched():
-                self._touched[item.number] += item.messages
-            case FaultSkipped():
-                self._skipped.append(item)
-            case Traffic():
-                self._traffic.append(item)
-            case HostClock():
-                self._bound_ns = max(self._bound_ns, item.bound_ns)
-
-    def told(self, topology: Topology, duration_ns: int, warm_up_ns: int) -> Recording:
-        """The recording. `take` must not be called after this."""
-        return Recording(
-            topology=topology,
-            duration_ns=duration_ns,
-            warm_up_ns=warm_up_ns,
-            end_ns=self._end_ns or duration_ns,
-            history=self._history.told(),
-            abandoned=self._abandoned,
-            events=self._events.told(),
-            messages=self._messages,
-            faults=[
-                _fault(at_ns, item, healed_ns=self._healed.get(item.number), messages=self._touched[item.number])
-                for at_ns, item in self._injected.values()
-            ],
-            skipped=self._skipped,
-            traffic=_sum(self._traffic),
-            clock_bound_ns=self._bound_ns,
-            reach=self._reach,
-        )
-
-
-def _fault(injected_ns: int, item: FaultInjected, *, healed_ns: int | None, messages: int) -> FaultRecord:
-    return FaultRecord(
-        number=item.number,
-        fault=item.fault,
-        planned_ns=item.planned_ns,
-        injected_ns=injected_ns,
-        healed_ns=healed_ns,
-        nodes=item.nodes,
-        detail=item.detail,
-        step=item.step,
-        messages=messages,
-    )
-
-
-def _sum(traffic: list[Traffic]) -> Traffic:
-    return Traffic(
-        sent=sum(host.sent for host in traffic),
-        dropped=sum(host.dropped for host in traffic),
-        delivered=sum(host.delivered for host in traffic),
-        bytes=sum(host.bytes for host in traffic),
-        malformed=sum(host.malformed for host in traffic),
-        lag_p99_ns=max((host.lag_p99_ns for host in traffic), default=0),
-    )
