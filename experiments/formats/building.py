@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 from splitbrain.experiments.checkers.columns import FAIL, INFO, NEVER_NS, Columns, Ints, Names, ValueBuilder
 from splitbrain.experiments.checkers.functions import COMPARES, plain
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
-from splitbrain.experiments.formats.errors import HistoryError
+from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 from splitbrain.experiments.formats.times import LIMIT_NS, to_ns, unit_of
 from splitbrain.experiments.formats.times import column as times_column
 from splitbrain.experiments.formats.values import as_python_has_it
@@ -116,9 +116,7 @@ class HistoryBuilder:
                 check_times(column)
                 break
             except Contradiction as error:
-                if skip is None:
-                    raise
-                skip(error)
+                skip_or_raise(error, skip)
                 column = {name: np.delete(values, error.row) for name, values in column.items()}
         called, ended, outcome = column["called"], column["ended"], column["outcome"]
         values, results = self._values.build("value"), self._values.build("result")

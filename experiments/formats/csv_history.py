@@ -9,8 +9,8 @@ from itertools import chain
 from typing import Any, BinaryIO, NamedTuple
 
 from splitbrain.experiments.formats.building import Rows
-from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError
-from splitbrain.experiments.formats.events import ROWS, Pairing, Skip, skip_or_raise
+from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError, skip_or_raise
+from splitbrain.experiments.formats.events import ROWS, Pairing, Skip
 from splitbrain.experiments.formats.fields import Table, meaning_of, table_of
 from splitbrain.experiments.formats.lines import LINE_BYTES, chunks
 from splitbrain.experiments.formats.notes import Notes

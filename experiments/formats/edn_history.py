@@ -7,7 +7,7 @@ from splitbrain.experiments.checkers.messages.polls import FROM_BEGINNING
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.edn import Form, Map, Reader, thaw
-from splitbrain.experiments.formats.errors import HistoryError
+from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 from splitbrain.experiments.formats.events import NEMESIS, TYPES, Event, Pairing, Skip
 from splitbrain.experiments.formats.fields import unknown
 from splitbrain.experiments.formats.notes import Notes
@@ -34,9 +34,7 @@ def _events(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Event]:
                 return
             event = event_of(form)
         except HistoryError as error:
-            if skip is None:
-                raise
-            skip(error)
+            skip_or_raise(error, skip)
             if error.line is None or not isinstance(getattr(error, "form", None), Form):
                 if not reader.skip_line():
                     return

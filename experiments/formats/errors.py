@@ -1,5 +1,7 @@
 """Errors in a history from a file."""
 
+from collections.abc import Callable
+
 NOT_UTF8 = "not UTF-8: convert it, as with iconv -f WINDOWS-1252 -t UTF-8 FILE"
 
 
@@ -14,3 +16,10 @@ class HistoryError(Exception):
     def at(self, file: str) -> str:
         """The error as editors and compilers write it: `file:line: message`."""
         return f"{file}:{self.line}: {self.message}" if self.line is not None else f"{file}: {self.message}"
+
+
+def skip_or_raise(error: HistoryError, skip: Callable[[HistoryError], None] | None) -> None:
+    """Report a wrong line to `skip`; without one, raise its error."""
+    if skip is None:
+        raise error
+    skip(error)

@@ -8,7 +8,7 @@ from splitbrain.experiments.checkers.functions import COMPARES, plain
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.formats.building import Rows
-from splitbrain.experiments.formats.errors import HistoryError
+from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 from splitbrain.experiments.formats.notes import Notes
 from splitbrain.experiments.formats.outcomes import TIMED_OUT, TYPES, UNSET, failure, was_refused
 
@@ -79,9 +79,7 @@ class Pairing:
                 self._take(event)
             except HistoryError as error:
                 error.line = event.line
-                if self._skip is None:
-                    raise
-                self._skip(error)
+                skip_or_raise(error, self._skip)
             if len(self._done) >= ROWS:
                 yield self._flush()
         self._check_order()
@@ -166,9 +164,7 @@ class Pairing:
         if self._back is None or self._last_ns is None:
             return
         if self._back.by > LITTLE * (self._last_ns - self._first_ns):
-            if self._skip is None:
-                raise self._back.error
-            self._skip(self._back.error)
+            skip_or_raise(self._back.error, self._skip)
         self._notes.add(f"times go back, first or most in line {self._back.error.line}: the file's order counts")
 
     def _flush(self) -> Rows:
@@ -206,10 +202,3 @@ def _end(invoke: Event, end: Event | None) -> tuple[int, Any, str | None]:
     if reason is None and isinstance(end.value, str) and isinstance(invoke.value, tuple):
         reason = end.value  # some logs put the error in place of the value
     return failure(invoke.function, reason, UNSET)
-
-
-def skip_or_raise(error: HistoryError, skip: Skip) -> None:
-    """Report a wrong line to `skip`; without one, raise its error."""
-    if skip is None:
-        raise error
-    skip(error)

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.experiments.formats.errors import HistoryError
+from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 from splitbrain.experiments.formats.notes import Notes
 
 NAMES: dict[str, tuple[str, ...]] = {
@@ -98,9 +98,7 @@ class Table:
         """The rows in which nothing is wrong. Raises HistoryError for the first other one, unless `skip` takes it."""
         for row in sorted(self.wrong):
             error = HistoryError(self.wrong[row], line=self.lines[row])
-            if skip is None:
-                raise error
-            skip(error)
+            skip_or_raise(error, skip)
         return [row for row in range(len(self)) if row not in self.wrong] if self.wrong else range(len(self))
 
 

@@ -6,7 +6,7 @@ from typing import Any, BinaryIO
 
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.edn import Map, Reader, thaw
-from splitbrain.experiments.formats.errors import HistoryError
+from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 from splitbrain.experiments.formats.events import Event, Pairing, Skip
 from splitbrain.experiments.formats.lines import chunks, numbered
 from splitbrain.experiments.formats.notes import Notes
@@ -32,9 +32,7 @@ def _events(file: BinaryIO, skip: Skip) -> Iterator[Event]:
                 event = event_of(text, number)
             except HistoryError as error:
                 error.line = number
-                if skip is None:
-                    raise
-                skip(error)
+                skip_or_raise(error, skip)
                 continue
             if event is not None:
                 yield event

@@ -9,8 +9,8 @@ from typing import Any, BinaryIO
 
 import msgspec
 
-from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError
-from splitbrain.experiments.formats.events import ROWS, Skip, skip_or_raise
+from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError, skip_or_raise
+from splitbrain.experiments.formats.events import ROWS, Skip
 from splitbrain.experiments.formats.fields import Table, default_of, meaning_of, table_of
 from splitbrain.experiments.formats.lines import LINE_BYTES, Chunk, chunks, numbered
 from splitbrain.experiments.formats.notes import Notes

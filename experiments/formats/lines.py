@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 from typing import BinaryIO, NamedTuple
 
-from splitbrain.experiments.formats.errors import HistoryError
+from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 
 COMMENT = (b"#", b"//")
 CHUNK_BYTES = 1 << 17
@@ -49,9 +49,7 @@ def chunks(file: BinaryIO, skip: Callable[[HistoryError], None] | None = None) -
             line += ends
         if len(rest) > LINE_BYTES:
             error = HistoryError(f"a line of more than {LINE_BYTES >> 20} MiB; is it one operation a line?", line=line)
-            if skip is None:
-                raise error
-            skip(error)
+            skip_or_raise(error, skip)
             rest, inside = b"", True
         if not read and not inside:
             return
