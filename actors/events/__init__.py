@@ -2,5 +2,5 @@
 
 A system that emits them (`Actor.events`) gets the metrics and checkers that are made from them. Changes of role are in
 `actors/election.py`, outcomes of operators' commands in `actors/operator.py`; the events of a single protocol are with
-its messages.
+its messages. Each file stands alone; `logs.py` is a typical one.
 """

@@ -1,7 +1,8 @@
 """The systems that a file can name under `system:`. To add one: its file, and its line in SYSTEMS.
 
 The class declares the rest: see `Actor` for its settings, events, clients and names for its leader. `splitbrain
-explain` prints the docstring of its file.
+explain` prints the docstring of its file. Read `actors/protocols/gossip.py` first for a protocol, and
+`actors/services/database.py` for a service.
 """
 
 from splitbrain.actors.lazy_table import LazyTable

@@ -4,7 +4,8 @@ write, read   a coordinator asks the owners of a key, and answers after w or r o
 hints         writes for an owner that is down
 anti_entropy  replicas compare their data
 tombstones    when a deleted key may be forgotten
-ring_changes  servers join, leave and take over
+ring          a server's view of the owners of each key
+ring_changes  servers join, leave and take over; `ring_commands.py` has the operators' commands
 swim          failure detection, spread by `membership_gossip`; `phi_detector` is the alternative
 replica       the data of one server
 client        clients that carry the causal contexts of their reads

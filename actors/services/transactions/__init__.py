@@ -1,4 +1,11 @@
 """A transactional store with six isolation levels. Read `transactions.py` first.
 
-The other files hold its steps, versions, locks, records and clients.
+life              begin, commit and abort; `records.py` has what they write to disk
+steps             what each step sees and locks, by the `levels.py` of its transaction
+locks             locks on keys and ranges
+versions          older values, for snapshots
+antidependencies  serializable snapshot isolation
+group             the replicated state, on several servers
+client            clients that run transactions, and the base class of their workloads
+counter           a service in front of the store that sells from memory
 """

@@ -1,4 +1,4 @@
-"""A transactional store on one server: interactive transactions at six isolation levels.
+"""A transactional store on one server or on several: interactive transactions at six isolation levels.
 
 A transaction begins, reads and writes step by step, and commits or aborts; `actors/services/transactions/client.py` has
 the client's side. At every level its writes are locked until its end, and buffered until it commits; so an abort has
