@@ -21,7 +21,8 @@ class InTurn(ABC):
     def __init__(self) -> None:
         self.survivors: set[int] | None = None  # a forced quorum and its followers so far; None: none was forced
         self.forced_term = 0  # the latest term in which a server accepted a forced quorum
-        self.forced_terms: dict[int, int] = {}  # by node: the term in which it accepted one
+        self.forced_nodes: tuple[int, ...] = ()  # those that the latest command named
+        self.forced_terms: dict[int, int] = {}  # by node: the term in which it accepted that command
         self.terms: dict[int, int] = {}
         self.obeyed: set[tuple[int, int]] = set()  # which node has begun which term by a forced quorum
         self.early: dict[int, list[Observed]] = {}  # by node: a snapshot whose commits are unreported, and later events
@@ -57,12 +58,19 @@ class InTurn(ABC):
             if event.role == "leader" and self.survivors is not None and node not in self.survivors:
                 self.survivors.clear()  # a lost server is back and leads by its old configuration: no rule holds now
         elif isinstance(event, QuorumForced) and (event.began < 0 or (node, event.began) not in self.obeyed):
-            self.obeyed.add((node, event.began))
-            self.survivors = {node, *(self.survivors or set()).intersection(event.nodes)}
-            self.forced_terms[node] = max(self.terms.get(node, 0), event.began)
-            self.forced_term = max(self.forced_term, self.forced_terms[node])
-            self.begin_anew()
+            self.obey(node, event)
         self.go_on(node, event)
+
+    def obey(self, node: int, forced: QuorumForced) -> None:
+        """A server accepts a forced quorum. One that is named, but missed the command, goes on by its old members."""
+        term = max(self.terms.get(node, 0), forced.began)
+        if forced.nodes != self.forced_nodes or node in self.forced_terms:  # another command
+            self.forced_terms = {one: term for one in forced.nodes if self.forced_terms.get(one) == term}
+        self.obeyed.add((node, forced.began))
+        self.forced_nodes, self.forced_terms[node] = forced.nodes, term
+        self.survivors = {node, *(self.survivors or set()).intersection(self.forced_terms)}
+        self.forced_term = max(self.forced_term, term)
+        self.begin_anew()
 
     def take(self, observed: Observed) -> None:
         """Judge one event, or let it wait."""

@@ -1,5 +1,6 @@
 """Raft's safety checkers: valid, invalid and unknown recordings, and random ones against the definitions."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -124,6 +125,27 @@ def test_a_survivor_that_is_forced_late_excuses_no_others():
     forced = [Observed(0, node, QuorumForced((0, 1, 2), 0, 0, term)) for node, term in enumerate((10, 10, 20))]
     first = (leads(0, 11), log(0, (11, 1)), commits(0, 1, 11), follows(0, 12))
     assert judged(*forced, *first, leads(1, 12), log(1, (12, 2)), commits(1, 1, 12)).valid is False
+
+
+def forces(nodes: tuple[int, ...], term: int, *obeying: int) -> list[Observed]:
+    return [Observed(0, node, QuorumForced(nodes, 0, 0, term)) for node in obeying]
+
+
+@pytest.mark.parametrize("first", [(0,), (0, 1, 2)])
+def test_a_survivor_that_misses_the_next_forced_quorum_is_lost_to_it(first):
+    """It is named again, but goes on with the members that it had."""
+    before = (*forces(first, 10, *first), leads(0, 11), log(0, (11, 1)), commits(0, 1, 11))
+    again = (*forces((0, 1, 2), 20, 1, 2), leads(1, 21), log(1, (21, 1)), log(2, (21, 1)), commits(1, 1, 21))
+    unaware = (log(0, (11, 2), after=1), commits(0, 2, 11))
+    assert judged(*before, *again, *unaware).valid is True
+    wrong = (log(2), leads(2, 22), log(2, (22, 1)), commits(2, 1, 22))
+    assert judged(*before, *again, *unaware, *wrong).valid is False
+
+
+def test_a_survivor_that_missed_the_first_forced_quorum_is_judged_after_the_second():
+    forced = (*forces((0, 1, 2), 10, 1, 2), *forces((0, 1, 2), 20, 0, 1, 2))
+    first = (leads(0, 21), log(0, (21, 1)), commits(0, 1, 21), follows(0, 22))
+    assert judged(*forced, *first, leads(1, 22), log(1, (22, 2)), commits(1, 1, 22)).valid is False
 
 
 def test_who_follows_a_forced_quorum_is_judged_from_then_on():
