@@ -65,7 +65,7 @@ MESSAGES = (
         "lost_messages",
         "count",
         "acknowledged messages without an effect by the last read; no value if consumers were still at work then",
-        _of_effects(lambda effects: None if effects.lost and effects.is_too_soon else len(effects.lost)),
+        _of_effects(lambda effects: None if effects.is_too_soon else len(effects.lost)),
         "lower",
     ),
     Metric(

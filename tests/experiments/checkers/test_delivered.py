@@ -5,7 +5,7 @@ import yaml
 from support.command import splitbrain
 
 
-def summary_of(tmp_path, *, settle_s, commit="after", chaos=()):
+def summary_of(tmp_path, *, settle_s, chaos=(), **worker):
     """A consumer needs about 4 s for what comes in the first second."""
     phases = [{"for": "1s", "rate": "100/s"}, {"for": f"{settle_s}s", "rate": "10/s"}]
     file = {
@@ -14,7 +14,7 @@ def summary_of(tmp_path, *, settle_s, commit="after", chaos=()):
             "shop": {"sender": {}},
             "log": {"nodes": 3, "broker": {}},
             "keeper": {"keeper": {}},
-            "consumer": {"worker": {"work": "40ms", "commit": commit, "group": {"faster": 10}}},
+            "consumer": {"worker": {"work": "40ms", "group": {"faster": 10}, **worker}},
             "inbox": {"inbox": {}},
         },
         "workload": {"messages": {"clients": 20, "phases": phases, "settle": f"{settle_s}s"}},
@@ -40,3 +40,18 @@ def test_what_a_crash_took_is_lost(tmp_path):
     verdict, counted = summary_of(tmp_path, settle_s=8, commit="before", chaos=[crash])
     assert verdict["valid"] is False
     assert counted > 0
+
+
+@pytest.mark.parametrize(("settle_s", "valid", "lost"), [(4, "unknown", None), (14, True, 0)])
+def test_what_waits_for_the_session_of_a_crashed_consumer_is_no_loss(tmp_path, settle_s, valid, lost):
+    """With Kafka's times that takes 10 s, in which no message has an effect."""
+    restart = {"at": "500ms", "restart": {"nodes": "consumer"}, "max_affected": "all"}
+    verdict, counted = summary_of(tmp_path, settle_s=settle_s, chaos=[restart], work="1ms", group={})
+    assert (verdict["valid"], counted) == (valid, lost)
+
+
+def test_what_waits_behind_copies_is_no_loss(tmp_path):
+    """The consumer begins again after its last commit, and the inbox ignores all that it gets until the end."""
+    restart = {"at": "9s", "restart": {"nodes": "consumer"}, "max_affected": "all"}
+    verdict, counted = summary_of(tmp_path, settle_s=10, chaos=[restart], work="100ms", commit_every="50s")
+    assert (verdict["valid"], counted) == ("unknown", None)
