@@ -15,10 +15,10 @@ MS = 1e6  # ns
 PAUSE_NS = 100_000_000  # after this long without a batch, no keys are moving
 
 
-def judged(history: Sequence[Operation]) -> Judged | None:
-    """Lost, stale and resurrected writes, if the history has gets and puts."""
+def judged(history: Sequence[Operation], events: Iterable[Observed] = ()) -> Judged | None:
+    """Lost, stale and resurrected writes, if the history has gets and puts. The events show what was sent twice."""
     asked = of_functions(history, *JUDGED)
-    found = judge_siblings(asked) if asked else None
+    found = judge_siblings(asked, events) if asked else None
     return found if found is not None and found.writes else None
 
 

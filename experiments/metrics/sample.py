@@ -121,7 +121,7 @@ class Sample:
     @cached_property
     def siblings(self) -> Judged | None:
         """Lost, stale and resurrected writes of a store with siblings, over the whole run, warm-up included."""
-        return replication.judged(self.recording.history)
+        return replication.judged(self.recording.history, self.recording.events)
 
     def measured_s(self) -> float:
         """How long operations were measured: from the warm-up until clients stopped asking."""

@@ -3,12 +3,12 @@
 import pytest
 from msgspec.structs import replace
 
-from splitbrain.actors.history import Operation
+from splitbrain.actors.history import Operation, Retried
 from splitbrain.actors.message import Value
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.metrics import METRICS, Sample
-from splitbrain.experiments.recording import record
+from splitbrain.experiments.recording import Observed, record
 
 MS = 1_000_000
 
@@ -59,3 +59,20 @@ def test_a_write_counts_as_lost_only_where_the_checker_is_sure_of_it(history, va
     run = replace(empty, history=sorted(history, key=lambda one: one.invoke_ns))
     assert CHECKERS["writes-kept"](run).valid == valid
     assert METRICS["writes_lost"].of(Sample(run, run.history)) == lost
+
+
+@pytest.mark.parametrize(("is_resent", "count"), [(False, 1), (True, 0)])
+@pytest.mark.parametrize(
+    ("function", "checker", "metric"),
+    [("put", "no-false-siblings", "siblings_false"), ("delete", "deletes-final", "resurrected")],
+)
+def test_a_put_that_was_sent_twice_may_show_again_as_for_the_checker(function, checker, metric, is_resent, count):
+    history = [
+        operation("put", "k1", 0, value=(1,)),
+        operation(function, "k1", 100, value=(2, 1)),
+        operation("get", "k1", 1_500, result=(1, 2) if function == "put" else (1,)),
+    ]
+    events = [Observed(5 * MS, 3, Retried(process=0, attempt=2))] if is_resent else []
+    run = replace(record(Topology(("lan",) * 4, 3), 2_000 * MS, 0, ()), history=history, events=events)
+    assert CHECKERS[checker](run).valid is is_resent
+    assert METRICS[metric].of(Sample(run, run.history)) == count
