@@ -100,7 +100,7 @@ variants:
   late: # the smallest cluster with a third party, and messages that arrive a term late
     check: [linearizable, invariants, {commands: {within: 2500ms}}]
     hunt:
-      themes: [overtake, overtake + rush, stall_commands, command_alone, unseat + part_clocks + rush]
+      themes: [overtake, overtake + rush, stall_commands, command_alone, command_anybody, repeat_command, unseat + part_clocks + rush]
       vary:
         cluster.nodes: [3]
         system.raft.reads: [lease]

@@ -30,9 +30,11 @@ from splitbrain.experiments.hunt.noise import ADD_UP
 from splitbrain.experiments.hunt.operators import (
     OUTAGES,
     command_alone,
+    command_anybody,
     entrust,
     recruit_dead,
     remove_dead,
+    repeat_command,
     replace_unseen,
     resettle,
     retire,
@@ -202,7 +204,8 @@ ADVERSARIES: dict[str, Adversary] = {
         (rush, keep_behind, hold_back, part_clocks),
         (outrun, restart_newcomer),
         (overtake, stall_commands),
-        (reorganise, entrust, resettle, retire, recruit_dead, remove_dead, command_alone, replace_unseen),
+        (reorganise, entrust, resettle, retire, recruit_dead, remove_dead, replace_unseen),
+        (command_alone, command_anybody, repeat_command),
         (force, force_twice),
         (repeat_fault, keep_away, overlap_outages),
     )

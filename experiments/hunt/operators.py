@@ -1,6 +1,7 @@
 """Adversaries that act as operators. Each command is legal, but they overlap with each other or with failures."""
 
 from collections.abc import Iterator
+from typing import Any
 
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.cluster_fault import ClusterFault
@@ -13,7 +14,8 @@ from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.restart import Restart
 from splitbrain.chaos.faults.transfer import Transfer
-from splitbrain.experiments.hunt.scene import SOON_NS, TERM_NS, Scene, Step, aimed, lasting
+from splitbrain.experiments.hunt.scene import AT_WORK_NS, SOON_NS, TERM_NS, Scene, Step, aimed, lasting
+from splitbrain.experiments.hunt.search_space import Kind
 from splitbrain.experiments.spec.written import duration_text
 
 STEPS_NS = (100 * MS, 1500 * MS)  # between two steps
@@ -136,6 +138,40 @@ def command_alone(scene: Scene) -> Iterator[Step]:
         yield {"at": duration_text(at_ns), **lasting({"crash": {"nodes": "not leader"}}, down_ns)}
         for _ in range(2):
             yield {"at": duration_text(at_ns + MS), **scene.choice(kinds).step, "allow_empty": True}
+
+
+def command_anybody(scene: Scene) -> Iterator[Step]:
+    """An operator asks for other members, and soon again while all but one server restart: it may have been removed."""
+    kinds = scene.kinds(Members)
+    if not kinds or not scene.kinds(Crash) or len(scene.servers) < 2:
+        return
+    every_ns, wait_ns, down_ns = scene.time_ns(*STEPS_NS), scene.time_ns(*AT_WORK_NS), scene.time_ns(*FAILS_NS) + MS
+    for at_ns in range(every_ns, scene.safety_ns - wait_ns - down_ns, every_ns):
+        others = {"crash": {"nodes": f"not {scene.rng.choice(scene.servers)}"}}
+        yield {"at": duration_text(at_ns), **scene.choice(kinds).step, "allow_empty": True}
+        yield {"at": duration_text(at_ns + wait_ns), **lasting(others, down_ns)}
+        yield {"at": duration_text(at_ns + wait_ns + MS), **scene.choice(kinds).step, "allow_empty": True}
+
+
+def repeat_command(scene: Scene) -> Iterator[Step]:
+    """An operator asks for other members, changes their mind at once, and gives each of the commands twice."""
+    kinds = scene.kinds(Members)
+    if not kinds:
+        return
+    every_ns = scene.time_ns(*STEPS_NS)
+    for at_ns in range(every_ns, scene.safety_ns, every_ns):
+        for _ in range(2):
+            members = named_members(scene, scene.rng.choice(kinds))
+            yield from ({"at": duration_text(at_ns), "members": {**members}, "allow_empty": True} for _ in range(2))
+
+
+def named_members(scene: Scene, kind: Kind) -> dict[str, Any]:
+    """The settings of a `members` step with drawn names for its targets, so that a repetition means the same."""
+    settings, names = kind.step[kind.fault], scene.rng.sample(scene.servers, len(scene.servers))
+    count = scene.rng.randint(1, len(names))
+    parts = {"voters": names[:count], "learners": names[count:], "witnesses": names[:1]}
+    named = {key: sorted(part) for key, part in parts.items() if part and key in settings}
+    return {**{key: value for key, value in settings.items() if key not in parts}, **named}
 
 
 def replace_unseen(scene: Scene) -> Iterator[Step]:
