@@ -3,11 +3,17 @@
 import msgspec
 
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.protocols.raft.base import without_payload
+from splitbrain.actors.protocols.raft.commands import REMOVED
 from splitbrain.actors.protocols.raft.messages import (
     Appended,
+    ChangeRefused,
+    CommandOpen,
+    ForceQuorum,
     InstallSnapshot,
     OperatorsCommand,
+    Reconfigure,
     RequestVote,
     Vote,
 )
@@ -183,3 +189,57 @@ class LeavesWithCommands(Raft):
 
     def ask_about_commands(self) -> None:
         """See `Commands.ask_about_commands`; this one waits for a leader that never contacts it."""
+
+
+class JudgesRemovalAlone(Raft):
+    """Ends its commands only if its own log says that it was removed: some never end (operators are obeyed)."""
+
+    def ask_about_commands(self) -> None:
+        """See `Commands.ask_about_commands`; this one asks nobody, though a removed follower never gets that entry."""
+        if self.node.id in self.configuration.members:
+            return
+        for number, order in tuple(self.orders.items()):
+            if order.request is not None and not self.is_under_way(order.request):
+                self.end(number, "" if self.holds(order.request) else REMOVED)
+
+
+class RefusesOnlyTheLast(Raft):
+    """Refuses only the last of several commands for the same impossible members (operators are obeyed)."""
+
+    def give_up_goal(self, goal: Reconfigure, reason: str) -> None:
+        """See `Membership.give_up_goal`; this one leaves the earlier commands open."""
+        self.node.emit(ChangeRefused(reason))
+        self.goal = None
+        self.end(goal.command, reason)
+
+
+class IgnoresSecondForce(Raft):
+    """Takes a new command to force the same quorum for a copy: it never ends (operators are obeyed)."""
+
+    def is_copy(self, request: ForceQuorum) -> bool:
+        """See `Membership.is_copy`; this one goes by the named servers even if the command has a new number."""
+        return request.command in self.orders or (self.is_forced() and self.holds(request))
+
+
+class RefusesForGood(Raft):
+    """Ignores later copies of a command that it has refused for a removed server (operators are obeyed)."""
+
+    def refuse_for_removed(self, sender: NodeId, asked: CommandOpen) -> None:
+        """See `Commands.refuse_for_removed`; this one says "ask again", and then does not listen."""
+        self.end(asked.request.command, REMOVED)
+
+
+class WaitsInJoint(Raft):
+    """Counts a change as under way in a joint configuration that stays: it never ends (operators are obeyed)."""
+
+    def stays_joint_against(self, request: Reconfigure | ChangeMembers) -> bool:
+        """See `Commands.stays_joint_against`; this one does not look."""
+        return False
+
+
+class ChangesBelowForced(Raft):
+    """Ranks its changes below a forced quorum that it missed: two leaders commit (state machine safety)."""
+
+    def append_configuration(self, configuration: Configuration) -> None:
+        """See `Membership.append_configuration`; this one knows only the forced quorums of its own log."""
+        self.add(Entry(self.term, configuration))

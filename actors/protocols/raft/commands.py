@@ -130,7 +130,16 @@ class Commands(RaftBase):
         elif self.holds(request):
             self.end(request.command)
         elif not self.is_under_way(request):
-            self.end(request.command, REMOVED)
+            self.refuse_for_removed(sender, asked)
+
+    def refuse_for_removed(self, sender: NodeId, asked: CommandOpen) -> None:
+        """Refuse a removed server's command. One of an earlier term may be carried out if it is sent again."""
+        number = asked.request.command
+        if asked.term == self.term:
+            self.end(number, REMOVED)  # the copy that it has passed on may still arrive
+        else:
+            self.refuse(number, LEADER_GONE)
+            self.node.send(sender, CommandEnded(number))
 
     def holds(self, request: OperatorsCommand) -> bool:
         """Whether a command is done, by the entries that this server knows to be committed."""
@@ -157,8 +166,13 @@ class Commands(RaftBase):
             case LeaveJoint():
                 return self.leaving or not self.configuration.is_joint
             case _:
-                aims = (self.configuration, self.goal)
+                aims = (None if self.stays_joint_against(request) else self.configuration, self.goal)
                 return any(aim is not None and are_as_asked(aim, request) for aim in aims)
+
+    def stays_joint_against(self, request: Reconfigure | ChangeMembers) -> bool:
+        """Whether a change needs the joint configuration to be left, and no leader will do that by itself."""
+        stays = self.configuration.is_joint and not (self.configuration.leave or self.leaving)
+        return stays and (isinstance(request, ChangeMembers) or request.leave)
 
 
 def are_as_asked(members: Configuration | Reconfigure, request: Reconfigure | ChangeMembers) -> bool:

@@ -85,7 +85,12 @@ class Membership(Commands):
         self.append_configuration(leave_joint(self.configuration))
 
     def append_configuration(self, configuration: Configuration) -> None:
-        self.add(Entry(self.term, configuration))
+        """Append a configuration that outranks every quorum that was forced before this term.
+
+        This leader may have missed such a command. Its followers that obeyed would else ignore all its changes.
+        """
+        forced = max(configuration.forced, self.term - self.term % FORCED_TERMS)
+        self.add(Entry(self.term, msgspec.structs.replace(configuration, forced=forced)))
 
     # changing it
 
@@ -140,13 +145,17 @@ class Membership(Commands):
         try:
             step = self.next_step(normal(Target(goal.voters, goal.learners, goal.witnesses)), goal)
         except InvalidChange as reason:
-            self.node.emit(ChangeRefused(str(reason)))
-            self.goal = None
-            self.end(goal.command, str(reason))
-            self.judge_commands(str(reason))  # an earlier command may have asked for the same
+            self.give_up_goal(goal, str(reason))
             return
         if step is not None:
             self.append_configuration(step)
+
+    def give_up_goal(self, goal: Reconfigure, reason: str) -> None:
+        """Refuse all commands for members that can't be reached."""
+        self.node.emit(ChangeRefused(reason))
+        self.goal = None
+        self.end(goal.command, reason)
+        self.judge_commands(reason)  # an earlier command may have asked for the same
 
     def next_step(self, target: Target, goal: Reconfigure) -> Configuration | None:
         """The configuration to append now; None while new voters catch up. Raises InvalidChange."""
@@ -183,8 +192,8 @@ class Membership(Commands):
         The configuration overrides the log of this server, and is kept on disk, until a leader of a later term has
         appended it to the log and it is committed.
         """
-        if request.command in self.orders or (self.is_forced() and self.holds(request)):
-            return  # a copy
+        if self.is_copy(request):
+            return
         if self.node.id not in request.nodes:
             self.refuse(request.command, "it is none of them")
             return
@@ -193,11 +202,17 @@ class Membership(Commands):
             self.node.emit(ChangeRefused("witnesses alone store nothing"))
             self.refuse(request.command, "witnesses alone store nothing")
             return
-        self.watch(request)
         self.become_follower(self.next_era(request.command))
+        self.watch(request)  # in the new term, so that no leader of the old members judges it
         self.node.save(forced=(forced.voters, forced.serial, self.term))
         self.resume_forced(forced.voters, forced.serial, self.term)
         self.reset_election_timer()
+
+    def is_copy(self, request: ForceQuorum) -> bool:
+        """Whether this server has had the command. Only one without a number is known by the servers that it names."""
+        if request.command >= 0:
+            return request.command in self.orders
+        return self.is_forced() and self.holds(request)
 
     def next_era(self, command: int = -1) -> int:
         """A term in which no lost server can have led, so that no two leaders share a term.

@@ -5,7 +5,7 @@ import pytest
 from support.raft.cluster import PLAIN, RaftCluster
 
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
-from splitbrain.actors.protocols.raft.commands import REMOVED
+from splitbrain.actors.protocols.raft.commands import LEADER_GONE, REMOVED
 from splitbrain.actors.protocols.raft.messages import ForceQuorum, LeaveJoint, Reconfigure, TransferLeadership
 
 
@@ -228,7 +228,22 @@ def test_a_command_that_only_a_removed_follower_got_is_refused():
     cluster.clock_ns += 10**9
     cluster.elect(0)
     cluster.elect(2)
-    assert ends(cluster) == [REMOVED]
+    assert ends(cluster) == [LEADER_GONE]
+    cluster.elect(2)
+    assert sum(isinstance(event, CommandRefused) for _, event in cluster.events) == 1, "it asks no more"
+
+
+def test_a_removed_followers_late_copy_of_a_refused_command_is_not_carried_out():
+    cluster = led(3, pre_vote=True)
+    cluster.ask(0, Reconfigure((0, 1)))
+    cluster.settle()
+    cluster.ask(2, Reconfigure((0,), command=7))
+    (late,) = cluster.mail
+    cluster.mail.clear()
+    cluster.elect(2)
+    cluster.hand(late)
+    cluster.settle()
+    assert (ends(cluster), cluster.actors[0].configuration.voters) == ([REMOVED], (0, 1))
 
 
 def test_a_removal_that_only_the_removed_leader_knew_of_is_done():
@@ -271,3 +286,24 @@ def test_two_commands_for_the_same_impossible_members_are_both_refused():
     cluster.heartbeat(0)
     assert "witness" in ends(cluster, 7)[0]
     assert ends(cluster, 7) == ends(cluster, 8)
+
+
+def test_the_next_leader_refuses_a_change_that_a_joint_configuration_holds_up():
+    cluster = led(4, learners=1)
+    cluster.ask(0, Reconfigure((0, 1, 3), joint=True, leave=False))
+    tell_all(cluster, Reconfigure((0, 1, 3), command=7))
+    for letter in cluster.letters(0):
+        cluster.deliver(letter)
+    cluster.crash(0)
+    cluster.mail.clear()
+    cluster.elect(1)
+    assert ends(cluster) == [LEADER_GONE]
+
+
+def test_a_leader_of_the_old_members_does_not_refuse_a_forced_quorum():
+    cluster = led(5)
+    cluster.invariants.forced = True
+    for node in (3, 4):
+        cluster.ask(node, ForceQuorum((3, 4), command=7))
+    cluster.elect(3)
+    assert ends(cluster) == ["done"]

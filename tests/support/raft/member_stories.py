@@ -3,7 +3,7 @@
 from support.raft.cluster import RaftCluster
 from support.raft.story import Kind, elect_silently, led
 
-from splitbrain.actors.operator import CommandRefused
+from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
 from splitbrain.actors.protocols.raft.messages import AppendEntries, ForceQuorum, Reconfigure
 
 
@@ -295,3 +295,87 @@ def a_leader_removes_itself_and_alone_has_the_next_command(kind: Kind) -> None:
     cluster.settle()
     refused = [event.command for _, event in cluster.events if isinstance(event, CommandRefused)]
     assert refused == [8], "a command never ends"
+
+
+def ended(cluster: RaftCluster, how: type[CommandDone | CommandRefused]) -> set[int]:
+    """The numbers of the commands that some server has ended in this way."""
+    return {event.command for _, event in cluster.events if isinstance(event, how)}
+
+
+def a_follower_that_was_removed_alone_has_a_command(kind: Kind) -> None:
+    """It never gets the entry that removes it, and its copy for the leader is lost."""
+    cluster = led(kind, 3, pre_vote=True)
+    cluster.ask(0, Reconfigure((0, 1)))
+    cluster.settle()
+    cluster.ask(2, Reconfigure((0,), command=7))
+    cluster.mail.clear()
+    cluster.elect(2)
+    assert ended(cluster, CommandRefused) == {7}, "a command never ends"
+
+
+def impossible_members_are_asked_for_twice(kind: Kind) -> None:
+    """Both commands wait for another change, and are looked at together."""
+    cluster = led(kind, 3)
+    cluster.ask(0, Reconfigure((0, 1)))
+    for number in (7, 8):
+        cluster.ask(0, Reconfigure((0, 1), witnesses=(1,), command=number))
+    cluster.settle()
+    cluster.heartbeat(0)
+    assert ended(cluster, CommandRefused) == {7, 8}, "a command never ends"
+
+
+def a_quorum_is_forced_twice_in_a_row(kind: Kind) -> None:
+    """The operator gives the second command before the survivor is elected."""
+    cluster = led(kind, 3)
+    for node in (0, 2):
+        cluster.crash(node)
+    for number in (7, 8):
+        cluster.ask(1, ForceQuorum((1,), command=number))
+    cluster.elect(1)
+    assert ended(cluster, CommandDone) == {7, 8}, "a command never ends"
+
+
+def a_command_of_a_removed_leader_is_sent_again(kind: Kind) -> None:
+    """As by `remove_node` and then `add_node`, which repeats its command."""
+    cluster = led(kind, 4, voters=3)
+    joining = ChangeMembers((3,), (), command=8)
+    cluster.ask(0, ChangeMembers((), (0,), command=7))
+    cluster.ask(0, joining)
+    cluster.settle()
+    cluster.elect(1)
+    cluster.elect(0)
+    assert ended(cluster, CommandRefused) == {8}
+    cluster.ask(1, joining)
+    cluster.settle()
+    cluster.heartbeat(1)
+    assert ended(cluster, CommandDone) == {7, 8}, "asked again, and not carried out"
+
+
+def the_new_members_of_a_joint_configuration_are_asked_for(kind: Kind) -> None:
+    """It stays joint until the operator says otherwise, so neither command can be carried out."""
+    cluster = led(kind, 4, voters=3, learners=1)
+    cluster.ask(0, Reconfigure((0, 1, 3), joint=True, leave=False))
+    cluster.ask(0, Reconfigure((0, 1, 3), command=7))
+    cluster.ask(0, ChangeMembers((3,), (2,), command=8))
+    cluster.settle()
+    cluster.heartbeat(0)
+    assert ended(cluster, CommandRefused) == {7, 8}, "a command never ends"
+
+
+def a_survivor_that_missed_the_forced_quorum_changes_the_members(kind: Kind) -> None:
+    """It was down for the command, and is elected by a majority of the old members. No lost server comes back."""
+    cluster = led(kind, 7, voters=5)
+    cluster.invariants = None  # they know nothing of forced quorums
+    for node in (2, 3, 4):
+        cluster.crash(node)
+    for node in (0, 1):
+        cluster.ask(node, ForceQuorum((0, 1, 2), command=7))
+    cluster.start(2)
+    for _ in range(2):  # the first election tells it the term
+        cluster.elect(2)
+    cluster.ask(2, Reconfigure((0, 1, 2, 5, 6), command=8))
+    cluster.settle()
+    cluster.heartbeat(2)
+    assert 8 in ended(cluster, CommandDone)
+    cluster.elect(0, {0, 1})
+    assert cluster.leaders == [2], "two leaders have a quorum"
