@@ -50,10 +50,11 @@ def _printed(command: str, folder: Path) -> str:
     name, *words = shlex.split(command)
     if name != "splitbrain":
         raise ValueError(f"a sample runs splitbrain, not {name}")
+    inherited = {key: value for key, value in os.environ.items() if key != "SPLITBRAIN_STORE"}  # its path is printed
     done = subprocess.run(
         [sys.executable, "-m", "splitbrain", *words],
         cwd=folder,
-        env={**os.environ, "COLUMNS": str(COLUMNS), "PYTHONPATH": str(Path(__file__).resolve().parents[2])},
+        env={**inherited, "COLUMNS": str(COLUMNS), "PYTHONPATH": str(Path(__file__).resolve().parents[2])},
         capture_output=True,
         text=True,
         check=False,
