@@ -10,7 +10,7 @@ given up, and only those count as committed that the survivors have committed si
 from abc import ABC, abstractmethod
 
 from splitbrain.actors.election import RoleChanged
-from splitbrain.actors.events.logs import Committed, Compacted, QuorumForced
+from splitbrain.actors.events.logs import Committed, Compacted, MembersChanged, QuorumForced
 from splitbrain.actors.message import Event
 from splitbrain.experiments.recording import Observed
 
@@ -21,7 +21,7 @@ class InTurn(ABC):
     def __init__(self) -> None:
         self.survivors: set[int] | None = None  # a forced quorum and its followers so far; None: none was forced
         self.forced_term = 0  # the latest term in which a server accepted a forced quorum
-        self.forced_nodes: tuple[int, ...] = ()  # those that the latest command named
+        self.forced_nodes: tuple[int, ...] = ()  # those that the latest command named, while they are the voters
         self.forced_terms: dict[int, int] = {}  # by node: the term in which it accepted that command
         self.terms: dict[int, int] = {}
         self.obeyed: set[tuple[int, int]] = set()  # which node has begun which term by a forced quorum
@@ -59,7 +59,13 @@ class InTurn(ABC):
                 self.survivors.clear()  # a lost server is back and leads by its old configuration: no rule holds now
         elif isinstance(event, QuorumForced) and (event.began < 0 or (node, event.began) not in self.obeyed):
             self.obey(node, event)
+        elif isinstance(event, MembersChanged) and self.ends_forced_members(event):
+            self.forced_nodes = ()  # so a command for the same servers is another one
         self.go_on(node, event)
+
+    def ends_forced_members(self, change: MembersChanged) -> bool:
+        """Whether a change after the latest forced quorum has other voters than that."""
+        return change.term > self.forced_term and set(change.configuration.voters) != set(self.forced_nodes)
 
     def obey(self, node: int, forced: QuorumForced) -> None:
         """A server accepts a forced quorum. One that is named, but missed the command, goes on by its old members."""

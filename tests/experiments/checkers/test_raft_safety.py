@@ -5,7 +5,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.actors.election import RoleChanged
-from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, QuorumForced, StateSummed
+from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, MembersChanged, QuorumForced, StateSummed
+from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.election_safety import election_safety
 from splitbrain.experiments.checkers.raft_safety import raft_safety
@@ -307,3 +308,11 @@ def test_a_snapshot_that_waited_may_let_another_one_go_on() -> None:
     early = [Observed(0, 0, Compacted(1, 2, installed=True)), log(0, *entries[2:], after=2), commits(0, 4, 1)]
     later = [Observed(0, 1, Compacted(1, 4, installed=True)), commits(1, 4, 1)]
     assert judged(leads(2, 1), log(2, *entries), *early, *later, commits(2, 2, 1)).valid is True
+
+
+def test_survivors_that_obeyed_different_commands_for_the_same_servers_are_not_compared():
+    """Each missed one command. The first has changed its members since, and decides alone."""
+    first = (*forces((0, 1, 2), 10, 0, 1), leads(0, 11), log(0, (11, 1)), commits(0, 1, 11))
+    alone = Observed(0, 0, MembersChanged(11, 1, Configuration((0, 1)), Configuration((0,))))
+    second = (alone, *forces((0, 1, 2), 20, 2), leads(2, 21), log(2, (21, 1)), commits(2, 1, 21))
+    assert judged(*first, *second, log(0, (11, 2), after=1), commits(0, 2, 11)).valid is True
