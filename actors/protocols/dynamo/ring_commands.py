@@ -21,7 +21,7 @@ from splitbrain.actors.settings import MS
 
 GO_ON_EVERY_NS = 500 * MS
 COMMANDS = "commands"
-"""The fact on disk: all commands received, and the numbers of those that have ended."""
+"""The fact on disk: all commands received, and how those have ended that are over."""
 
 
 class Heard(msgspec.Struct, frozen=True):
@@ -29,17 +29,24 @@ class Heard(msgspec.Struct, frozen=True):
 
     commands: tuple[ChangeMembers, ...]
     ended: tuple[int, ...]
+    refusals: tuple[CommandRefused, ...] = ()
 
 
 class RingCommands(RingChanges):
     """Carries out operators' commands on the ring."""
 
-    volatile: ClassVar = {**RingChanges.volatile, "commands": dict[int, ChangeMembers], "ended": list[int]}
+    volatile: ClassVar = {
+        **RingChanges.volatile,
+        "commands": dict[int, ChangeMembers],
+        "ended": list[int],
+        "refusals": list[CommandRefused],
+    }
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.commands: dict[int, ChangeMembers] = {}  # all commands received, by their numbers in the run
         self.ended: list[int] = []  # commands that are done or refused, as far as this node knows
+        self.refusals: list[CommandRefused] = []
 
     def start(self) -> None:
         """Go on with the commands from disk."""
@@ -48,7 +55,15 @@ class RingCommands(RingChanges):
         if known is not None:
             heard = msgspec.convert(known, Heard)
             self.commands, self.ended = {change.command: change for change in heard.commands}, list(heard.ended)
+            self.refusals = list(heard.refusals)
+            self.report_ends()
             self.go_on()
+
+    def report_ends(self) -> None:
+        """Emit the ends again at a start: the node may have crashed after a save, before the event left."""
+        refusals = {refusal.command: refusal for refusal in self.refusals}
+        for number in self.ended:
+            self.node.emit(refusals.get(number) or CommandDone(number))
 
     def on_change_members(self, _: NodeId, change: ChangeMembers) -> None:
         """Take an operator's command to add and remove nodes. Without a number it is carried out now or never."""
@@ -61,7 +76,7 @@ class RingCommands(RingChanges):
         self.go_on()
 
     def remember_commands(self) -> None:
-        self.node.save(**{COMMANDS: Heard(tuple(self.commands.values()), tuple(self.ended))})
+        self.node.save(**{COMMANDS: Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals))})
 
     def go_on(self) -> None:
         """Take the next possible step of each open command."""
@@ -69,6 +84,8 @@ class RingCommands(RingChanges):
         for number, change in sorted(self.commands.items()):
             if number not in self.ended and (end := self.end_of(number, change)) is not None:
                 self.ended.append(number)
+                if isinstance(end, CommandRefused):
+                    self.refusals.append(end)
                 self.remember_commands()
                 self.node.emit(end)
         if len(self.ended) < len(self.commands):

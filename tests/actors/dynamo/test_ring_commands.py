@@ -2,9 +2,12 @@
 
 import pytest
 from support.dynamo.ring_stories import ENDS, STORIES, Line, crash, members, remove, replace, tell, undone
-from support.dynamo.storms import complaints
+from support.dynamo.storms import complaints, fast
+from support.fabrics.scenario import FakeNode
 
-from splitbrain.actors.operator import CommandDone
+from splitbrain.actors.node import Stored
+from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
+from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.recording import of_kinds
 
@@ -44,3 +47,17 @@ def test_a_command_is_done_only_when_it_holds() -> None:
     run = tell(*STORIES["a node is asked to join while it is down"].steps)
     done = [seen.time_ns / 1e9 for seen in of_kinds(run.recording.events, CommandDone)]
     assert min(done) > 16 + 0.5
+
+
+def test_the_ends_that_a_crash_held_back_are_reported_after_the_restart() -> None:
+    """The only server has saved them, and its events have not left."""
+    settings = fast(n=1, r=1, w=1)
+    before = FakeNode(servers=1)
+    server = Dynamo(before, settings)
+    server.start()
+    server.on_change_members(-1, ChangeMembers((0,), (), command=0))
+    server.on_change_members(-1, ChangeMembers((), (0,), command=1))
+    after = FakeNode(servers=1, disk=Stored(before.saved()))
+    Dynamo(after, settings).start()
+    ends = [event for event in after.emitted() if isinstance(event, CommandDone | CommandRefused)]
+    assert ends == [CommandDone(0), CommandRefused(1, "n1 is the only member")]
