@@ -5,6 +5,9 @@ A command is sent to several servers, perhaps more than once. All its copies car
 
 from splitbrain.actors.message import Event, Message, NodeId
 
+ASK_AGAIN = "; ask again"
+"""The end of a reason for which only the copies so far are refused."""
+
 
 class ChangeMembers(Message, frozen=True):
     """Let `coming` join and `leaving` leave. Sent to all servers, perhaps more than once; carried out once.
@@ -28,3 +31,8 @@ class CommandRefused(Event, frozen=True):
 
     command: int
     reason: str
+
+    @property
+    def is_final(self) -> bool:
+        """Whether later copies of the command are refused too."""
+        return not self.reason.endswith(ASK_AGAIN)

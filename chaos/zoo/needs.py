@@ -140,6 +140,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "ignores-second-force": FORCED,
         "waits-in-joint": MEMBERS,
         "changes-below-forced": FORCED,
+        "done-if-forced-here": FORCED,
         "refuses-unasked": Need("forward: true", lambda settings, _: settings.forward),
         "same-term-unseats-leader": Need("reads: lease", lambda settings, _: settings.reads == "lease"),
         "reads-numbered-anew": Need("reads: follower", lambda settings, _: settings.asks_leaders),

@@ -5,10 +5,11 @@ import msgspec
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.protocols.raft.base import without_payload
-from splitbrain.actors.protocols.raft.commands import REMOVED
+from splitbrain.actors.protocols.raft.commands import LEADER_GONE, REMOVED
 from splitbrain.actors.protocols.raft.messages import (
     Appended,
     ChangeRefused,
+    CommandEnded,
     CommandOpen,
     ForceQuorum,
     InstallSnapshot,
@@ -17,6 +18,7 @@ from splitbrain.actors.protocols.raft.messages import (
     RequestVote,
     Vote,
 )
+from splitbrain.actors.protocols.raft.pending import Order
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.state.configuration import Configuration, Target, leave_joint
 from splitbrain.actors.state.log import Entry, LogId
@@ -218,7 +220,7 @@ class IgnoresSecondForce(Raft):
 
     def is_copy(self, request: ForceQuorum) -> bool:
         """See `Membership.is_copy`; this one goes by the named servers even if the command has a new number."""
-        return request.command in self.orders or (self.is_forced() and self.holds(request))
+        return request.command in self.orders or self.is_forced_to(request.nodes)
 
 
 class RefusesForGood(Raft):
@@ -226,7 +228,8 @@ class RefusesForGood(Raft):
 
     def refuse_for_removed(self, sender: NodeId, asked: CommandOpen) -> None:
         """See `Commands.refuse_for_removed`; this one says "ask again", and then does not listen."""
-        self.end(asked.request.command, REMOVED)
+        self.end(asked.request.command, LEADER_GONE)
+        self.note(asked.request.command, Order(None, self.term))
 
 
 class WaitsInJoint(Raft):
@@ -243,3 +246,27 @@ class ChangesBelowForced(Raft):
     def append_configuration(self, configuration: Configuration) -> None:
         """See `Membership.append_configuration`; this one knows only the forced quorums of its own log."""
         self.add(Entry(self.term, configuration))
+
+
+class RemembersRefusal(Raft):
+    """Ignores a command for good that was refused while it was removed, even as a leader (operators are obeyed)."""
+
+    def refuse_for_removed(self, sender: NodeId, asked: CommandOpen) -> None:
+        """See `Commands.refuse_for_removed`; this one tells the removed server that the command has ended."""
+        super().refuse_for_removed(sender, asked)
+        self.node.send(sender, CommandEnded(asked.request.command))
+
+
+class ReportsOnce(Raft):
+    """Never reports the end of a command if it crashes just after saving it (operators are obeyed)."""
+
+    def report_ends(self) -> None:
+        """See `Commands.report_ends`; this one takes a saved end for a reported one."""
+
+
+class DoneIfForcedHere(Raft):
+    """Reports a forced quorum as done although its leader keeps the old members (operators are obeyed)."""
+
+    def holds(self, request: OperatorsCommand) -> bool:
+        """See `Commands.holds`; this one goes by its own members, not by the committed ones."""
+        return (isinstance(request, ForceQuorum) and self.is_forced_to(request.nodes)) or super().holds(request)

@@ -196,6 +196,7 @@ class RaftBase(Actor):
             self.resume_forced(*disk.facts["forced"])
         if disk.facts.get("orders"):
             self.orders = msgspec.json.decode(disk.facts["orders"], type=dict[int, Order])
+            self.report_ends()
         self.heard_ns = self.node.monotonic_ns()  # it may have promised a leader to give no vote before it crashed
         self.reset_election_timer()
 
@@ -357,6 +358,9 @@ class RaftBase(Actor):
         raise NotImplementedError
 
     def ask_again(self) -> None:
+        raise NotImplementedError
+
+    def report_ends(self) -> None:
         raise NotImplementedError
 
     def ask_about_commands(self) -> None:

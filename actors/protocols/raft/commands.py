@@ -8,7 +8,7 @@ that earlier leaders had committed.
 import msgspec
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
+from splitbrain.actors.operator import ASK_AGAIN, ChangeMembers, CommandDone, CommandRefused
 from splitbrain.actors.protocols.raft.base import RaftBase
 from splitbrain.actors.protocols.raft.messages import (
     CommandEnded,
@@ -24,8 +24,9 @@ from splitbrain.actors.protocols.raft.pending import Order
 from splitbrain.actors.state.configuration import Configuration
 
 REPLACED = "a later command took its place"
-LEADER_GONE = "its leader was replaced before it was done; ask again"
-REMOVED = "only a server that was removed had got it; ask again"
+LEADER_GONE = f"its leader was replaced before it was done{ASK_AGAIN}"
+REMOVED = "only a server that was removed had got it; give a new command"
+NOT_FORCED = "the committed members are others: the leader missed this command, or had a later one"
 
 
 class Commands(RaftBase):
@@ -33,17 +34,23 @@ class Commands(RaftBase):
 
     def takes(self, request: OperatorsCommand) -> bool:
         """Whether this server must carry out a command: it leads, and the command is new. Others pass it on."""
-        number, order = request.command, self.orders.get(request.command)
+        number, order = request.command, self.order_of(request.command)
         if order is not None and (order.request is None or (self.role == "leader" and order.term == self.term)):
             return False  # a copy
         if self.role != "leader" and self.leader is None:
             if order is None:
-                self.refuse(number, "it knows of no leader; ask again")
+                self.refuse(number, f"it knows of no leader{ASK_AGAIN}")
             return False
         self.watch(request)
         if self.role != "leader":
             self.pass_on(request)
         return self.role == "leader"
+
+    def order_of(self, number: int) -> Order | None:
+        """The state of a command; None if this server never got it, or would take it again."""
+        order = self.orders.get(number)
+        is_void = order is not None and isinstance(order.end, CommandRefused) and not order.end.is_final
+        return None if is_void else order
 
     def pass_on(self, request: OperatorsCommand) -> None:
         if self.leader is not None and self.leader != self.node.id:
@@ -70,15 +77,22 @@ class Commands(RaftBase):
         """Mark a command as done or refused: later copies change nothing."""
         if number < 0:
             return
-        if refused:
-            self.refuse(number, refused)
-        else:
-            self.node.emit(CommandDone(number))
-        self.note(number, Order(None, self.term))
+        self.report(CommandRefused(number, refused) if refused else CommandDone(number))
         if self.role == "leader":
             for peer in self.node.peers:
                 if peer != self.node.id:
                     self.node.send(peer, CommandEnded(number))
+
+    def report(self, end: CommandDone | CommandRefused) -> None:
+        """Emit and save the end of a command."""
+        self.node.emit(end)
+        self.note(end.command, Order(None, self.term, end))
+
+    def report_ends(self) -> None:
+        """Emit the ends again at a start: the server may have crashed after a save, before the event left."""
+        for order in self.orders.values():
+            if order.end is not None:
+                self.node.emit(order.end)
 
     def refuse(self, number: int, reason: str) -> None:
         if number >= 0:
@@ -86,7 +100,11 @@ class Commands(RaftBase):
 
     def on_command_ended(self, _: NodeId, ended: CommandEnded) -> None:
         """Take the outcome of a command from the leader."""
-        self.note(ended.command, Order(None, self.term))
+        order = self.order_of(ended.command)
+        if ended.term < 0:
+            self.note(ended.command, Order(None, self.term))
+        elif order is not None and order.request is not None and order.term == ended.term:
+            self.note(ended.command, None)
 
     def judge_commands(self, reason: str = REPLACED) -> None:
         """End the commands that are done, and refuse those that no leader carries out any more.
@@ -102,13 +120,24 @@ class Commands(RaftBase):
                 continue
             if self.holds(order.request):
                 self.end(number)
+            elif isinstance(order.request, ForceQuorum):
+                self.judge_forced(order.request)
             elif self.is_under_way(order.request):
                 continue
             elif is_lost:
-                self.note(number, None)  # if it is sent again, it may be carried out
-                self.refuse(number, LEADER_GONE)
+                self.report(CommandRefused(number, LEADER_GONE))  # if it is sent again, it may be carried out
             else:
                 self.end(number, reason)
+
+    def judge_forced(self, request: ForceQuorum) -> None:
+        """Refuse a forced quorum that is not committed in this term, unless the leader has appended it.
+
+        It stays open while this server goes by it: a leader may append it yet, and then it is done.
+        """
+        if not self.is_under_way(request):
+            self.end(request.command, NOT_FORCED)
+        elif self.configuration != self.configurations[-1][1]:
+            self.refuse(request.command, NOT_FORCED)
 
     def ask_about_commands(self) -> None:
         """Ask all servers about open commands: this one may have been removed, and then no leader contacts it again."""
@@ -124,7 +153,7 @@ class Commands(RaftBase):
         if not knows_commits or sender in self.configuration.members:
             return
         request = asked.request
-        if (order := self.orders.get(request.command)) is not None:
+        if (order := self.order_of(request.command)) is not None:
             if order.request is None:
                 self.node.send(sender, CommandEnded(request.command))
         elif self.holds(request):
@@ -139,7 +168,7 @@ class Commands(RaftBase):
             self.end(number, REMOVED)  # the copy that it has passed on may still arrive
         else:
             self.refuse(number, LEADER_GONE)
-            self.node.send(sender, CommandEnded(number))
+            self.node.send(sender, CommandEnded(number, asked.term))
 
     def holds(self, request: OperatorsCommand) -> bool:
         """Whether a command is done, by the entries that this server knows to be committed."""
@@ -148,7 +177,7 @@ class Commands(RaftBase):
             case TransferLeadership():
                 return self.leader == request.to
             case ForceQuorum():
-                return set(self.configuration.voters) == set(request.nodes)
+                return not now.is_joint and set(now.voters) == set(request.nodes)
             case LeaveJoint():
                 return not (now.is_joint or self.configuration.is_joint)
             case Reconfigure(leave=False):
@@ -162,7 +191,7 @@ class Commands(RaftBase):
             case TransferLeadership():
                 return self.transferee == request.to
             case ForceQuorum():
-                return False
+                return not self.configuration.is_joint and set(self.configuration.voters) == set(request.nodes)
             case LeaveJoint():
                 return self.leaving or not self.configuration.is_joint
             case _:

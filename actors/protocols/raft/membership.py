@@ -212,7 +212,11 @@ class Membership(Commands):
         """Whether this server has had the command. Only one without a number is known by the servers that it names."""
         if request.command >= 0:
             return request.command in self.orders
-        return self.is_forced() and self.holds(request)
+        return self.is_forced_to(request.nodes)
+
+    def is_forced_to(self, nodes: tuple[NodeId, ...]) -> bool:
+        """Whether a forced configuration of these servers overrides the log."""
+        return self.is_forced() and set(self.configuration.voters) == set(nodes)
 
     def next_era(self, command: int = -1) -> int:
         """A term in which no lost server can have led, so that no two leaders share a term.

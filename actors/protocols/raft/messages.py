@@ -199,6 +199,7 @@ class CommandEnded(Message, frozen=True):
     """The leader reports to the others that an operator's command is done or refused."""
 
     command: int
+    term: int = -1  # if given, only the copy that the receiver got in this term is refused
 
 
 class ChangeRefused(Event, frozen=True):

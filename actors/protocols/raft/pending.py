@@ -4,6 +4,7 @@ import msgspec
 
 from splitbrain.actors.client import Command
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.actors.protocols.raft.messages import OperatorsCommand
 
 
@@ -32,3 +33,4 @@ class Order(msgspec.Struct, frozen=True):
 
     request: OperatorsCommand | None  # None: it has ended
     term: int  # in which this server got it
+    end: CommandDone | CommandRefused | None = None  # if this server has reported it

@@ -5,7 +5,7 @@ import pytest
 from support.raft.cluster import PLAIN, RaftCluster
 
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
-from splitbrain.actors.protocols.raft.commands import LEADER_GONE, REMOVED
+from splitbrain.actors.protocols.raft.commands import LEADER_GONE, NOT_FORCED, REMOVED
 from splitbrain.actors.protocols.raft.messages import ForceQuorum, LeaveJoint, Reconfigure, TransferLeadership
 
 
@@ -307,3 +307,42 @@ def test_a_leader_of_the_old_members_does_not_refuse_a_forced_quorum():
         cluster.ask(node, ForceQuorum((3, 4), command=7))
     cluster.elect(3)
     assert ends(cluster) == ["done"]
+
+
+def test_a_refusal_that_a_crash_held_back_is_reported_after_the_restart():
+    cluster = led(3)
+    cluster.ask(1, Reconfigure((0, 1), command=7))
+    cluster.mail.clear()
+    cluster.crash(0)
+    cluster.fire(1, "election")
+    while cluster.actors[1].role != "leader" or not cluster.letters(2, 1):
+        cluster.deliver(cluster.mail[0])
+    cluster.nodes[1].slow = True
+    cluster.settle()
+    assert ends(cluster) == []
+    cluster.crash(1, keep=len(cluster.nodes[1].unsynced))
+    cluster.start(1)
+    assert ends(cluster) == [LEADER_GONE]
+
+
+def test_a_forced_quorum_that_one_leader_missed_is_done_by_the_next():
+    cluster = led(3)
+    cluster.crash(0)
+    cluster.ask(1, ForceQuorum((1, 2), command=7))
+    for _ in range(2):  # the first election tells it the term
+        cluster.elect(2)
+    cluster.heartbeat(2)
+    assert ends(cluster) == [NOT_FORCED]
+    cluster.elect(1)
+    assert (ends(cluster), cluster.actors[2].configuration.voters) == ([NOT_FORCED, "done"], (1, 2))
+
+
+def test_a_forced_quorum_that_a_later_one_replaced_is_refused_for_good():
+    cluster = led(3)
+    cluster.crash(0)
+    first = ForceQuorum((1, 2), command=7)
+    cluster.ask(1, first)
+    cluster.ask(1, ForceQuorum((1,), command=8))
+    cluster.elect(1)
+    cluster.ask(1, first)
+    assert (ends(cluster), ends(cluster, 8), cluster.leaders) == ([NOT_FORCED], ["done"], [1])

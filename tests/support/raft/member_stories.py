@@ -379,3 +379,46 @@ def a_survivor_that_missed_the_forced_quorum_changes_the_members(kind: Kind) -> 
     assert 8 in ended(cluster, CommandDone)
     cluster.elect(0, {0, 1})
     assert cluster.leaders == [2], "two leaders have a quorum"
+
+
+def a_server_crashes_just_after_it_has_saved_the_end_of_a_command(kind: Kind) -> None:
+    """The record is on its disk, but the event has not left."""
+    cluster = led(kind, 1)
+    cluster.nodes[0].slow = True
+    cluster.ask(0, Reconfigure((0,), command=7))
+    cluster.crash(0, keep=len(cluster.nodes[0].unsynced))
+    cluster.start(0)
+    cluster.elect(0)
+    assert ended(cluster, CommandDone) == {7}, "a command never ends"
+
+
+def the_next_leader_has_missed_the_forced_quorum(kind: Kind) -> None:
+    """It was down for the command, and is elected by the old members, which it keeps."""
+    cluster = led(kind, 3)
+    cluster.crash(2)
+    cluster.ask(1, ForceQuorum((1, 2), command=7))
+    cluster.start(2)
+    for _ in range(2):  # the first election tells it the term
+        cluster.elect(2, {1, 2})
+    cluster.heartbeat(2, {1, 2})
+    assert (cluster.actors[2].role, cluster.actors[2].configuration.voters) == ("leader", (0, 1, 2))
+    assert (ended(cluster, CommandDone), ended(cluster, CommandRefused)) == (set(), {7}), "done, and does not hold"
+
+
+def a_removed_leader_returns_and_gets_its_refused_command_again(kind: Kind) -> None:
+    """It was told to ask again, is made a member, and leads before the next copy comes."""
+    cluster = led(kind, 4, voters=3)
+    joining = ChangeMembers((3,), (), command=8)
+    cluster.ask(0, ChangeMembers((), (0,), command=7))
+    cluster.ask(0, joining)
+    cluster.settle()
+    cluster.elect(1)
+    cluster.elect(0)
+    cluster.ask(1, ChangeMembers((0,), (), command=9))
+    cluster.settle()
+    cluster.heartbeat(1)
+    cluster.elect(0)
+    cluster.ask(0, joining)
+    cluster.settle()
+    cluster.heartbeat(0)
+    assert ended(cluster, CommandDone) == {7, 8, 9}, "asked again, and not carried out"
