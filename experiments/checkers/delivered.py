@@ -1,27 +1,28 @@
 """Every message that was sent has exactly one effect."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Sequence
-from typing import Any, NamedTuple
+from itertools import takewhile
+from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.events.distributed import EventTaken
-from splitbrain.actors.events.streams import Evicted, Lagged
-from splitbrain.actors.history import CallBegan, Operation
-from splitbrain.actors.message import NodeId
-from splitbrain.cluster.journal import NodeStopped
+from splitbrain.actors.history import CallBegan, CallEnded, Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.last_read import last_read
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Observed, of_kinds
+from splitbrain.experiments.recording import Observed, Recording, of_kinds
 
 SENDS, READS = ("send",), ("read",)
 TAKE = "take"  # the function by which consumers hand a message to an inbox
 TOO_SOON = (
-    "the last read lacks {:,} of the acknowledged messages, but consumers were still at work: too soon to tell. "
-    "Give the workload a longer settle time, in which it only reads"
+    "the last read lacks {:,} of the acknowledged messages, but consumers were not through: too soon to tell. "
+    "Give the workload a longer settle time, in which it only reads while all consumers run, and record events"
 )
+
+Place: TypeAlias = tuple[str, str]
+"""(log, partition)"""
 
 
 class Effects(NamedTuple):
@@ -31,14 +32,14 @@ class Effects(NamedTuple):
     lost: list[Any]
     doubled: list[Any]
     phantom: list[Any]
-    is_too_soon: bool = False  # messages are missing, but consumers were still at work, so they may yet come
+    is_too_soon: bool = False  # messages are missing, but consumers were not through, so they may yet come
 
 
-def effects_in(history: Iterable[Operation], events: Collection[Observed] = ()) -> Effects | None:
+def effects_in(history: Iterable[Operation], run: Recording | None = None) -> Effects | None:
     """The effects of the messages in a history; None if there was no read.
 
     Args:
-        events: of the same run; they show whether consumers were still at work at the last read.
+        run: that of the history; it shows whether consumers were through at the last read.
     """
     seen = last_read(history, *SENDS)
     if seen is None:
@@ -51,8 +52,14 @@ def effects_in(history: Iterable[Operation], events: Collection[Observed] = ()) 
         lost=lost,
         doubled=[one for one, times in effects.items() if times > 1],
         phantom=[one for one in effects if one not in possible],
-        is_too_soon=bool(lost) and (_is_taking(events, seen.invoke_ns) or _awaits_eviction(events, seen.invoke_ns)),
+        is_too_soon=bool(lost) and run is not None and _may_yet_come(run.whole or run, seen.invoke_ns),
     )
+
+
+def _may_yet_come(run: Recording, read_ns: int) -> bool:
+    """Whether messages may still have been on their way at the read; always if the services' calls are not recorded."""
+    is_unseen = len(run.topology.services) > 1 and not any(of_kinds(run.events, CallBegan))
+    return is_unseen or _is_taking(run.events, read_ns) or _has_backlog(run, read_ns)
 
 
 def _is_taking(events: Collection[Observed], read_ns: int) -> bool:
@@ -61,35 +68,36 @@ def _is_taking(events: Collection[Observed], read_ns: int) -> bool:
     return any(not isinstance(event, CallBegan) or event.function == TAKE for event in later)
 
 
-def _awaits_eviction(events: Collection[Observed], read_ns: int) -> bool:
-    """Whether a consumer that had stopped still held a partition at the read: nobody reads it until its eviction."""
-    readers: dict[tuple[str, int], NodeId] = {}  # by (group, partition): the last one to commit
-    unread: set[tuple[str, int]] = set()
-    for one in of_kinds(events, Lagged, NodeStopped, Evicted):
-        if one.time_ns > read_ns:
-            break
+def _has_backlog(run: Recording, read_ns: int) -> bool:
+    """Whether a log had acknowledged records at the read that a service of consumers had not worked through.
+
+    A consumer fetches from an offset only when it is done with all records before it, whenever it commits them.
+    """
+    ends: dict[Place, int] = {}  # the offset after the last acknowledged record
+    fetched: dict[Place, dict[str, int]] = defaultdict(dict)  # by service: where its last fetch began
+    appends: dict[int, tuple[Place, int]] = {}  # by process: where to, and how many records
+    for one in takewhile(lambda one: one.time_ns <= read_ns, of_kinds(run.events, CallBegan, CallEnded)):
         match one.event:
-            case Lagged(group, partition):
-                readers[group, partition] = one.node
-                unread.discard((group, partition))
-            case Evicted(group):
-                unread = {place for place in unread if place[0] != group}
-            case NodeStopped():
-                unread |= {place for place, node in readers.items() if node == one.node}
-                readers = {place: node for place, node in readers.items() if node != one.node}
-    return bool(unread)
+            case CallBegan(process, function="append", service=log, key=key, value=(*_, tuple(), tuple(records))):
+                appends[process] = (log, key), len(records)
+            case CallBegan(function="read", service=log, key=key, value=(int(offset), int(), bool())):
+                fetched[log, key][run.topology.service_of(one.node)] = offset
+            case CallEnded(process, outcome, first) if process in appends:
+                place, count = appends.pop(process)
+                if outcome == "ok" and isinstance(first, int):
+                    ends[place] = first + count
+    return any(min(fetched[place].values(), default=-1) < end for place, end in ends.items())
 
 
-def delivered(history: Sequence[Operation], events: Collection[Observed] = ()) -> Verdict:
+def delivered(history: Sequence[Operation], run: Recording | None = None) -> Verdict:
     """In the last read each acknowledged message has had its effect, none has had it twice, and no refused one has any.
 
     Sound and complete for that read, if all messages in flight have been handled by then, and messages are unique.
 
-    Returns: unknown if messages are missing while consumers were still working through their backlog, or a group still
-        waited for a member that had stopped after a commit.
+    Returns: unknown if messages are missing while consumers were still at work, or had not come to the end of a log.
     """
     refuse_unknown(history, (SENDS, READS), "delivered")
-    effects = effects_in(history, events)
+    effects = effects_in(history, run)
     if effects is None:
         return verdict_of({}, checked=0, method="the last read", unknown="no client read the effects of the messages")
     lost = [] if effects.is_too_soon else effects.lost
@@ -109,7 +117,7 @@ def _case(what: str, message: Any) -> dict[str, Any]:
 DELIVERED = Checker(
     "delivered",
     delivered,
-    lambda run: delivered(run.history, run.events),
+    lambda run: delivered(run.history, run),
     models=("messages",),
     bytes_an_operation=400,
     reads_the_end=True,

@@ -95,6 +95,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     known_of: dict[str, "KnownOf"] = {}  # of each of several services
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
     counts: "ServiceCounts | None" = None  # of a recording as a service sees it; None: see `events`
+    whole: "Recording | None" = None  # of a recording as a service sees it: that of all services
 
     @property
     def asked_until_ns(self) -> int:

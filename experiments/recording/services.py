@@ -193,6 +193,7 @@ def _of_service(run: Recording, service: str, called: Called, events: Sequence[O
         system_events=None if known is None else known.system_events,
         reach=None,
         counts=called.counts,
+        whole=run,
     )
 
 
