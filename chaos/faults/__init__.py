@@ -33,6 +33,7 @@ FAULTS: LazyTable[type[Fault]] = LazyTable(
         "hot_key": "hot_key:HotKey",
         "jitter": "jitter:Jitter",
         "leap_second": "leap_second:LeapSecond",
+        "leave_joint": "leave_joint:LeaveJoint",
         "less_memory": "less_memory:LessMemory",
         "loss": "loss:Loss",
         "lost_writes": "lost_writes:LostWrites",

@@ -18,12 +18,13 @@ class Members(OperatorStep, kw_only=True, frozen=True):
     learners: Target | None = None
     joint: bool = False  # by joint consensus even where one voter changes
     witnesses: Target | None = None  # those of the voters that store no payload
+    leave: bool = True  # false: a joint configuration stays until `leave_joint`
 
     def message(self, meaning: Meaning) -> Message:
         """See `OperatorStep.message`."""
         learners = meaning(self.learners) if self.learners else ()
         witnesses = meaning(self.witnesses) if self.witnesses else ()
-        return Reconfigure(meaning(self.voters), learners, witnesses, joint=self.joint)
+        return Reconfigure(meaning(self.voters), learners, witnesses, joint=self.joint, leave=self.leave)
 
     def detail(self, control: Control, meaning: Meaning) -> str:
         """See `OperatorStep.detail`."""

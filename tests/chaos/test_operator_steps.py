@@ -34,6 +34,13 @@ def test_members_makes_these_the_members():
         assert (now.voters, now.learners, now.is_joint) == ((1, 2, 3, 4), (0,), False)
 
 
+def test_a_joint_configuration_may_stay_until_leave_joint():
+    enter = (1500, "members", {"voters": ["n1", "n4", "n5"], "leave": False})
+    assert run(enter).actor(0).configuration.outgoing == (0, 1, 2)
+    now = run(enter, (3000, "leave_joint", {"nodes": ["all"]})).actor(0).configuration
+    assert (now.voters, now.is_joint) == ((0, 3, 4), False)
+
+
 def test_transfer_makes_this_one_the_leader():
     ended = run((2000, "transfer", {"to": ["n3"]}), (3000, "transfer", {"to": ["n1"]}))
     led = [

@@ -1,0 +1,25 @@
+"""Leave joint: an operator ends a joint configuration that `members` with `leave: false` has begun."""
+
+from typing import ClassVar
+
+from splitbrain.actors.message import Message
+from splitbrain.actors.protocols.raft.messages import LeaveJoint as LeaveJointMessage
+from splitbrain.actors.settings import Target
+from splitbrain.chaos.operator_step import Meaning, OperatorStep
+from splitbrain.cluster.control import Control
+
+
+class LeaveJoint(OperatorStep, kw_only=True, frozen=True):
+    """Let the cluster of `nodes` leave its joint configuration, so that only the new voters decide."""
+
+    asks: ClassVar = (LeaveJointMessage,)
+
+    nodes: Target
+
+    def message(self, meaning: Meaning) -> Message:
+        """See `OperatorStep.message`."""
+        return LeaveJointMessage()
+
+    def detail(self, control: Control, meaning: Meaning) -> str:
+        """See `OperatorStep.detail`."""
+        return "only the new voters decide"
