@@ -57,6 +57,9 @@ MEMBERS = Need("a fault `members` in chaos", lambda _, use: "members" in use.fau
 WITNESSES = Need(
     "a fault `members` with `witnesses` in chaos", lambda _, use: "witnesses" in use.faults.get("members", ())
 )
+STAYS_JOINT = Need(
+    "a fault `members` with `leave: false` in chaos", lambda _, use: "leave" in use.faults.get("members", ())
+)
 FORCED = Need("a fault `force_quorum` in chaos", lambda _, use: "force_quorum" in use.faults)
 UPGRADE = Need("a fault `upgrade` in chaos", lambda _, use: "upgrade" in use.faults)
 STALE = Need("reads: stale", lambda settings, _: settings.reads == "stale")
@@ -138,7 +141,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "judges-removal-alone": MEMBERS,
         "refuses-only-the-last": MEMBERS,
         "ignores-second-force": FORCED,
-        "waits-in-joint": MEMBERS,
+        "waits-in-joint": STAYS_JOINT,
         "changes-below-forced": FORCED,
         "done-if-forced-here": FORCED,
         "refuses-unasked": Need("forward: true", lambda settings, _: settings.forward),

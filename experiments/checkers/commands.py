@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused
+from splitbrain.chaos.cluster_fault import ASK_EVERY_NS, ASKS
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -19,6 +20,8 @@ WITHIN_NS = 30_000_000_000  # after the command, and after the last fault
 HEARD_NS = 1_000_000_000  # a server that runs for so long after a command has passed it on or refused it
 
 SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a later copy may well be carried out
+
+REPEATED = ("add_node", "remove_node", "replace_node")
 
 
 class Undone(NamedTuple):
@@ -32,6 +35,8 @@ class Undone(NamedTuple):
 
 def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     """Every operator command is done, refused or withdrawn. A command that all servers refused is not done later.
+
+    A refusal that says "ask again" does not end a command that its step sends again.
 
     Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
@@ -47,15 +52,16 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     calm_ns = _calm_since_ns(recording)
     late = [one for one in ignored if recording.end_ns - max(one.given_ns, calm_ns) >= within_ns]
     late = [one for one in late if _was_heard(recording, one.given_ns)]
+    late += _asked_in_vain(recording, calm_ns, within_ns)
     if late and _nobody_leads(recording):
         reason = f"{late[0].text}; but nobody leads, which is a matter of liveness"
         return Verdict(valid="unknown", checked=given, reason=reason)
     first = next(iter(late or ignored), None)
     return Verdict(
-        valid=not ignored if late or not ignored else "unknown",
+        valid=False if late else "unknown" if ignored else True,
         checked=given,
         reason=first.text if first is not None else "",
-        evidence={"ignored": len(ignored)},
+        evidence={"ignored": len(ignored or late)},
     )
 
 
@@ -73,6 +79,29 @@ def _revived(recording: Recording) -> Iterator[str]:
                 text, server = given.pop(command), recording.topology.name(seen.node)
                 if refused[command].issuperset(recording.topology.fellows((seen.node,))):
                     yield f"{text} was refused by all servers, and done by {server} at {seen.time_ns / 1e9:.3g} s"
+
+
+def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterator[Undone]:
+    """The commands that were sent again without faults after their last "ask again", and got no answer in time."""
+    given: dict[int, tuple[int, CommandGiven]] = {}
+    refused_ns: dict[int, int] = {}
+    ended: set[int] = set()
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+        match seen.event:
+            case CommandGiven() as one if one.takes_back >= 0:
+                ended.add(one.takes_back)
+            case CommandGiven() as one if one.fault in REPEATED:
+                given[one.command] = (seen.time_ns, one)
+            case CommandRefused(command, is_final=False):
+                refused_ns[command] = seen.time_ns
+            case CommandDone(command) | CommandRefused(command):
+                ended.add(command)
+    for number in sorted(given.keys() & refused_ns.keys() - ended):
+        at_ns, one = given[number]
+        again_ns = max(refused_ns[number], calm_ns) + ASK_EVERY_NS  # the next copy has come by then
+        if again_ns <= min(at_ns + ASKS * ASK_EVERY_NS, recording.asked_until_ns, recording.end_ns - within_ns):
+            text = f"{one.fault} at {at_ns / 1e9:.3g} s ({one.detail}) was sent again as asked, and got no answer"
+            yield Undone(text, at_ns, True, one.may_fail)
 
 
 def _was_heard(recording: Recording, given_ns: int) -> bool:

@@ -23,7 +23,7 @@ from splitbrain.chaos.faults.slow_fsync import SlowFsync
 from splitbrain.chaos.operator_step import OperatorStep
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.hunt import strength
-from splitbrain.experiments.hunt.emergencies import force, force_twice
+from splitbrain.experiments.hunt.emergencies import force, force_again, force_twice, force_unheard
 from splitbrain.experiments.hunt.incarnations import outrun, restart_newcomer
 from splitbrain.experiments.hunt.late_messages import overtake, stall_commands
 from splitbrain.experiments.hunt.noise import ADD_UP
@@ -31,6 +31,7 @@ from splitbrain.experiments.hunt.operators import (
     OUTAGES,
     command_alone,
     command_anybody,
+    command_hastily,
     entrust,
     recruit_dead,
     remove_dead,
@@ -205,8 +206,8 @@ ADVERSARIES: dict[str, Adversary] = {
         (outrun, restart_newcomer),
         (overtake, stall_commands),
         (reorganise, entrust, resettle, retire, recruit_dead, remove_dead, replace_unseen),
-        (command_alone, command_anybody, repeat_command),
-        (force, force_twice),
+        (command_alone, command_anybody, command_hastily, repeat_command),
+        (force, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )
     for adversary in group

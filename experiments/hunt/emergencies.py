@@ -19,6 +19,8 @@ IN_TURN = 0.7  # probability that the survivors are down in turn
 RESTARTED = 0.4  # probability that one survivor restarts repeatedly, and so loses its volatile state
 PARTED = 0.6  # probability of a later split into halves, in which neither may decide by an old membership
 AGAIN = 0.5  # probability that one or more of the remaining servers are lost, too
+UP_NS, DOWN_NS = 100 * MS, 10 * MS  # of a server that restarts before it stands for election
+HELD_UP = (4, 9)  # such restarts in a row
 
 
 class Cast(NamedTuple):
@@ -34,7 +36,7 @@ def force(scene: Scene) -> Iterator[Step]:
 
     Usually all survivors but one were cut off before, so only that one knows the last decisions and the last leader.
     """
-    if not any(kind.fault == "force_quorum" for kind in scene.space.kinds):
+    if not may_force(scene):
         return
     cast = cast_of(scene)
     at_ns = scene.time_ns(scene.safety_ns // 5, scene.safety_ns // 2)
@@ -59,7 +61,7 @@ def force(scene: Scene) -> Iterator[Step]:
 
 def force_twice(scene: Scene) -> Iterator[Step]:
     """Lose a forced quorum too, then force a second one from a server that was down and never learned of the first."""
-    if len(scene.servers) < 3 or not any(kind.fault == "force_quorum" for kind in scene.space.kinds):
+    if len(scene.servers) < 3 or not may_force(scene):
         return
     unaware, *others = scene.rng.sample(scene.servers, len(scene.servers))
     left = others[: scene.rng.randint(1, len(others) // 2)]
@@ -71,6 +73,39 @@ def force_twice(scene: Scene) -> Iterator[Step]:
         yield {"at": duration_text(at_ns), **down([unaware]), "for": duration_text(lost_ns - at_ns)}
         yield from emergency(at_ns, forced_ns, others[len(left) :], left)
         yield from emergency(lost_ns, again_ns, left, [unaware])
+
+
+def force_again(scene: Scene) -> Iterator[Step]:
+    """An impatient operator forces a quorum of all servers, and again before or after their election."""
+    if not may_force(scene):
+        return
+    at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 2)
+    for forced_ns in (at_ns, min(at_ns + scene.time_ns(*NOTICES_NS), scene.safety_ns)):
+        yield {"at": duration_text(forced_ns), "force_quorum": {"nodes": sorted(scene.servers)}}
+
+
+def force_unheard(scene: Scene) -> Iterator[Step]:
+    """Force a quorum of all servers while one is down. The others restart again and again, so that it stands first.
+
+    Then the members change, and the servers are split into halves. No server is lost, so no data may be.
+    """
+    at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 5)
+    often = scene.rng.randint(*HELD_UP)
+    changed_ns = at_ns + often * (UP_NS + DOWN_NS) + scene.time_ns(*GAPS_NS)
+    if not may_force(scene) or not scene.kinds(Members) or len(scene.servers) < 2 or changed_ns >= scene.safety_ns:
+        return
+    unaware, *others = scene.rng.sample(scene.servers, len(scene.servers))
+    yield {"at": duration_text(at_ns - min(at_ns, MS)), **down([unaware]), "for": duration_text(DOWN_NS)}
+    yield {"at": duration_text(at_ns), "force_quorum": {"nodes": sorted(scene.servers)}}
+    restart = {"restart": {"nodes": sorted(others), "down": duration_text(DOWN_NS)}, "max_affected": "all"}
+    yield {"at": duration_text(at_ns), "repeat": often, "sequence": [{"wait": duration_text(UP_NS)}, restart]}
+    yield {"at": duration_text(changed_ns), **scene.choice(scene.kinds(Members)).step, "allow_empty": True}
+    yield from halves(scene, scene.servers, changed_ns)
+
+
+def may_force(scene: Scene) -> bool:
+    """Whether the file has a step `force_quorum`."""
+    return any(kind.fault == "force_quorum" for kind in scene.space.kinds)
 
 
 def next_emergency(scene: Scene, cast: Cast, comes_ns: int) -> Iterator[Step]:

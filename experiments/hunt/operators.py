@@ -14,6 +14,7 @@ from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.restart import Restart
 from splitbrain.chaos.faults.transfer import Transfer
+from splitbrain.chaos.operator_step import OperatorStep
 from splitbrain.experiments.hunt.scene import AT_WORK_NS, SOON_NS, TERM_NS, Scene, Step, aimed, lasting
 from splitbrain.experiments.hunt.search_space import Kind
 from splitbrain.experiments.spec.written import duration_text
@@ -24,6 +25,7 @@ LATE_NS = (10 * MS, 300 * MS)
 ENTRUSTS_NS = (80 * MS, 400 * MS)
 AILS_NS = (50 * MS, 400 * MS)
 AGAIN = 0.6  # probability that the next step removes the server that joined in the last one
+AT_ONCE = (2, 4)  # commands of a hasty operator
 FEWEST = 3  # servers that stay
 OUTAGES = (Crash, Pause, Partition)
 
@@ -163,6 +165,17 @@ def repeat_command(scene: Scene) -> Iterator[Step]:
         for _ in range(2):
             members = named_members(scene, scene.rng.choice(kinds))
             yield from ({"at": duration_text(at_ns), "members": {**members}, "allow_empty": True} for _ in range(2))
+
+
+def command_hastily(scene: Scene) -> Iterator[Step]:
+    """An operator gives several of the file's commands at one moment, so that each finds another under way."""
+    kinds = scene.kinds(OperatorStep, ClusterFault)
+    if not kinds:
+        return
+    every_ns = scene.time_ns(*STEPS_NS)
+    for at_ns in range(every_ns, scene.safety_ns, every_ns):
+        for _ in range(scene.rng.randint(*AT_ONCE)):
+            yield {"at": duration_text(at_ns), **scene.choice(kinds).step, "allow_empty": True}
 
 
 def named_members(scene: Scene, kind: Kind) -> dict[str, Any]:

@@ -17,6 +17,8 @@ OF_ONE_SYSTEM = (
     "remove_dead",
     "restart_newcomer",
     "force",
+    "force_again",
+    "force_unheard",
 )
 """Adversaries whose commands may name any server of the cluster."""
 

@@ -100,3 +100,21 @@ def test_a_dead_server_that_is_removed_holds_up_no_command(settings: Any, valid:
     verdict = commands(run, within_ns=5 * 10**9)
     assert verdict.valid is valid
     assert reason in " ".join((verdict.reason, *(one.text for one in undone_commands(run))))
+
+
+AGAIN = (6, 0, CommandRefused(0, "its leader was replaced; ask again"))
+
+
+@pytest.mark.parametrize(
+    ("told", "valid"),
+    [
+        ([GIVEN, AGAIN], False),
+        ([GIVEN, AGAIN, (7, 1, CommandDone(0))], True),
+        ([GIVEN, AGAIN, (7, 1, BUSY)], True),
+        ([GIVEN, AGAIN, (9, *AGAIN[1:])], True),  # the answer to a late copy
+        ([GIVEN, AGAIN, BACK, (9, 1, CommandDone(1))], True),
+        ([(5, -1, CommandGiven(0, "members", "voters n1")), AGAIN], True),  # it is sent once
+    ],
+)
+def test_a_command_that_is_sent_again_as_asked_needs_another_answer(told: list[Any], valid: bool) -> None:
+    assert commands(recording(*told), within_ns=2 * 10**9).valid is valid
