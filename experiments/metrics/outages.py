@@ -8,12 +8,13 @@ A lull is a time without open operations, from an operation without an answer to
 stopped asking. It is unknown when the service came back, so a lull counts neither as an outage nor as uptime.
 """
 
+from abc import ABC, abstractmethod
 from collections import defaultdict, deque
-from collections.abc import Iterable, Iterator, Sequence
-from functools import cached_property
-from itertools import chain
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cache, cached_property
+from itertools import chain, pairwise, starmap
 from operator import itemgetter
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.metrics.columns import NEVER, OUTCOMES, Columns
@@ -100,6 +101,23 @@ class Served(Protocol):
         """
 
 
+class Batch(NamedTuple):
+    """Some operations, as the columns that outages are computed from."""
+
+    intended_ns: "NDArray[np.int64]"
+    ended_ns: "NDArray[np.int64]"  # NEVER: it did not end
+    answered: "NDArray[np.bool_]"
+    ok: "NDArray[np.bool_]"
+
+    def where(self, chosen: "NDArray[Any]") -> "Batch":
+        """The operations that a mask or an order selects."""
+        return Batch(*(column[chosen] for column in self))
+
+    def sorted_by(self, times_ns: "NDArray[np.int64]") -> "Batch":
+        """The operations in the order of one of their columns; those of one moment keep their order."""
+        return self.where(times_ns.argsort(kind="stable"))
+
+
 class Ends(NamedTuple):
     """Each moment at which operations ended, in order, with the data that outages are computed from."""
 
@@ -107,81 +125,84 @@ class Ends(NamedTuple):
     answered: "NDArray[np.bool_]"  # whether one of them was answered
     waits_ns: "NDArray[np.int64]"  # the earliest intended start of those that end later
 
+    @classmethod
+    def of(cls, batch: Batch, later_ns: int) -> "Ends":
+        """Of operations in order of their ends. `later_ns`: the earliest intended start of all that end after them."""
+        import numpy as np
 
-class ServedColumns:
-    """`Served` for operations in memory, as columns.
+        first = np.flatnonzero(np.diff(batch.ended_ns, prepend=-1))
+        begun_ns = np.minimum.reduceat(batch.intended_ns, first)
+        waits_ns = np.minimum.accumulate(np.append(begun_ns[1:], later_ns)[::-1])[::-1]
+        return cls(batch.ended_ns[first], np.logical_or.reduceat(batch.answered, first), waits_ns)
+
+
+class Silences(NamedTuple):
+    """The times without answers. A run has only a few long ones."""
+
+    gaps: list[tuple[int, int]]  # the long outages in any order, with the lulls cut out; a rest may be short
+    lulls: list[tuple[int, int]]  # the long ones; each lies inside a gap
+    short_ns: int  # the longest time that any other outage has inside the span
+
+
+class ServedBatches(ABC):
+    """`Served`, computed from one batch of operations at a time, so that a long history need not be in memory.
 
     `tests/support/histories/one_by_one.py` has a reference implementation that takes one operation at a time.
     """
 
-    def __init__(self, asked: Iterable[Asked]) -> None:
-        import numpy as np
+    def __init__(self) -> None:
+        self._silences = cache(self._find_silences)
 
-        rows = list(asked)
-        self._node = np.array([one.node for one in rows], dtype=np.int32)
-        self._intended_ns = np.array([one.intended_ns for one in rows], dtype=np.int64)
-        self._ended_ns = np.array([NEVER if one.ended_ns is None else one.ended_ns for one in rows], dtype=np.int64)
-        self._answered = np.array([one.answered for one in rows], dtype=np.bool_)
-        self._ok = np.array([one.ok for one in rows], dtype=np.bool_)
+    @abstractmethod
+    def by_start(self) -> Iterable[Batch]:
+        """All operations in order of intended start. No batch is empty, and none splits a moment."""
 
-    @classmethod
-    def of(cls, operations: Columns) -> "ServedColumns":
-        """Build it from the columns of these operations."""
-        made = cls(())
-        made._node, made._intended_ns, made._ended_ns = operations.node, operations.intended_ns, operations.ended_ns
-        made._answered, made._ok = operations.answered, operations.outcome == OUTCOMES.index("ok")
-        return made
+    @abstractmethod
+    def by_end(self) -> Iterable[Batch]:
+        """Like `by_start`, in order of their ends; but the last batch comes first."""
 
-    @cached_property
-    def _of_node(self) -> dict[NodeId, "ServedColumns"]:
-        """The operations of each client node."""
-        nodes = sorted(set(self._node.tolist()))  # np.unique imports numpy.ma, which takes longer than a short run
-        return {nodes[0]: self} if len(nodes) == 1 else {node: self._where(self._node == node) for node in nodes}
-
-    def _where(self, chosen: "NDArray[np.bool_]") -> "ServedColumns":
-        part = ServedColumns(())
-        part._node, part._answered, part._ok = self._node[chosen], self._answered[chosen], self._ok[chosen]
-        part._intended_ns, part._ended_ns = self._intended_ns[chosen], self._ended_ns[chosen]
-        return part
+    @property
+    @abstractmethod
+    def of_node(self) -> Mapping[NodeId, "ServedBatches"]:
+        """The operations of each client node, by ascending node."""
 
     def oks(self, span: Span) -> int:
         """See `Served.oks`."""
-        return int((self._ok & (self._ended_ns >= span.begin_ns) & (self._ended_ns < span.end_ns)).sum())
+        found = (one.ok & (one.ended_ns >= span.begin_ns) & (one.ended_ns < span.end_ns) for one in self.by_start())
+        return sum(int(one.sum()) for one in found)
 
     def last_begun_ns(self, span: Span) -> int | None:
         """See `Served.last_begun_ns`."""
-        before_ns = self._intended_ns[self._intended_ns < span.end_ns]
-        return int(before_ns.max()) if len(before_ns) else None
+        before = (one.intended_ns[one.intended_ns < span.end_ns] for one in self.by_start())
+        return max((int(times_ns[-1]) for times_ns in before if len(times_ns)), default=None)
 
     def longest_ns(self, span: Span) -> int | None:
         """See `Served.longest_ns`."""
-        import numpy as np
-
-        begin_ns, end_ns = self._gaps(span.end_ns)
-        short = end_ns - begin_ns < LONG_NS
-        inside_ns = np.minimum(end_ns[short], span.end_ns) - np.maximum(begin_ns[short], span.begin_ns)
-        long_ns = (span.cut(*gap) for gap in self._long(span.end_ns))
-        return max(int(inside_ns.max(initial=0)), *long_ns, 0) if len(self._node) else None
+        silences = self._silences(span)
+        return max([silences.short_ns, *starmap(span.cut, silences.gaps)]) if self.of_node else None
 
     def outages(self, span: Span) -> list[Outage]:
         """See `Served.outages`."""
-        found = [Outage(node, *gap) for node, its in self._of_node.items() for gap in its._long(span.end_ns)]
+        found = [Outage(node, *gap) for node, its in self.of_node.items() for gap in its._silences(span).gaps]
         return sorted((one for one in found if one.end_ns - one.begin_ns >= LONG_NS), key=itemgetter(1, 0))
 
     def unasked(self, span: Span) -> list[Span]:
         """See `Served.unasked`."""
         import numpy as np
 
-        order = np.argsort(self._intended_ns, kind="stable")
-        intended_ns = np.append(self._intended_ns[order], span.end_ns)
-        until_ns = np.maximum.accumulate(np.concatenate(([span.begin_ns], self._ended_ns[order])))
-        found = (intended_ns <= span.end_ns) & (intended_ns - until_ns >= LONG_NS)
-        return list(map(Span, until_ns[found].tolist(), intended_ns[found].tolist()))
+        found: list[Span] = []
+        busy_until_ns = span.begin_ns
+        for batch in self.by_start():
+            until_ns = np.maximum.accumulate(np.append(busy_until_ns, batch.ended_ns))
+            long = (batch.intended_ns <= span.end_ns) & (batch.intended_ns - until_ns[:-1] >= LONG_NS)
+            found += map(Span, until_ns[:-1][long].tolist(), batch.intended_ns[long].tolist())
+            busy_until_ns = int(until_ns[-1])
+        return [*found, Span(busy_until_ns, span.end_ns)] if span.end_ns - busy_until_ns >= LONG_NS else found
 
     def failing(self, span: Span) -> list[Outage]:
         """See `Served.failing`."""
         found: list[Outage] = []
-        for node, its in self._of_node.items():
+        for node, its in self.of_node.items():
             for at_ns in its._bad(span.end_ns):
                 if found and found[-1].node == node and at_ns - found[-1].end_ns <= LONG_NS:
                     found[-1] = found[-1]._replace(end_ns=at_ns)
@@ -195,8 +216,8 @@ class ServedColumns:
         for one in unsent:
             in_vain[one.node].append(one.intended_ns)
         served_ns = whole_ns = 0
-        for node in sorted({*self._of_node, *in_vain}):
-            its = self._of_node.get(node) or ServedColumns(())
+        for node in sorted({*self.of_node, *in_vain}):
+            its = self.of_node.get(node) or ServedColumns(())
             of_node = its._served_ns(in_vain[node], span)
             served_ns, whole_ns = served_ns + of_node[0], whole_ns + of_node[1]
         return served_ns / whole_ns if whole_ns else None
@@ -205,82 +226,122 @@ class ServedColumns:
         """For one client node: the time that counts as up, and the time that counts at all (without lulls)."""
         import numpy as np
 
-        lulls = self._lulls(span.end_ns)
-        silent = [*(gap for gap in self._long(span.end_ns) if gap[1] - gap[0] >= LONG_NS), *lulls]
-        silent.sort(key=itemgetter(0))
-        at_ns = np.concatenate((self._intended_ns, np.array([*unsent_ns, *chain(*silent)], dtype=np.int64)))
-        asked, edges = len(self._node) + len(unsent_ns), 2 * len(silent)
-        answers = np.concatenate((self._answered, np.zeros(len(unsent_ns) + edges, dtype=np.bool_)))
-        silences = np.zeros(asked + edges, dtype=np.bool_)
-        silences[asked::2] = True
-        order = np.argsort(at_ns, kind="stable")
-        at_ns, is_operation = at_ns[order], order < asked  # else it is the start or end of a silence
-        now = _last(answers[order], is_operation) & ~_last(silences[order], ~is_operation)
-        until_ns = np.minimum(np.append(at_ns[1:], span.end_ns), span.end_ns)
-        lasts_ns = np.maximum(until_ns - np.maximum(at_ns, span.begin_ns), 0)
-        return int(lasts_ns[now].sum()), int(lasts_ns.sum()) - sum(span.cut(*lull) for lull in lulls)
+        gaps, lulls, _ = self._silences(span)
+        silent = sorted([*(gap for gap in gaps if gap[1] - gap[0] >= LONG_NS), *lulls])
+        unsent = np.array([*sorted(unsent_ns), NEVER])
+        served_ns, first_ns = 0, int(unsent[0])
+        for batch, following in pairwise(chain(self.by_start(), [None])):
+            at_ns = batch.intended_ns
+            next_ns = np.append(at_ns[1:], NEVER if following is None else following.intended_ns[0])
+            until_ns = np.minimum(next_ns, unsent[unsent.searchsorted(at_ns)])
+            begin_ns, end_ns = (times_ns[batch.answered].clip(*span) for times_ns in (at_ns, until_ns))
+            served_ns += int((_without_silences(end_ns, silent) - _without_silences(begin_ns, silent)).sum())
+            first_ns = min(first_ns, int(at_ns[0]))
+        return served_ns, span.cut(first_ns, NEVER) - sum(starmap(span.cut, lulls))
 
-    @cached_property
-    def _ends(self) -> Ends:
+    def _find_silences(self, span: Span) -> Silences:
+        """Go from the last end to the first: an outage begins with the earliest start of what ends later."""
         import numpy as np
 
-        order = np.argsort(self._ended_ns, kind="stable")
-        at_ns = self._ended_ns[order]
-        first = np.flatnonzero(np.diff(at_ns, prepend=-1))
-        if not len(first):
-            return Ends(at_ns, self._answered, at_ns)
-        begun_ns = np.minimum.reduceat(self._intended_ns[order], first)
-        later_ns = np.minimum.accumulate(np.append(begun_ns[1:], NEVER)[::-1])[::-1]
-        return Ends(at_ns[first], np.logical_or.reduceat(self._answered[order], first), later_ns)
+        gaps: list[tuple[int, int]] = []  # from the last to the first, as the lulls
+        lulls: list[tuple[int, int]] = []
+        short_ns, later_ns, next_answer_ns, is_next_answered = 0, NEVER, NEVER, True
+        for batch in chain(self.by_end(), [_answer_before_all()]):
+            ends = Ends.of(batch, later_ns)
+            answers_ns = np.append(ends.at_ns[ends.answered], next_answer_ns)
+            begin_ns = np.maximum(ends.at_ns, ends.waits_ns)[ends.answered]
+            end_ns = np.minimum(answers_ns[1:], span.end_ns)
+            long = end_ns - begin_ns >= LONG_NS
+            gaps += _backwards(begin_ns[long], end_ns[long])
+            short_ns = int((end_ns - np.maximum(begin_ns, span.begin_ns))[~long].max(initial=short_ns))
+            over_ns = np.minimum(ends.waits_ns, span.end_ns)
+            lull = ~ends.answered & np.append(ends.answered[1:], is_next_answered) & (over_ns - ends.at_ns >= LONG_NS)
+            lulls += _backwards(ends.at_ns[lull], over_ns[lull])
+            later_ns = min(later_ns, int(batch.intended_ns.min()))
+            next_answer_ns, is_next_answered = int(answers_ns[0]), bool(ends.answered[0])
+        return Silences(list(without(gaps, lulls)), lulls, short_ns)
 
-    def _gaps(self, stop_ns: int) -> "tuple[NDArray[np.int64], NDArray[np.int64]]":
-        """When the outages between two answers begin and end, however short."""
-        import numpy as np
-
-        ends = self._ends
-        answers_ns = ends.at_ns[ends.answered]
-        first_ns = self._intended_ns.min(initial=NEVER)  # before the first answer
-        begin_ns = np.append(first_ns, np.maximum(answers_ns, ends.waits_ns[ends.answered]))
-        end_ns = np.minimum(np.append(answers_ns, stop_ns), stop_ns)
-        found = begin_ns < end_ns
-        return begin_ns[found], end_ns[found]
-
-    def _lulls(self, stop_ns: int) -> list[tuple[int, int]]:
-        """The long lulls, as the module's docstring defines them."""
-        import numpy as np
-
-        ends = self._ends
-        waits_ns = np.minimum(ends.waits_ns, stop_ns)
-        found = ~ends.answered & np.append(ends.answered[1:], True) & (waits_ns - ends.at_ns >= LONG_NS)
-        return list(zip(ends.at_ns[found].tolist(), waits_ns[found].tolist(), strict=True))
-
-    def _long(self, stop_ns: int) -> list[tuple[int, int]]:
-        """The long gaps, with the lulls cut out; each lull lies inside a gap. A run has only a few."""
-        begin_ns, end_ns = self._gaps(stop_ns)
-        long = end_ns - begin_ns >= LONG_NS
-        gaps = zip(begin_ns[long].tolist(), end_ns[long].tolist(), strict=True)
-        return list(without(reversed(list(gaps)), reversed(self._lulls(stop_ns))))
-
-    def _bad(self, stop_ns: int) -> list[int]:
+    def _bad(self, stop_ns: int) -> Iterator[int]:
         """The starts of unanswered operations, where half or more of MANY in the second before got no answer."""
         import numpy as np
 
-        order = np.argsort(self._intended_ns, kind="stable")
-        at_ns, answered = self._intended_ns[order], self._answered[order]
-        begins, ends = np.searchsorted(at_ns, at_ns - LONG_NS), np.searchsorted(at_ns, at_ns, side="right")
-        good = np.append(0, np.cumsum(answered))
-        every, answers = ends - begins, good[ends] - good[begins]
-        bad = ~answered & (2 * answers <= every) & (every >= MANY) & (at_ns < stop_ns)
-        found: list[int] = np.unique(at_ns[bad]).tolist()
-        return found
+        at_ns, answered = np.zeros(0, np.int64), np.zeros(0, np.bool_)  # of a batch and the second before it
+        for batch in self.by_start():
+            new_ns = batch.intended_ns
+            kept = at_ns >= new_ns[0] - LONG_NS
+            at_ns, answered = np.append(at_ns[kept], new_ns), np.append(answered[kept], batch.answered)
+            unanswered_ns = new_ns[~batch.answered & (new_ns < stop_ns)]
+            begins, ends = at_ns.searchsorted(unanswered_ns - LONG_NS), at_ns.searchsorted(unanswered_ns, side="right")
+            good = np.append(0, np.cumsum(answered))
+            every, answers = ends - begins, good[ends] - good[begins]
+            yield from unanswered_ns[(2 * answers <= every) & (every >= MANY)].tolist()
 
 
-def _last(values: "NDArray[np.bool_]", known: "NDArray[np.bool_]") -> "NDArray[np.bool_]":
-    """For each position, the last known value up to there; false before the first."""
+class ServedColumns(ServedBatches):
+    """`Served` for operations in memory: they are one batch."""
+
+    def __init__(self, asked: Iterable[Asked]) -> None:
+        import numpy as np
+
+        super().__init__()
+        rows = list(asked)
+        self._node = np.array([one.node for one in rows], dtype=np.int32)
+        self._all = Batch(
+            np.array([one.intended_ns for one in rows], dtype=np.int64),
+            np.array([NEVER if one.ended_ns is None else one.ended_ns for one in rows], dtype=np.int64),
+            np.array([one.answered for one in rows], dtype=np.bool_),
+            np.array([one.ok for one in rows], dtype=np.bool_),
+        )
+
+    @classmethod
+    def of(cls, operations: Columns) -> "ServedColumns":
+        """Build it from the columns of these operations."""
+        ok = operations.outcome == OUTCOMES.index("ok")
+        return cls._of(operations.node, Batch(operations.intended_ns, operations.ended_ns, operations.answered, ok))
+
+    @staticmethod
+    def _of(node: "NDArray[np.int32]", operations: Batch) -> "ServedColumns":
+        made = ServedColumns(())
+        made._node, made._all = node, operations
+        return made
+
+    def by_start(self) -> Iterable[Batch]:
+        """See `ServedBatches.by_start`."""
+        return [self._all.sorted_by(self._all.intended_ns)] if len(self._node) else []
+
+    def by_end(self) -> Iterable[Batch]:
+        """See `ServedBatches.by_end`."""
+        return [self._all.sorted_by(self._all.ended_ns)] if len(self._node) else []
+
+    @cached_property
+    def of_node(self) -> Mapping[NodeId, ServedBatches]:
+        """See `ServedBatches.of_node`."""
+        nodes = sorted(set(self._node.tolist()))  # np.unique imports numpy.ma, which takes longer than a short run
+        if len(nodes) == 1:
+            return {nodes[0]: self}
+        chosen = {node: self._node == node for node in nodes}
+        return {node: self._of(self._node[its], self._all.where(its)) for node, its in chosen.items()}
+
+
+def _answer_before_all() -> Batch:
+    """An answer before the run begins, so that the time before the first real answer is a gap like any other."""
     import numpy as np
 
-    places = np.maximum.accumulate(np.where(known, np.arange(len(known)), -1))
-    return (places >= 0) & values[places]
+    return Batch(np.array([0]), np.array([0]), np.array([True]), np.array([True]))
+
+
+def _backwards(begin_ns: "NDArray[np.int64]", end_ns: "NDArray[np.int64]") -> Iterator[tuple[int, int]]:
+    return zip(begin_ns[::-1].tolist(), end_ns[::-1].tolist(), strict=True)
+
+
+def _without_silences(times_ns: "NDArray[np.int64]", silent: Sequence[tuple[int, int]]) -> "NDArray[np.int64]":
+    """Each time, less the silence before it. The silences are in order and do not overlap."""
+    import numpy as np
+
+    begin_ns, end_ns = np.array([(0, 0), *silent]).T
+    last = begin_ns.searchsorted(times_ns, side="right") - 1
+    left_ns: NDArray[np.int64] = times_ns - np.cumsum(end_ns - begin_ns)[last] + (end_ns[last] - times_ns).clip(0)
+    return left_ns
 
 
 def without(gaps: Iterable[tuple[int, int]], lulls: Iterable[tuple[int, int]]) -> Iterator[tuple[int, int]]:

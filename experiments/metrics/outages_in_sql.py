@@ -1,15 +1,20 @@
-"""Outages of a run whose operations are too many for memory: DuckDB reads the five columns that they need.
+"""Outages of a run whose operations are too many for memory: DuckDB reads them from the file, a range of time at once.
 
-These take 22 bytes an operation. Window queries would take none, but DuckDB can't sort millions of rows of one
-partition within its memory limit: it spills for minutes, and then fails.
+Window queries could do without batches, but DuckDB can't sort millions of rows of one partition within its memory
+limit: it spills for minutes, and then fails.
 """
 
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from itertools import pairwise
+
+from splitbrain.actors.message import NodeId
 from splitbrain.experiments.metrics.columns import NEVER
-from splitbrain.experiments.metrics.outages import ServedColumns
+from splitbrain.experiments.metrics.outages import Batch, ServedBatches
 from splitbrain.experiments.recording.long_history import LongHistory
 
+BATCH = 100_000  # operations, about
 COLUMNS = {
-    "node": "node::INTEGER",
     "intended_ns": "intended_ns::BIGINT",
     "ended_ns": f"coalesce(ended_ns, {NEVER})::BIGINT",
     "answered": "answered",
@@ -17,11 +22,43 @@ COLUMNS = {
 }
 
 
-class ServedTable(ServedColumns):
+class ServedTable(ServedBatches):
     """`Served` for a long history, read from its file."""
 
     def __init__(self, history: LongHistory) -> None:
-        super().__init__(())
-        self._node, self._intended_ns, self._ended_ns, self._answered, self._ok = (
-            history.arrays(f"SELECT {value} AS {name} FROM history")[name] for name, value in COLUMNS.items()
-        )
+        super().__init__()
+        self._history = history
+
+    def by_start(self) -> Iterator[Batch]:
+        """See `ServedBatches.by_start`."""
+        for begin_ns, end_ns in self._ranges:
+            for batch in self._read(f"intended_ns >= {begin_ns} AND intended_ns < {end_ns}"):
+                yield batch.sorted_by(batch.intended_ns)
+
+    def by_end(self) -> Iterator[Batch]:
+        """See `ServedBatches.by_end`."""
+        yield from self._read("ended_ns IS NULL")
+        for begin_ns, end_ns in reversed(self._ranges):
+            for batch in self._read(f"ended_ns >= {begin_ns} AND ended_ns < {end_ns}"):
+                yield batch.sorted_by(batch.ended_ns)
+
+    @cached_property
+    def of_node(self) -> Mapping[NodeId, ServedBatches]:
+        """See `ServedBatches.of_node`."""
+        nodes = [node for (node,) in self._history.ask("SELECT DISTINCT node FROM history ORDER BY node")]
+        if len(nodes) == 1:
+            return {nodes[0]: self}
+        return {node: ServedTable(self._history.only("node = ?", node)) for node in nodes}
+
+    @cached_property
+    def _ranges(self) -> list[tuple[int, int]]:
+        """Ranges that cover all time; about BATCH operations begin in each, and so about as many end."""
+        numbered = "SELECT invoke_ns, row_number() OVER () AS number FROM history"
+        found = self._history.ask(f"SELECT invoke_ns FROM ({numbered}) WHERE number % {BATCH} = 0")
+        return list(pairwise(sorted({-NEVER, NEVER, *(at_ns for (at_ns,) in found)})))
+
+    def _read(self, condition: str) -> list[Batch]:
+        """The operations for which a condition holds, as one batch; none if there are none."""
+        columns = ", ".join(f"{value} AS {name}" for name, value in COLUMNS.items())
+        batch = Batch(**self._history.arrays(f"SELECT {columns} FROM (FROM history WHERE {condition})"))
+        return [batch] if len(batch.intended_ns) else []

@@ -1,8 +1,9 @@
 """Outages, uptime and the time without a failure of most: against a clock that looks every millisecond."""
 
 from collections import Counter
-from itertools import product, takewhile
+from itertools import pairwise, product, takewhile
 from operator import itemgetter
+from unittest.mock import patch
 
 import msgspec
 import pytest
@@ -24,9 +25,9 @@ from support.histories.made import (
 from support.histories.one_by_one import CountedList, ServedList, asked_of
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.metrics import is_answered, outages, recoveries, recovery
+from splitbrain.experiments.metrics import is_answered, outages, outages_in_sql, recoveries, recovery
 from splitbrain.experiments.metrics.columns import NEVER, OUTCOMES
-from splitbrain.experiments.metrics.outages import Span
+from splitbrain.experiments.metrics.outages import ServedBatches, ServedColumns, Span
 from splitbrain.experiments.metrics.shared_counts import SharedCounts
 from splitbrain.experiments.recording import Unsent
 
@@ -36,11 +37,11 @@ TICKS = range(DURATION_MS)
 
 @pytest.fixture(autouse=True, scope="module")
 def a_second_is_short():
-    patch = pytest.MonkeyPatch()
-    patch.setattr(outages, "LONG_NS", LONG_MS * MS)
-    patch.setattr(outages, "MANY", MANY)
+    changes = pytest.MonkeyPatch()
+    changes.setattr(outages, "LONG_NS", LONG_MS * MS)
+    changes.setattr(outages, "MANY", MANY)
     yield
-    patch.undo()
+    changes.undo()
 
 
 def in_a_lull(history: list[Operation]) -> set[int]:
@@ -151,13 +152,48 @@ def test_columns_give_what_one_operation_after_another_gives(
             assert getattr(counted, figure) == getattr(plainly, figure), figure
 
 
+class InBatches(ServedBatches):
+    """Operations in memory, cut into batches at some times."""
+
+    def __init__(self, whole, cuts_ns):
+        super().__init__()
+        self.whole, self.cuts_ns = whole, cuts_ns
+
+    def cut(self, batches, column):
+        ranges = list(pairwise([0, *self.cuts_ns, NEVER + 1]))
+        times = [(batch, getattr(batch, column)) for batch in batches]
+        parts = [batch.where((begin <= at) & (at < end)) for batch, at in times for begin, end in ranges]
+        return [part for part in parts if len(part.ok)]
+
+    def by_start(self):
+        return self.cut(self.whole.by_start(), "intended_ns")
+
+    def by_end(self):
+        return self.cut(self.whole.by_end(), "ended_ns")[::-1]
+
+    @property
+    def of_node(self):
+        return {node: InBatches(its, self.cuts_ns) for node, its in self.whole.of_node.items()}
+
+
+@given(OPERATIONS, UNSENT, st.integers(0, DURATION_MS), st.integers(0, DURATION_MS), st.data())
+def test_no_figure_depends_on_where_batches_end(history, unsent, begin_ms, end_ms, data):
+    times_ns = sorted({0, *(one.intended_ns for one in history), *(one.ended_ns or 0 for one in history)})
+    cuts_ns = data.draw(st.just(times_ns) | st.sets(st.sampled_from(times_ns)).map(sorted))
+    asked, span = [asked_of(one) for one in history], Span(begin_ms * MS, end_ms * MS)
+    service, plain = InBatches(ServedColumns(asked), cuts_ns), ServedList(asked)
+    for figure in ("oks", "last_begun_ns", "longest_ns", "outages", "unasked", "failing"):
+        assert getattr(service, figure)(span) == getattr(plain, figure)(span), figure
+    assert service.uptime(unsent, span) == plain.uptime(unsent, span)
+
+
 @settings(max_examples=12, deadline=None)
 @given(OPERATIONS, UNSENT, st.lists(st.integers(0, DURATION_MS).map(fault), max_size=4))
 @example([operation(200, 50, outcome="info"), operation(600, 55), operation(800, 50, outcome="info")], [], [fault(190)])
 def test_a_history_on_disk_had_the_same_outages(history, unsent, faults):
     whole = recording(history, abandoned=unsent, faults=faults)
     span = Span(WARM_UP_MS * MS, DURATION_MS * MS)
-    with lengthened(whole) as run:
+    with lengthened(whole) as run, patch.object(outages_in_sql, "BATCH", 1 + len(history) // 3):
         for region in (None, "us-east-1"):
             held, lies = (SharedCounts(one).served(region, "read") for one in (whole, run))
             assert lies.outages(span) == held.outages(span)
