@@ -17,8 +17,11 @@ if TYPE_CHECKING:
     from numpy.typing import NDArray
 
 NEVER = 1 << 62  # larger than any time or position in the history
-MOST = 1_500_000
-"""The most operations kept as columns: about 60 MB, and as much again for sorting. DuckDB counts longer histories."""
+MOST = 400_000
+"""The most operations kept as columns: about 16 MB, and several times that for parts and sorting.
+
+DuckDB counts longer histories.
+"""
 
 AT_ONCE = 4_096  # rows converted to Python objects at a time
 OUTCOMES = ("ok", "fail", "info")

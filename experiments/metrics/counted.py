@@ -172,12 +172,16 @@ class CountedGroup:
     def in_flight_max(self) -> int:
         """See `Counted.in_flight_max`."""
         query = f"""
-            SELECT max(open) FROM (
-                SELECT sum(change) OVER (ORDER BY at_ns, change ROWS UNBOUNDED PRECEDING) AS open FROM (
+            SELECT max(open), sum(change) FROM (
+                SELECT change, sum(change) OVER (ORDER BY at_ns, change ROWS UNBOUNDED PRECEDING) AS open FROM (
                     SELECT invoke_ns AS at_ns, 1 AS change FROM history WHERE {self._where} UNION ALL
-                    SELECT ended_ns, -1 FROM history WHERE ended_ns IS NOT NULL AND {self._where}))"""
-        ((most,),) = self._history.ask(query, *self._values, *self._values)
-        return int(most or 0)
+                    SELECT ended_ns, -1 FROM history WHERE {self._where})
+                WHERE at_ns >= ? AND at_ns < ?)"""
+        most = before = 0  # `before`: open when a range begins
+        for times_ns in self._history.time_ranges():
+            ((more, change),) = self._history.ask(query, *self._values, *self._values, *times_ns)
+            most, before = max(most, before + int(more or 0)), before + int(change or 0)
+        return most
 
     @property
     def open_ns(self) -> int:

@@ -230,9 +230,9 @@ class ServedBatches(ABC):
         silent = sorted([*(gap for gap in gaps if gap[1] - gap[0] >= LONG_NS), *lulls])
         unsent = np.array([*sorted(unsent_ns), NEVER])
         served_ns, first_ns = 0, int(unsent[0])
-        for batch, following in pairwise(chain(self.by_start(), [None])):
+        for batch, following in pairwise(chain(self.by_start(), [_answer_at(NEVER)])):
             at_ns = batch.intended_ns
-            next_ns = np.append(at_ns[1:], NEVER if following is None else following.intended_ns[0])
+            next_ns = np.append(at_ns[1:], following.intended_ns[0])
             until_ns = np.minimum(next_ns, unsent[unsent.searchsorted(at_ns)])
             begin_ns, end_ns = (times_ns[batch.answered].clip(*span) for times_ns in (at_ns, until_ns))
             served_ns += int((_without_silences(end_ns, silent) - _without_silences(begin_ns, silent)).sum())
@@ -246,7 +246,7 @@ class ServedBatches(ABC):
         gaps: list[tuple[int, int]] = []  # from the last to the first, as the lulls
         lulls: list[tuple[int, int]] = []
         short_ns, later_ns, next_answer_ns, is_next_answered = 0, NEVER, NEVER, True
-        for batch in chain(self.by_end(), [_answer_before_all()]):
+        for batch in chain(self.by_end(), [_answer_at(0)]):  # so the time before the first answer is a gap too
             ends = Ends.of(batch, later_ns)
             answers_ns = np.append(ends.at_ns[ends.answered], next_answer_ns)
             begin_ns = np.maximum(ends.at_ns, ends.waits_ns)[ends.answered]
@@ -323,11 +323,11 @@ class ServedColumns(ServedBatches):
         return {node: self._of(self._node[its], self._all.where(its)) for node, its in chosen.items()}
 
 
-def _answer_before_all() -> Batch:
-    """An answer before the run begins, so that the time before the first real answer is a gap like any other."""
+def _answer_at(at_ns: int) -> Batch:
+    """One operation that is answered at once, to mark the start or the end of time."""
     import numpy as np
 
-    return Batch(np.array([0]), np.array([0]), np.array([True]), np.array([True]))
+    return Batch(np.array([at_ns]), np.array([at_ns]), np.array([True]), np.array([True]))
 
 
 def _backwards(begin_ns: "NDArray[np.int64]", end_ns: "NDArray[np.int64]") -> Iterator[tuple[int, int]]:

@@ -1,19 +1,13 @@
-"""Outages of a run whose operations are too many for memory: DuckDB reads them from the file, a range of time at once.
-
-Window queries could do without batches, but DuckDB can't sort millions of rows of one partition within its memory
-limit: it spills for minutes, and then fails.
-"""
+"""Outages of a run whose operations are too many for memory: DuckDB reads them, one range of time after another."""
 
 from collections.abc import Iterator, Mapping
 from functools import cached_property
-from itertools import pairwise
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.metrics.columns import NEVER
 from splitbrain.experiments.metrics.outages import Batch, ServedBatches
 from splitbrain.experiments.recording.long_history import LongHistory
 
-BATCH = 100_000  # operations, about
 COLUMNS = {
     "intended_ns": "intended_ns::BIGINT",
     "ended_ns": f"coalesce(ended_ns, {NEVER})::BIGINT",
@@ -52,10 +46,7 @@ class ServedTable(ServedBatches):
 
     @cached_property
     def _ranges(self) -> list[tuple[int, int]]:
-        """Ranges that cover all time; about BATCH operations begin in each, and so about as many end."""
-        numbered = "SELECT invoke_ns, row_number() OVER () AS number FROM history"
-        found = self._history.ask(f"SELECT invoke_ns FROM ({numbered}) WHERE number % {BATCH} = 0")
-        return list(pairwise(sorted({-NEVER, NEVER, *(at_ns for (at_ns,) in found)})))
+        return self._history.time_ranges()
 
     def _read(self, condition: str) -> list[Batch]:
         """The operations for which a condition holds, as one batch; none if there are none."""

@@ -1,10 +1,11 @@
 """The real effect of each fault: a short run may pass by luck, if its faults hit nothing."""
 
-from collections.abc import Iterator, Sequence
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import accumulate, chain
 from typing import NamedTuple
 
 from splitbrain.actors.errors import is_answered
-from splitbrain.actors.history import Operation
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import DiskFailed, NodePaused, NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
@@ -30,29 +31,36 @@ class Hit(NamedTuple):
 
 def hits(recording: Recording) -> Iterator[Hit]:
     """The effect of each injection, in order."""
-    unanswered = _unanswered(recording.history)
+    # A crash is carried out before its injection is recorded, a moment later.
+    spans = [(fault.planned_ns, recording.fault_end_ns(fault)) for fault in recording.faults]
     felled = [(seen.time_ns, seen.node) for seen in of_kinds(recording.events, *FELLED)]
-    for fault in recording.faults:
-        # A crash is carried out before its injection is recorded, a moment later.
-        begin_ns = fault.planned_ns
-        end_ns = recording.fault_end_ns(fault)
-        cut = _cut(unanswered, begin_ns, end_ns, last_ns=recording.end_ns)
-        cut += sum(begin_ns <= one.intended_ns <= end_ns for one in recording.abandoned)
+    counts = _open_during(spans, _unanswered(recording)) if spans else []
+    for fault, (begin_ns, end_ns), cut in zip(recording.faults, spans, counts, strict=True):
+        unsent = sum(begin_ns <= one.intended_ns <= end_ns for one in recording.abandoned)
         down = {node for time_ns, node in felled if begin_ns <= time_ns <= end_ns and node in fault.nodes}
-        yield Hit(fault, fault.messages, cut, len(down))
+        yield Hit(fault, fault.messages, cut + unsent, len(down))
 
 
-def _unanswered(history: Sequence[Operation]) -> Sequence[Operation]:
-    """The operations that got no answer in time. A failed compare counts as answered."""
+def _unanswered(recording: Recording) -> Iterator[tuple[int, int]]:
+    """When each operation began and ended that got no answer in time. A failed compare counts as answered."""
+    history = recording.history
+    found: Iterable[tuple[int, int | None]]
     if isinstance(history, LongHistory):
-        return history.only("NOT answered")
-    return [operation for operation in history if not is_answered(operation)]
+        found = history.ask("SELECT invoke_ns, ended_ns FROM history WHERE NOT answered")
+    else:
+        found = ((one.invoke_ns, one.ended_ns) for one in history if not is_answered(one))
+    return ((invoke_ns, ended_ns or recording.end_ns) for invoke_ns, ended_ns in found)
 
 
-def _cut(unanswered: Sequence[Operation], begin_ns: int, end_ns: int, *, last_ns: int) -> int:
-    """How many of these operations were open at some time between two moments."""
-    if isinstance(unanswered, LongHistory):
-        query = "SELECT count(*) FROM history WHERE invoke_ns <= ? AND coalesce(nullif(ended_ns, 0), ?) >= ?"
-        ((count,),) = unanswered.ask(query, end_ns, last_ns, begin_ns)
-        return int(count)
-    return sum(one.invoke_ns <= end_ns and (one.ended_ns or last_ns) >= begin_ns for one in unanswered)
+def _open_during(spans: Sequence[tuple[int, int]], operations: Iterable[tuple[int, int]]) -> list[int]:
+    """For each span, the operations that were open at some time in it: those begun by its end, less those over before.
+
+    The operations are read once, since a long run has millions of them, and hundreds of faults.
+    """
+    moments_ns = sorted(set(chain(*spans)))
+    begun, over = [0] * (len(moments_ns) + 1), [0] * (len(moments_ns) + 1)
+    for invoke_ns, ended_ns in operations:
+        begun[bisect_left(moments_ns, invoke_ns)] += 1
+        over[bisect_right(moments_ns, ended_ns)] += 1
+    begun_by, over_before = (dict(zip(moments_ns, accumulate(counts), strict=False)) for counts in (begun, over))
+    return [begun_by[end_ns] - over_before[begin_ns] for begin_ns, end_ns in spans]

@@ -13,6 +13,7 @@ from contextlib import AbstractContextManager, contextmanager
 from copy import copy
 from dataclasses import dataclass
 from functools import cache
+from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
@@ -25,6 +26,8 @@ if TYPE_CHECKING:
     from numpy.typing import NDArray
 
 ROWS = 4_096  # that are fetched at once
+BATCH = 100_000  # operations in a range of time
+ENDLESS_NS = 1 << 62
 DUCKDB_MB = 96  # memory limit of a query
 LARGE_BYTES = 4_000_000  # a larger file gets a connection with a memory limit
 HELD = 100_000
@@ -155,6 +158,15 @@ class LongHistory(Sequence[Operation]):
         """Like `ask`, but returns the whole result in memory, one array per column."""
         with self._asked(query, values) as found:
             return found.fetchnumpy()
+
+    def time_ranges(self) -> list[tuple[int, int]]:
+        """Ranges of ns, each without its end, that cover all time in order; about BATCH operations begin in each.
+
+        A query that sorts takes one range at a time: DuckDB needs minutes, or fails, to sort all within its memory.
+        """
+        numbered = "SELECT invoke_ns, row_number() OVER () AS number FROM history"
+        found = self.ask(f"SELECT invoke_ns FROM ({numbered}) WHERE number % {BATCH} = 0")
+        return list(pairwise(sorted({-ENDLESS_NS, ENDLESS_NS, *(at_ns for (at_ns,) in found)})))
 
     def write(self, path: Path) -> None:
         """Write these operations to a file of their own, each with its place in this one's."""

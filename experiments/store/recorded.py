@@ -1,5 +1,6 @@
 """Loads a run's record from its folder: from Parquet once the run is over, and from the hosts' journals before."""
 
+import gc
 import heapq
 import shutil
 import tempfile
@@ -112,6 +113,8 @@ class Sealing:
         Raises: StoreError if the journals must be read once more and can't be.
         """
         plan, folder = self._plan, self._folder
+        if _journal_bytes(folder) >= LONG_BYTES:
+            gc.collect()  # the simulated nodes are in reference cycles, and judging needs their memory
         with _explained(folder):
             recording = with_plan(self._recorder.told(topology_of(plan), plan.duration_ns, plan.warm_up_ns), plan)
             if isinstance(recording.events, Reread) and _journal_bytes(folder) < LONG_BYTES:

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from msgspec import structs
 from support.histories.long import lengthened
 
-from splitbrain.experiments.metrics import columns, measure, recoveries
+from splitbrain.experiments.metrics import columns, is_answered, measure, recoveries
 from splitbrain.experiments.metrics.recovery import first_returns
 from splitbrain.experiments.recording import long_history
 from splitbrain.experiments.recording.fault_hits import hits
@@ -20,6 +20,7 @@ def little_is_held(request):
     patch = pytest.MonkeyPatch()
     patch.setattr(long_history, "HELD", 3)
     patch.setattr(columns, "MOST", request.param)
+    patch.setattr(long_history, "BATCH", 6)
     yield
     patch.undo()
 
@@ -32,6 +33,15 @@ def test_a_history_on_disk_has_the_same_metrics(history, unsent, faults):
         assert measure(run) == measure(whole)
         assert recoveries(run) == recoveries(whole)
         assert list(hits(run)) == list(hits(whole))
+
+
+@given(made.OPERATIONS, FAULTS)
+def test_a_fault_hits_the_unanswered_operations_that_were_open_while_it_lasted(history, faults):
+    run = made.recording(history, faults=faults)
+    for hit in hits(run):
+        begin_ns, end_ns = hit.fault.planned_ns, run.fault_end_ns(hit.fault)
+        open_ = [one for one in run.history if one.invoke_ns <= end_ns and (one.ended_ns or run.end_ns) >= begin_ns]
+        assert hit.operations == sum(not is_answered(one) for one in open_)
 
 
 @settings(max_examples=3, deadline=None)

@@ -25,11 +25,11 @@ from support.histories.made import (
 from support.histories.one_by_one import CountedList, ServedList, asked_of
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.metrics import is_answered, outages, outages_in_sql, recoveries, recovery
+from splitbrain.experiments.metrics import is_answered, outages, recoveries, recovery
 from splitbrain.experiments.metrics.columns import NEVER, OUTCOMES
 from splitbrain.experiments.metrics.outages import ServedBatches, ServedColumns, Span
 from splitbrain.experiments.metrics.shared_counts import SharedCounts
-from splitbrain.experiments.recording import Unsent
+from splitbrain.experiments.recording import Unsent, long_history
 
 LONG_MS, MANY = 40, 4
 TICKS = range(DURATION_MS)
@@ -193,7 +193,7 @@ def test_no_figure_depends_on_where_batches_end(history, unsent, begin_ms, end_m
 def test_a_history_on_disk_had_the_same_outages(history, unsent, faults):
     whole = recording(history, abandoned=unsent, faults=faults)
     span = Span(WARM_UP_MS * MS, DURATION_MS * MS)
-    with lengthened(whole) as run, patch.object(outages_in_sql, "BATCH", 1 + len(history) // 3):
+    with lengthened(whole) as run, patch.object(long_history, "BATCH", 1 + len(history) // 3):
         for region in (None, "us-east-1"):
             held, lies = (SharedCounts(one).served(region, "read") for one in (whole, run))
             assert lies.outages(span) == held.outages(span)
