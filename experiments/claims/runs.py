@@ -1,6 +1,6 @@
 """The runs behind claims: those that the store has already, and those that are still to be run."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
@@ -50,7 +50,7 @@ def _variants_named(plans: Sequence[Plan]) -> set[str | None]:
 
 
 def finished(plans: Sequence[Plan], store: Path) -> Runs:
-    """The plans that the current commit has already run to the end, with their summaries."""
+    """The plans that the current commit has already run to the end, on a machine that kept up, with summaries."""
     commit = origin.commit()
     if commit is None or commit.endswith("-dirty"):  # the code may have changed since
         return []
@@ -60,8 +60,9 @@ def finished(plans: Sequence[Plan], store: Path) -> Runs:
     for entry in entries(store):
         if entry.commit == commit and entry.state == "complete" and _key(entry) in names:
             run = open_run(store / entry.folder)
-            plan = wanted.pop(msgspec.json.encode(run.plan), None)
-            if plan is not None and run.summary is not None:
+            if run.summary is None or run.summary.too_small:
+                continue
+            if (plan := wanted.pop(msgspec.json.encode(run.plan), None)) is not None:
                 found.append((plan, run.summary))
     return found
 
@@ -78,18 +79,34 @@ def _key(entry: Entry) -> tuple[str, str, int]:
 def run(plans: Sequence[Plan], store: Path, told: Callable[[Plan, Summary], None]) -> Runs:
     """Run plans, and give their summaries; runs that were lost are missing.
 
+    A run on Ray that its machine did not keep up with has measured nothing, so it gets a second try: one stall of a
+    tenth of a second is enough for that. Its result has no part in this choice.
+
     Args:
-        told: called after each run.
+        told: called once for each plan, after its last run.
 
     Raises: KeyboardInterrupt if a run was interrupted. Finished runs stay in the store for the next call.
     """
     found: Runs = []
-    batch = Batch(plans=plans, store=store, group=new_group(), keep_going=True)
+    late: list[Plan] = []
+    group = new_group()
+    for plan, summary in _each(plans, store, group):
+        if summary.too_small:
+            late.append(plan)
+        else:
+            told(plan, summary)
+            found.append((plan, summary))
+    for plan, summary in _each(late, store, group):
+        told(plan, summary)
+        found.append((plan, summary))
+    return found
+
+
+def _each(plans: Sequence[Plan], store: Path, group: str) -> Iterator[tuple[Plan, Summary]]:
+    batch = Batch(plans=plans, store=store, group=group, keep_going=True)
     for place, ended in run_batch(batch, unwatched) if plans else ():
         if not isinstance(ended, Finished) or ended.summary.failed is not None:
             continue
         if ended.summary.interrupted:
             raise KeyboardInterrupt
-        told(plans[place], ended.summary)
-        found.append((plans[place], ended.summary))
-    return found
+        yield plans[place], ended.summary

@@ -2,10 +2,14 @@
 
 import json
 import re
+from itertools import count
 
+import pytest
+from msgspec import structs
 from support.command import splitbrain
 
 from splitbrain.experiments.claims.table import CLAIMS
+from splitbrain.experiments.run import batch, runner
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.spec.catalogue import names_of_experiments
 from splitbrain.experiments.store import origin
@@ -43,6 +47,22 @@ def test_the_same_call_goes_on_where_it_stopped(tmp_path, monkeypatch):
     again = splitbrain("claims", "--only", "C03", "--json", store=tmp_path)
     assert len(list(tmp_path.glob("2*"))) == len(runs) + 1
     assert again.document["ok"]
+
+
+@pytest.mark.parametrize(("late", "runs", "runs_later"), [(1, 3, 3), (4, 4, 6)])
+def test_a_run_that_its_machine_did_not_keep_up_with_is_run_again(tmp_path, monkeypatch, late, runs, runs_later):
+    run_plan, calls = runner.run_plan, count()
+
+    def at_first_too_small(*given, **named):
+        return structs.replace(run_plan(*given, **named), too_small=next(calls) < late)
+
+    monkeypatch.setattr(runner, "run_plan", at_first_too_small)
+    monkeypatch.setattr(batch, "cores", lambda: 1)
+    monkeypatch.setattr(origin, "commit", lambda: "0123456789")
+    splitbrain("claims", "--only", "C03", store=tmp_path)
+    assert len(list(tmp_path.glob("2*"))) == runs
+    assert splitbrain("claims", "--only", "C03", "--json", store=tmp_path).document["ok"]
+    assert len(list(tmp_path.glob("2*"))) == runs_later
 
 
 def test_an_unknown_claim_is_named(tmp_path):
