@@ -27,6 +27,7 @@ variants:
   for-update: # whoever replaces a value has locked it before he read it, so that no update is lost at any level
     system.transactions.level: read-committed
     workload.predicate.for_update: true
+    workload.predicate.writes: 100% # a transaction that also reads without a lock may lose an update
     check: [cursor-stability]
     hunt: {vary: {workload.predicate.writes: [100%]}}
   patient: # clients wait for as long as it takes, and only a disk is slow
