@@ -34,8 +34,8 @@ def unshared(value: Any) -> Any:
 
 def apply_record(image: Stored, record: Record) -> None:
     """Apply one record to the disk's image. Raises ValueError for an unknown instruction."""
-    if image.rotten:
-        image.rotten.clear()  # the node knew of it since its start, and this write is its answer
+    if image.rotten and record and record[0][0] not in ("rot", "torn"):
+        image.rotten.clear()  # the node knew of it since its start, and this whole write is its answer
     for instruction in record:
         if instruction[0] == "append":  # most are
             _, log, items = instruction
@@ -48,8 +48,10 @@ def apply_record(image: Stored, record: Record) -> None:
                 del image.logs.setdefault(log, [])[length:]
             case ("rot", log, at):
                 items = image.logs.setdefault(log, [])
-                image.rotten[log] = len(items)
+                image.rotten[log] = max(len(items), image.rotten.get(log, 0))
                 del items[at:]
+            case ("torn",):
+                pass  # the rest is only half of a record
             case ("wipe",):
                 image.facts.clear()
                 image.logs.clear()
@@ -173,6 +175,7 @@ class Disk:
         """Write half of the next record and lose the rest of it, with all that follows. Returns that half."""
         self._fold(self.durable)
         half = torn(self._records[0]) if self._records else ()
+        half = (("torn",), *half) if half else ()
         self._records.clear()
         self._gap = True
         apply_record(self._image, half)

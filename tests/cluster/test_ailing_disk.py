@@ -80,3 +80,26 @@ def test_a_misdirected_read_brings_a_neighbour_and_harms_nothing(length, seed):
     read = items(misdirected(image, Random(seed)))
     assert sum(found != wanted for found, wanted in zip(read, range(length), strict=True)) == 1
     assert items(image) == list(range(length))
+
+
+@given(st.lists(st.sampled_from(["rot", "tear", "tear two", "nothing"]), max_size=5), st.integers(0, 99))
+def test_a_disk_tells_of_all_that_rotted_until_one_write_is_whole(course, seed):
+    """On a real disk too, which replays the records that it has kept."""
+    draw, first = Random(seed), (("append", "log", tuple(range(9))), ("rot", "log", 6))
+    image, kept = Stored(), [first]
+    apply_record(image, first)
+    for what in course:
+        if what.startswith("tear"):
+            disk = Disk(image)
+            disk.write((("save", {"term": 1}), ("save", {"lost": 9}))[: 1 + (what == "tear two")])
+            kept.append(disk.tear())
+            image = disk.crash(draw)
+        else:
+            kept.append(damage_done(image, "rotten" if what == "rot" else "misdirected", draw))
+            apply_record(image, kept[-1])
+    replayed = Stored()
+    for record in kept:
+        apply_record(replayed, record)
+    assert image.rotten == replayed.rotten == {"log": 9}
+    apply_record(image, (("save", {"lost": 9}),))
+    assert not image.rotten
