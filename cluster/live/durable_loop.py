@@ -33,7 +33,7 @@ class DurableLoop(Loop):
         def done(end: int) -> None:
             self.push(due_ns, SYNCED, node_id, node_id, (incarnation, mark, end))
 
-        end = self._disk.write(node_id, records, done)
+        end = self._disk.write(node_id, records, done, urgent=not took_ns)
         if end is None:
             return
         if not took_ns and self.straight and self.recorder is None:

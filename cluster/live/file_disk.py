@@ -1,7 +1,8 @@
 """A host's disk on the Ray fabric: one append-only log file for all its nodes, synced by a thread of its own.
 
 The loop's thread writes, once a turn; the disk's thread does nothing but fdatasync, for everything that was written
-before (group commit), and the loop's thread then calls those that waited.
+before (group commit), and the loop's thread then calls those that waited. On a fast disk the two switches between
+these threads take longer than the sync. So the loop's thread syncs by itself if no modelled time would hide them.
 
 Beside the log lie marks, one for each node: up to which byte of the log its records are durable in the disk model. A
 mark moves when the modelled fsync has ended, before any callback, and needs no sync of its own, for a killed process
@@ -16,6 +17,7 @@ import errno
 import os
 import queue
 import threading
+import time
 import zlib
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
@@ -36,6 +38,7 @@ _MARK = Struct("<Q")
 
 VOID = "void"
 ROOM_BYTES = 1 << 18  # zeros written ahead at a time
+FAST_NS = 500_000  # a sync that took longer leaves the next one to the disk's thread
 
 Written = tuple[NodeId, Record]
 Waiting = tuple[Callable[[int], None], int]
@@ -61,6 +64,9 @@ class FileDisk:
         self._encode = msgspec.msgpack.Encoder().encode
         self._gathered: list[bytes] = []  # written next
         self._waiting: list[Waiting] = []  # for these to be written and synced
+        self._is_urgent = False  # one of those waits for nothing but the sync
+        self._pending = 0  # callbacks that the disk's thread has got, and `tell` has not run
+        self._took_ns = 0  # the last sync
         self._end = 0  # of the log, with what is gathered
         self._written: queue.SimpleQueue[list[Waiting] | None] = queue.SimpleQueue()
         self._synced: queue.SimpleQueue[list[Waiting] | OSError] = queue.SimpleQueue()
@@ -92,11 +98,13 @@ class FileDisk:
         data = self._mark_path.read_bytes()
         return {node: mark for node, (mark,) in enumerate(_MARK.iter_unpack(data)) if mark}
 
-    def write(self, node: NodeId, records: list[Record], done: Callable[[int], None]) -> int | None:
+    def write(
+        self, node: NodeId, records: list[Record], done: Callable[[int], None], *, urgent: bool = False
+    ) -> int | None:
         """Write records, and sync them if this disk syncs.
 
         Returns: where they end, if that was done at once; else None, and `tell` calls `done` with it, some time after
-        the next `hand_over`.
+        the next `hand_over`. If it is `urgent`, `hand_over` may call it.
         """
         parts = []
         for record in records:
@@ -109,6 +117,7 @@ class FileDisk:
             return self._end
         self._gathered.append(data)
         self._waiting.append((done, self._end))
+        self._is_urgent |= urgent
         return None
 
     def hand_over(self) -> None:
@@ -116,11 +125,18 @@ class FileDisk:
 
         Best done at a turn's end: the disk's thread can't run before this one waits.
         """
-        if self._waiting:
-            self._append(b"".join(self._gathered))
-            self._gathered.clear()
-            self._written.put(self._waiting)
-            self._waiting = []
+        if not self._waiting:
+            return
+        self._append(b"".join(self._gathered))
+        self._gathered.clear()
+        waiting, is_urgent, self._waiting, self._is_urgent = self._waiting, self._is_urgent, [], False
+        if is_urgent and not self._pending and self._took_ns < FAST_NS:
+            self._timed_sync()
+            for done, end in waiting:
+                done(end)
+        else:
+            self._pending += len(waiting)
+            self._written.put(waiting)
 
     def tell(self) -> None:
         """Run the callbacks of records that are durable by now. Raises OSError if the disk failed: it syncs no more."""
@@ -128,6 +144,7 @@ class FileDisk:
             synced = self._synced.get()
             if isinstance(synced, OSError):
                 raise synced
+            self._pending -= len(synced)
             for done, end in synced:
                 done(end)
 
@@ -161,6 +178,11 @@ class FileDisk:
         if os.pwrite(self._log, data, at) < len(data):
             raise OSError(errno.ENOSPC, f"no space left on the disk of {self._log_path}")
 
+    def _timed_sync(self) -> None:
+        began_ns = time.monotonic_ns()
+        sync_data(self._log)
+        self._took_ns = time.monotonic_ns() - began_ns
+
     def _sync_all(self) -> None:
         more = True
         while more and (waiting := self._written.get()) is not None:
@@ -171,7 +193,7 @@ class FileDisk:
                     break
                 waiting += following
             try:
-                sync_data(self._log)
+                self._timed_sync()
             except OSError as error:
                 self._synced.put(error)
                 more = False

@@ -205,14 +205,19 @@ class HostLoop(DurableLoop):
 
     def _receive(self) -> None:
         """Queue what has come, `ADMITTED` messages at most: a timer of zero then waits for these, not for a flood."""
-        inbox, heap, number, push = self.inbox, self.heap, self.number, heapq.heappush
-        room = ADMITTED
+        inbox, room = self.inbox, ADMITTED
         while room > 0 and (self._arrived or inbox.ready()):
             letters = self._arrived or self._open(inbox.take())
             self._arrived = letters[room:]
-            for due_ns, source, target, message in letters[:room]:
-                push(heap, (due_ns, number(), DELIVER, target, source, message))
+            self._queue_letters(letters[:room])
             room -= len(letters)
+
+    def _queue_letters(self, letters: list[Letter]) -> None:
+        if self._quick is not None:
+            self._quick.queue(self, letters)
+            return
+        for due_ns, source, target, message in letters:
+            heapq.heappush(self.heap, (due_ns, self.number(), DELIVER, target, source, message))
 
     def _open(self, frame: bytes) -> list[Letter]:
         self._bytes += len(frame)

@@ -5,8 +5,8 @@ See `splitbrain.actors.turn`. What is rare is left to the node's own methods.
 """
 
 include "layout.pxi"
+include "../engine/heap.pxi"
 
-from heapq import heappop
 from time import monotonic_ns
 
 from splitbrain.actors.turn cimport Quick, Turn
@@ -14,6 +14,7 @@ from splitbrain.actors.turn cimport Quick, Turn
 from splitbrain.cluster.engine import due as kinds
 
 cdef int DELIVER = kinds.DELIVER
+cdef object DELIVER_ = kinds.DELIVER
 
 
 cdef class HostTurn(Turn):
@@ -46,6 +47,14 @@ cdef class HostTurn(Turn):
     cdef long long monotonic_ns(self) except? -1:
         return (<object>self.node).monotonic_ns()
 
+    def queue(self, loop: object, list letters) -> None:
+        """See `HostLoop._queue_letters`."""
+        cdef list heap = loop.heap
+        cdef tuple letter
+        number = loop.number
+        for letter in letters:
+            push(heap, (letter[0], number(), DELIVER_, letter[2], letter[1], letter[3]))
+
     def handle_messages(self, loop: object, long long until_ns, int left) -> int:
         """Handle messages that are due, up to the first entry that is something else; see `HostLoop._handle_round`.
 
@@ -58,12 +67,12 @@ cdef class HostTurn(Turn):
         cdef int before = left
         while left and heap:
             due = heap[0]
-            if due[2] != DELIVER or <long long>due[0] > until_ns:
+            if <int>due[2] != DELIVER or <long long>due[0] > until_ns:
                 break
             node = nodes.get(due[3])
             if node is None or (<DrivenNode>node).gated is not False:
                 break
-            heappop(heap)
+            drop_first(heap)
             self.now_ns = monotonic_ns() - origin_ns
             loop.now_ns = self.now_ns
             touched[due[3]] = node
