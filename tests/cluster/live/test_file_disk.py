@@ -15,6 +15,7 @@ from hypothesis import strategies as st
 from support.waiting import PATIENCE_S
 
 from splitbrain.actors.node import Actor
+from splitbrain.cluster.live import file_disk
 from splitbrain.cluster.live.file_disk import ROOM_BYTES, FileDisk, Written, images, void
 
 
@@ -99,6 +100,31 @@ def test_a_synced_disk_tells_later_and_keeps_the_order(tmp_path: Path) -> None:
     disk.close()
     assert ends == _ends((tmp_path / "h.log").read_bytes())
     assert written(tmp_path, []) == [save(0, number) for number in range(5)]
+
+
+@pytest.mark.parametrize(("fast_ns", "urgent", "threads"), [
+    (1 << 62, [True, True], ["loop", "loop"]),
+    (1, [True, True], ["loop", "disk"]),  # the first sync has shown that the disk is slow
+    (1 << 62, [False, True], ["disk", "disk"]),  # the second must not overtake the first
+])  # fmt: skip
+def test_the_loop_syncs_a_fast_disk_by_itself(tmp_path, monkeypatch, fast_ns, urgent, threads):
+    disk, syncing, told = FileDisk(tmp_path, "h", sync=True), SimpleQueue(), []
+    disk.recover(Random(1))
+
+    def sync_data(descriptor):
+        os.fsync(descriptor)
+        syncing.put("disk" if threading.current_thread().name == "disk" else "loop")
+
+    monkeypatch.setattr(file_disk, "FAST_NS", fast_ns)
+    monkeypatch.setattr(file_disk, "sync_data", sync_data)
+    for number, thread in enumerate(threads):
+        disk.write(0, [save(0, number)[1]], told.append, urgent=urgent[number])
+        disk.hand_over()
+        assert syncing.get(timeout=PATIENCE_S) == thread
+    assert len(told) == threads.count("loop")
+    disk.close()
+    disk.tell()
+    assert told == _ends((tmp_path / "h.log").read_bytes())
 
 
 def test_a_process_killed_amid_zeros_leaves_its_records_and_no_more(tmp_path: Path) -> None:
