@@ -85,7 +85,7 @@ def misdirected(image: Stored, draw: Random) -> Stored:
     if log is not None and len(logs[log]) > 1:
         at = draw.randrange(len(logs[log]) - 1)
         logs[log][at] = logs[log][at + 1]
-    return Stored(dict(image.facts), logs, image.snapshot)
+    return Stored(dict(image.facts), logs, image.snapshot, dict(image.rotten))
 
 
 def _drawn_log(image: Stored, draw: Random) -> str | None:

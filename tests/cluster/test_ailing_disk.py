@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.actors.node import Stored
-from splitbrain.cluster.models.disk import Disk, apply_record, damage_done, misdirected, torn
+from splitbrain.cluster.models.disk import Disk, Misread, apply_record, damage_done, misdirected, torn
 
 
 def items(disk_or_image) -> list[int]:
@@ -103,3 +103,9 @@ def test_a_disk_tells_of_all_that_rotted_until_one_write_is_whole(course, seed):
     assert image.rotten == replayed.rotten == {"log": 9}
     apply_record(image, (("save", {"lost": 9}),))
     assert not image.rotten
+
+
+def test_a_misdirected_read_hides_no_rot():
+    image = Stored()
+    apply_record(image, (("append", "log", tuple(range(9))), ("rot", "log", 6)))
+    assert Misread(image, Random(1)).load().rotten == {"log": 9}
