@@ -15,7 +15,13 @@ def _installed(sample: Sample) -> float:
 
 
 def _rotten(sample: Sample) -> float:
-    return sum(1 for _ in of_kinds(sample.recording.events, LogRotten))
+    """A node reports the same damage at each start until its log is whole, so one report counts for each fault."""
+    faults = [fault for fault in sample.recording.faults if fault.fault == "bit_rot"]
+    found = {
+        (one.node, sum(one.node in fault.nodes and fault.planned_ns <= one.time_ns for fault in faults))
+        for one in of_kinds(sample.recording.events, LogRotten)
+    }
+    return len(found)
 
 
 def _configurations(sample: Sample) -> float:
