@@ -1,4 +1,4 @@
-"""Events of consumers that read a log together."""
+"""Events of consumers that read a log together, or a queue."""
 
 from splitbrain.actors.message import Event
 
@@ -33,3 +33,7 @@ class Missed(Event, frozen=True):
     group: str
     partition: int
     records: int  # offsets that it skips; 0 if it goes back
+
+
+class Drained(Event, frozen=True):
+    """A receive has waited in vain at a queue that holds no message, not even a hidden one."""

@@ -15,8 +15,9 @@ from collections.abc import Iterator
 from typing import Any, ClassVar, Literal, NamedTuple
 
 from splitbrain.actors.caller import FOREVER
+from splitbrain.actors.events.streams import Drained
 from splitbrain.actors.flow import Refused
-from splitbrain.actors.message import Value
+from splitbrain.actors.message import Event, Value
 from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, answer_row
 from splitbrain.actors.settings import SECOND, DurationNs
 from splitbrain.actors.settling import SettlingClient
@@ -61,6 +62,7 @@ class Queue(RowsService):
     settings_type = QueueSettings
     settings: QueueSettings
     client_type: ClassVar = SettlingClient
+    events: ClassVar[tuple[type[Event], ...]] = (*RowsService.events, Drained)
 
     @classmethod
     def needs_services(cls, settings: QueueSettings) -> tuple[str, ...]:
@@ -123,6 +125,8 @@ class Queue(RowsService):
             if self.news.done:
                 self.news = self.promise()
             await self.first([self.news, self.sleep(max(1, min(left_ns, next_ns)))])
+        if not self.messages:
+            self.node.emit(Drained())
         return taken  # type: ignore[no-any-return]
 
     def take(self, most: int) -> Any:

@@ -14,7 +14,7 @@ def _of_effects(count: Callable[[Effects], int | None]) -> Callable[[Sample], fl
 
     def measure(sample: Sample) -> float | None:
         operations = sample.of_model("messages")
-        effects = None if operations is None else effects_in(operations, sample.recording)
+        effects = None if operations is None else effects_in(operations, run=sample.recording)
         return None if effects is None else count(effects)
 
     return measure

@@ -2,7 +2,15 @@
 
 import pytest
 import yaml
+from msgspec.structs import replace
 from support.command import splitbrain
+from support.histories.made import operation
+
+from splitbrain.actors.events.distributed import EventTaken
+from splitbrain.actors.service import Service
+from splitbrain.actors.services.log.consumer import Consumer, GroupSettings
+from splitbrain.experiments.checkers.delivered import delivered
+from splitbrain.experiments.recording import Observed
 
 
 def summary_of(tmp_path, *, settle_s, chaos=(), check="delivered", record="events", **worker):
@@ -81,3 +89,85 @@ def test_the_sender_alone_is_judged_by_what_all_services_did(tmp_path):
 def test_what_no_consumer_has_worked_through_is_no_loss(tmp_path, how):
     verdict, counted = summary_of(tmp_path, settle_s=2, **how)
     assert (verdict["valid"], counted) == ("unknown", None)
+
+
+def judged(tmp_path, services, chaos, *, settle_s):
+    """The verdict and `lost_messages` after a second of messages."""
+    file = {
+        "name": "waiting",
+        "services": {**services, "inbox": {"inbox": {}}},
+        "workload": {"messages": {"clients": 20, "rate": "20/s", "settle": f"{settle_s}s"}},
+        "duration": f"{1 + settle_s}s",
+        "seed": 1,
+        "chaos": [step | {"max_affected": "all"} for step in chaos],
+        "check": ["delivered"],
+    }
+    (tmp_path / "waiting.yaml").write_text(yaml.safe_dump(file, sort_keys=False))
+    (summary,) = splitbrain("run", tmp_path / "waiting.yaml", "--json", store=tmp_path / "runs").document["runs"]
+    return summary["verdicts"]["delivered"]["valid"], summary["metrics"].get("lost_messages")
+
+
+@pytest.mark.parametrize("front", [{}, {"shop": {"forwarder": {}}}], ids=["directly", "by a forwarder"])
+@pytest.mark.parametrize(
+    ("queue", "down", "valid"),
+    [
+        ({"queue": {"visibility": "30s"}}, "10ms", "unknown"),
+        ({"queue": {"visibility": "30s"}, "nodes": 3}, "10ms", "unknown"),
+        ({"queue": {"visibility": "1s"}}, "6s", "unknown"),
+        ({"queue": {"visibility": "1s"}}, "10ms", True),
+        ({"queue": {"visibility": "1s", "most_receives": 1}}, "10ms", False),
+        ({"queue": {"visibility": "1s", "most_receives": 1}, "nodes": 3}, "10ms", False),
+    ],
+    ids=["hidden", "hidden in a group", "no handler", "received again", "dead letter", "dead letter in a group"],
+)
+def test_what_a_queue_still_holds_is_no_loss(tmp_path, front, queue, down, valid):
+    services = {**front, "queue": queue, "handler": {"handler": {"work": "100ms"}}}
+    crash = {"at": "900ms", "crash": {"nodes": "handler"}, "for": down}
+    verdict, counted = judged(tmp_path, services, [crash], settle_s=6)
+    assert (verdict, counted if counted is None else counted > 0) == (valid, None if valid == "unknown" else not valid)
+
+
+class Audit(Service):
+    """A second group, which reads all records and does nothing."""
+
+    def start(self):
+        self.spawn(self.read(Consumer(self, "log", "audit", GroupSettings(faster=100))))
+
+    async def read(self, consumer):
+        while True:
+            await consumer.poll()
+
+
+LOG = {"shop": {"sender": {}}, "log": {"broker": {"replicas": 1, "min_in_sync": 1}}, "keeper": {"keeper": {}}}
+AUDIT = {"audit": {"use": f"{__file__}:Audit"}}
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"crash": {"nodes": "consumer"}},
+        {"pause": {"nodes": "consumer"}},
+        {"partition": {"isolate": "consumer"}},
+        {"loss": {"nodes": "consumer", "peers": "keeper", "share": "100%"}},
+    ],
+    ids=["crashed", "paused", "isolated", "without the keeper"],
+)
+def test_what_only_another_group_has_fetched_is_no_loss(tmp_path, fault):
+    """The worker is slow, so it hands nothing to the inbox between the last heal and the end."""
+    services = LOG | AUDIT | {"consumer": {"worker": {"work": "20s"}}}
+    assert judged(tmp_path, services, [{"at": "0s", "for": "3s", **fault}], settle_s=2) == ("unknown", None)
+
+
+@pytest.mark.parametrize("other", [AUDIT, {"more": {"worker": {"group": {"faster": 20}}}}], ids=["its own", "the same"])
+def test_a_loss_is_found_beside_a_second_service_in_any_group(tmp_path, other):
+    worker = {"commit": "before", "work": "200ms", "group": {"faster": 20}}
+    services = LOG | other | {"consumer": {"worker": worker}}
+    verdict, counted = judged(tmp_path, services, [crash_of_the_consumer("800ms", "100ms")], settle_s=7)
+    assert verdict is False
+    assert counted > 0
+
+
+def test_events_may_be_given_without_their_run():
+    history = [replace(operation(1, 1, function="send"), value=7), replace(operation(5, 1), result=())]
+    taken = Observed(history[1].invoke_ns + 1, 0, EventTaken("7"))
+    assert [delivered(history, events).valid for events in ([], [taken])] == [False, "unknown"]
