@@ -8,6 +8,7 @@ import msgspec
 
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.experiments.claims.table import Claim
+from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.claims import variants_claimed
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.batch import Batch, run_batch
@@ -60,11 +61,17 @@ def finished(plans: Sequence[Plan], store: Path) -> Runs:
     for entry in entries(store):
         if entry.commit == commit and entry.state == "complete" and _key(entry) in names:
             run = open_run(store / entry.folder)
-            if run.summary is None or run.summary.too_small:
+            if run.summary is None or _is_in_vain(run.plan, run.summary):
                 continue
             if (plan := wanted.pop(msgspec.json.encode(run.plan), None)) is not None:
                 found.append((plan, run.summary))
     return found
+
+
+def _is_in_vain(plan: Plan, summary: Summary) -> bool:
+    """Whether a run's machine was too small to measure times. A run that broke something counts all the same."""
+    broken = {name for name, verdict in summary.verdicts.items() if verdict.valid is False} - set(named_checkers(plan))
+    return summary.too_small and not broken and all(line.holds is not False for line in summary.expect)
 
 
 def stored(runs: Runs) -> list[StoredRun]:
@@ -79,8 +86,7 @@ def _key(entry: Entry) -> tuple[str, str, int]:
 def run(plans: Sequence[Plan], store: Path, told: Callable[[Plan, Summary], None]) -> Runs:
     """Run plans, and give their summaries; runs that were lost are missing.
 
-    A run on Ray that its machine did not keep up with has measured nothing, so it gets a second try: one stall of a
-    tenth of a second is enough for that. Its result has no part in this choice.
+    A run on Ray that its machine did not keep up with gets a second try: one stall of a tenth of a second is enough.
 
     Args:
         told: called once for each plan, after its last run.
@@ -91,7 +97,7 @@ def run(plans: Sequence[Plan], store: Path, told: Callable[[Plan, Summary], None
     late: list[Plan] = []
     group = new_group()
     for plan, summary in _each(plans, store, group):
-        if summary.too_small:
+        if _is_in_vain(plan, summary):
             late.append(plan)
         else:
             told(plan, summary)

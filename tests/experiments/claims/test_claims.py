@@ -8,6 +8,7 @@ import pytest
 from msgspec import structs
 from support.command import splitbrain
 
+from splitbrain.experiments.claims.runs import run
 from splitbrain.experiments.claims.table import CLAIMS
 from splitbrain.experiments.run import batch, runner
 from splitbrain.experiments.run.request import Changes, plans_of
@@ -39,10 +40,10 @@ def test_what_a_row_says(tmp_path):
 def test_the_same_call_goes_on_where_it_stopped(tmp_path, monkeypatch):
     splitbrain("claims", "--only", "C03", store=tmp_path)
     runs = sorted(tmp_path.glob("2*"))
-    for run in runs[1:]:  # as if a checkout without changes had made them
-        plan = json.loads((run / "plan.json").read_text())
+    for folder in runs[1:]:  # as if a checkout without changes had made them
+        plan = json.loads((folder / "plan.json").read_text())
         plan["origin"]["commit"] = "0123456789"
-        (run / "plan.json").write_text(json.dumps(plan))
+        (folder / "plan.json").write_text(json.dumps(plan))
     monkeypatch.setattr(origin, "commit", lambda: "0123456789")
     again = splitbrain("claims", "--only", "C03", "--json", store=tmp_path)
     assert len(list(tmp_path.glob("2*"))) == len(runs) + 1
@@ -63,6 +64,16 @@ def test_a_run_that_its_machine_did_not_keep_up_with_is_run_again(tmp_path, monk
     assert len(list(tmp_path.glob("2*"))) == runs
     assert splitbrain("claims", "--only", "C03", "--json", store=tmp_path).document["ok"]
     assert len(list(tmp_path.glob("2*"))) == runs_later
+
+
+@pytest.mark.parametrize("expect", [(), ("linearizable is valid", "election-safety is valid")])
+def test_a_run_that_broke_something_counts_though_its_machine_was_too_small(tmp_path, monkeypatch, expect):
+    run_plan = runner.run_plan
+    monkeypatch.setattr(runner, "run_plan", lambda *a, **k: structs.replace(run_plan(*a, **k), too_small=True))
+    (plan,) = plans_of("split-brain", tmp_path, Changes(variant="bully")).plans
+    ((_, summary),) = run([structs.replace(plan, expect=expect, group_expect=())], tmp_path, lambda *_: None)
+    assert (summary.too_small, summary.verdicts["linearizable"].valid) == (True, False)
+    assert len(list(tmp_path.glob("2*"))) == 1
 
 
 def test_an_unknown_claim_is_named(tmp_path):
