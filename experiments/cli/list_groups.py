@@ -17,10 +17,11 @@ def groups_of(runs: Sequence[Entry], limit: int | None) -> Answer:
     shown = list(groups.items())[:limit]
 
     def view(out: Console) -> None:
-        table = plain_table("group", "when", "experiment", "runs ok", "variants")
+        table = plain_table("group", "when", "experiment", "on", "runs ok", "variants")
         for name, members in shown:
             good = f"{sum(entry.ok is True for entry in members)} of {len(members)}"
-            table.add_row(name, when(members[-1]), members[0].experiment, good, ", ".join(_variants(members)))
+            fabrics = ", ".join(dict.fromkeys(entry.fabric for entry in reversed(members) if entry.fabric))
+            table.add_row(name, when(members[-1]), members[0].experiment, fabrics, good, ", ".join(_variants(members)))
         out.print(table)
         out.print("a group's runs: splitbrain show GROUP")
 

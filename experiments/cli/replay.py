@@ -25,9 +25,9 @@ from splitbrain.cluster.sim.replay import (
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.durations import option_ns
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
+from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option, warn
 from splitbrain.experiments.cli.replay_counterexample import counterexample_again, marks_in
-from splitbrain.experiments.cli.replay_flight import fly_again, recorded_flight, recorded_run, same_flight
+from splitbrain.experiments.cli.replay_flight import fly_again, recorded_flight, recorded_run, same_flight, was_on_ray
 from splitbrain.experiments.cli.replay_steered import Steer, steer_options, steered_again
 from splitbrain.experiments.hunt.trial import try_plan
 from splitbrain.experiments.near_words import did_you_mean
@@ -67,7 +67,8 @@ def replay_command(
     and prints whether it was the same run. A counterexample still fails (exit code 1) or passes now (0).
 
     A run on Ray with `record: inputs` is replayed from its nodes' inputs, without links, processes or disks.
-    Everything that they sent, reported and wrote is compared, and the first difference is shown.
+    Everything that they sent, reported and wrote is compared, and the first difference is shown. Of any other run on
+    Ray only the plan is repeated, on the simulator: that is another run.
 
     With --fabric ray --steer it runs on real sockets, and messages are held back to keep the simulator's order.
     """
@@ -82,6 +83,11 @@ def replay_command(
         return steered_again(plan, asked, looks=looks)
     if marks is not None and not looks:
         return counterexample_again(marks, try_plan(plan))
+    if looks and not flight and was_on_ray(target, store):
+        warn(
+            f"{target} ran on Ray and its inputs were not recorded: this shows its plan on the simulator, another run "
+            "with other times and states; to look into a run on Ray, make it with --set record=inputs"
+        )
     topology = plan_actors.topology_of(plan)
     nodes = range(len(topology.regions)) if node is None else [node_of(node, topology)]
     until_ns = None if until is None else option_ns("--until", until)
@@ -144,7 +150,7 @@ def _same(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
     same = None if recorded is None else digest == recorded
     result = {None: "there is no recorded digest to compare with", True: "the same run", False: f"not {recorded}"}[same]
     if stored is not None and stored.plan.fabric == "ray":
-        result = "its plan on the simulator, another run; one on Ray can be replayed with record: inputs"
+        result = "its plan on the simulator, another run; one on Ray can be replayed if made with --set record=inputs"
 
     def view(out: Console) -> None:
         out.print(f"{loop.reel.count:,} events, {loop.delivered:,} messages, digest {digest}: {result}", soft_wrap=True)

@@ -34,6 +34,12 @@ def recorded_run(target: str, store: Path) -> StoredRun | None:
         return None
 
 
+def was_on_ray(target: str, store: Path) -> bool:
+    """Whether a target names a run of the store that was made on Ray."""
+    stored = recorded_run(target, store)
+    return stored is not None and stored.plan.fabric == "ray"
+
+
 def recorded_flight(target: str, store: Path) -> Flight | None:
     """The run that a target names; None if there is none, or its inputs were not recorded."""
     stored = recorded_run(target, store)

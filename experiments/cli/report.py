@@ -114,7 +114,8 @@ def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
 def _commands(stored: StoredRun) -> Commands:
     """Follow-up commands for a run, with paths relative to the current folder."""
     folder, plan = near(stored.path), stored.plan
-    shown = {"Run it again, exactly": shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
+    again = "Run it again, exactly" if plan.fabric == "sim" else "Run its plan again; real timing will differ"
+    shown = {again: shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
     if plan.fabric == "sim":
         middle = f"{plan.duration_ns // 2_000_000}ms"
         shown["Look into its nodes at a moment"] = shlex.join(["splitbrain", "replay", folder, "--until", middle])

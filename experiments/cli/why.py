@@ -8,7 +8,8 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, console, store_option
+from splitbrain.experiments.cli.output import Answer, answering, console, store_option, warn
+from splitbrain.experiments.cli.replay_flight import was_on_ray
 from splitbrain.experiments.hunt.why import why as find_why
 from splitbrain.experiments.run.request import Changes, plans_of
 
@@ -25,6 +26,8 @@ def why(target: str, store: Path) -> Answer:
     plan = plans_of(target, store, Changes(fabric="sim")).plans[0]
     if not plan.chaos:
         raise BadRequest(f"{target} has no fault in its schedule; there is nothing to leave out")
+    if was_on_ray(target, store):
+        warn(f"{target} ran on Ray: these runs of its plan are simulated, so figures and verdicts may differ")
     stderr = console(sys.stderr)
     found = find_why(plan, lambda line: stderr.print(f"running {line}"))
 

@@ -48,10 +48,11 @@ def check_recorded(stored: StoredRun) -> None:
     """Raises BadRequest if a run was recorded without its messages."""
     if stored.plan.record not in WITH_MESSAGES:
         variant = f" --variant {stored.plan.variant}" if stored.plan.variant else ""
+        fabric = " --fabric ray" if stored.plan.fabric == "ray" else ""
         file = stored.plan.experiment if stored.plan.experiment in names_of_experiments() else "FILE"
         raise BadRequest(
             f"{stored.path.name} was recorded without its messages (record: {stored.plan.record}), which traces are "
-            f"made of; run it again: splitbrain run {file}{variant} --set record=messages"
+            f"made of; run it again: splitbrain run {file}{variant}{fabric} --set record=messages"
         )
 
 
