@@ -28,6 +28,7 @@ from splitbrain.cluster.live.steered_loop import SteeredLoop
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.latency import profile_of
 from splitbrain.cluster.models.node_impairments import NodeImpairments
+from splitbrain.cluster.own_class import frame_in_own
 
 CATCH_UP_S, LOOK_EVERY_S = 5.0, 0.1
 
@@ -172,8 +173,12 @@ class Host:
     def watch(self) -> None:
         """Return when the loop has ended. Raises its error if it failed."""
         self._loop.over.wait()
-        if self._loop.failure is not None:
-            raise self._loop.failure
+        if (error := self._loop.failure) is None:
+            return
+        if isinstance(error, Exception) and (frame := frame_in_own(error)) is not None:
+            # The run reports the last line of the traceback.
+            error.add_note(f"{frame.filename}:{frame.lineno}: {frame.name}: {type(error).__name__}: {error}")
+        raise error
 
     def finish(self) -> Ending:
         """End the loop; its journal is complete when this returns."""

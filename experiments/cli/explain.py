@@ -36,6 +36,8 @@ def explain(term: str) -> Answer:
         advice = did_you_mean(term, glossary.names())
         if not advice.startswith("did you mean"):  # the first few of a thousand names are no help
             advice = "`splitbrain list terms` and `splitbrain list keys` show the words that are explained"
+        if term.startswith("@"):
+            advice = f"`splitbrain show {term}` shows a run"
         raise BadRequest(f"nothing is called {term!r}; {advice}")
 
     shown_by = list(islice(glossary.shown_by(term), None if asked_for_json() else MOST_SHOWN))

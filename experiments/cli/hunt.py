@@ -21,6 +21,7 @@ from splitbrain.experiments.cli.output import (
     Answer,
     answering,
     console,
+    counted,
     experiment_argument,
     store_option,
 )
@@ -144,13 +145,14 @@ def _document(outcome: Outcome) -> dict[str, Any]:
 def _view(out: Console, outcome: Outcome) -> None:
     word = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     word += f", {len(outcome.lost):,} lost" if outcome.lost else ""
-    out.print(f"{outcome.runs:,} runs, {outcome.runs_s:.1f} a second, {outcome.faults:,} faults: {word}")
+    runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
+    out.print(f"{runs}, {outcome.runs_s:.1f} a second, {faults}: {word}")
     for one in outcome.found[:SHOWN]:
         out.print()
         out.print(f"seed {one.seed}, run {one.runs:,}: {one.violation} is violated", soft_wrap=True)
         out.print(f"  {one.reason}", soft_wrap=True)
-        before = "1 fault" if one.faults_before == 1 else f"{one.faults_before} faults"
-        out.print(f"  {before}, {one.faults_after} after {one.shrink_runs:,} runs of shrinking")
+        before, tried = counted(one.faults_before, "fault"), counted(one.shrink_runs, "run")
+        out.print(f"  {before}, {one.faults_after} after {tried} of shrinking")
         out.print(f"  how it came about: see the first lines of {near(Path(one.file))}", soft_wrap=True)
         out.print(f"  again: splitbrain replay {near(Path(one.file))}", soft_wrap=True)
     if len(outcome.found) > SHOWN:
@@ -162,7 +164,8 @@ def _view(out: Console, outcome: Outcome) -> None:
         out.print(f"THE RIGHT CODE FAILS TOO: seed {accused.seed} breaks {names} without the mutant", soft_wrap=True)
     if outcome.cut_off:
         seeds = ", ".join(map(str, outcome.cut_off[:SHOWN])) + (", ..." if len(outcome.cut_off) > SHOWN else "")
-        out.print(f"not judged: {len(outcome.cut_off):,} runs took too many steps (seeds {seeds})", soft_wrap=True)
+        cut_off = counted(len(outcome.cut_off), "run")
+        out.print(f"not judged: {cut_off} took too many steps (seeds {seeds})", soft_wrap=True)
     for lost in outcome.lost[:SHOWN]:
         out.print(f"lost: seed {lost.seed}: {lost.lost}", soft_wrap=True)
     for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found

@@ -11,7 +11,7 @@ from splitbrain.cluster.engine.flight import DamagedFlight, flights_of, merged
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
+from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, counted
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import StoredRun, StoreError, find_run, load_recording
 
@@ -102,7 +102,8 @@ def same_flight(loop: FlightLoop) -> Answer:
         for node, counts in nodes.items():
             failed = f"; its handler raised {counts['raised']}" if counts["raised"] else ""
             out.print(
-                f"{node}  {counts['starts']} starts, {counts['inputs']:,} inputs, {counts['outputs']:,} outputs "
+                f"{node}  {counted(counts['starts'], 'start')}, {counts['inputs']:,} inputs, "
+                f"{counts['outputs']:,} outputs "
                 f"as recorded{failed}",
                 soft_wrap=True,
             )

@@ -232,7 +232,7 @@ def _word(one: Measured, p_holm: float, *, family: int) -> MetricRow:
     alone = found.p is not None and found.p <= ALPHA  # but among so many metrics it may be chance
     changes = (effect,) if alone else (least, effect)
     needed = FEWEST if equal else _needed(found, changes, runs=runs, alpha=ALPHA / family)
-    note = row.note or ("clear if asked alone: --metric" if alone else "")
+    note = row.note or ("clear if it is the only --metric" if alone else "")
     return msgspec.structs.replace(row, word="too few runs to say", needed=needed, note=note)
 
 

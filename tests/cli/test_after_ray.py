@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
-from support.command import splitbrain, write
+from support.command import ended, refused, splitbrain, start, write
 
 CRASH = """
 name: crash
@@ -50,3 +50,25 @@ def test_a_page_promises_the_same_run_only_on_the_simulator(tmp_path: Path, fabr
 def test_the_list_of_groups_names_the_fabric(tmp_path: Path) -> None:
     head, row, *_ = splitbrain("list", "groups", store=store_with_a_run(tmp_path, "sim")).out.splitlines()
     assert row[head.index(" on ") :].split()[0] == "sim"
+
+
+def test_explain_sends_who_names_a_run_to_show() -> None:
+    assert "splitbrain show @last" in refused(splitbrain("explain", "@last"))
+
+
+MISTYPED = """from splitbrain.actors.protocols.raft.raft import Raft
+
+
+class Mistyped(Raft):
+    def propose(self, client, command):
+        self.node.sned(client, command)
+"""
+
+
+@pytest.mark.parametrize(("fabric", "code"), [("sim", 2), pytest.param("ray", 3, marks=pytest.mark.ray)])
+def test_a_mistake_in_an_own_handler_is_named_with_its_line(tmp_path: Path, fabric: str, code: int) -> None:
+    write(tmp_path, MISTYPED, "mine.py")
+    file = write(tmp_path, CRASH.replace("system: raft", "system: {raft: {mutant: mine.py:Mistyped}}"))
+    said = ended(start("run", file, "--fabric", fabric, "--duration", "60s", store=tmp_path / "runs"))
+    assert said.code == code, said
+    assert "mine.py:6: propose: AttributeError" in " ".join((said.out + said.err).split()), said
