@@ -102,7 +102,7 @@ def same_flight(loop: FlightLoop) -> Answer:
         for node, counts in nodes.items():
             failed = f"; its handler raised {counts['raised']}" if counts["raised"] else ""
             out.print(
-                f"{node}  {counted(counts['starts'], 'start')}, {counts['inputs']:,} inputs, "
+                f"{node}  {counted(int(counts['starts'] or 0), 'start')}, {counts['inputs']:,} inputs, "
                 f"{counts['outputs']:,} outputs "
                 f"as recorded{failed}",
                 soft_wrap=True,
