@@ -11,7 +11,8 @@ from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.hints import Hint
 from splitbrain.actors.protocols.dynamo.membership_gossip import Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetched, WriteReplica
-from splitbrain.actors.protocols.dynamo.replica import Replica
+from splitbrain.actors.protocols.dynamo.replica import Replica, encode
+from splitbrain.actors.state.fingerprint import fingerprint_of
 from splitbrain.chaos.zoo.fact import Fact
 
 FOR_EVER_NS = 1 << 62
@@ -94,6 +95,15 @@ class WaitsForTheDead(Dynamo):
         return {}
 
 
+class ChangeByItsGoal(Dynamo):
+    """Knows a change only by the members that it leads to (it waits for a gainer that has ended its own change)."""
+
+    def present_change(self) -> int:
+        """See `RingChanges.present_change`; this one leaves out the present ring."""
+        since = max(self.record_of(node).since for node in self.changers())
+        return fingerprint_of(encode((since, self.next_ring.members)))
+
+
 class LateBatchCounts(Dynamo):
     """Accepts a batch requested before a restart as the answer to its present request (keys are skipped)."""
 
@@ -144,6 +154,7 @@ MEMBERS: dict[str, type[Actor]] = {
     "seat-falls-back": SeatFallsBack,
     "old-command-counts": OldCommandCounts,
     "waits-for-the-dead": WaitsForTheDead,
+    "change-by-its-goal": ChangeByItsGoal,
     "late-batch-counts": LateBatchCounts,
     "trusts-old-ring": TrustsOldRing,
     "answers-by-old-ring": AnswersByOldRing,
@@ -165,6 +176,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "seat-falls-back": Fact("operators are obeyed", CASSANDRA),
     "old-command-counts": Fact("operators are obeyed", "general knowledge"),
     "waits-for-the-dead": Fact("operators are obeyed", "this store, until it was noticed"),
+    "change-by-its-goal": Fact("operators are obeyed", "this store, until a hunt found it"),
     "late-batch-counts": Fact("acknowledged writes are kept", "general knowledge"),
     "trusts-old-ring": Fact("deletes are final", "this store, until it was noticed"),
     "answers-by-old-ring": Fact("deletes are final", "this store, until it was noticed"),

@@ -13,13 +13,15 @@ from support.fabrics.scenario import tell as say
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
+from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
-from splitbrain.actors.protocols.dynamo.membership_gossip import LEAVING, Exchange, Rumour
+from splitbrain.actors.protocols.dynamo.membership_gossip import LEAVING, LEFT, Exchange, Rumour
 from splitbrain.actors.protocols.dynamo.messages import (
     Compare,
     CompareRoots,
     Fetch,
     Fetched,
+    Moved,
     ReplicaWrote,
     WriteReplica,
 )
@@ -186,6 +188,20 @@ def test_who_stood_still_goes_on_with_no_comparison_from_before(kind: type[Actor
     node.clock_ns += 3 * SECOND
     say(actor, preference()[1], asked)
     assert bool(node.sent(Compare)) is goes_on
+
+
+@pytest.mark.parametrize(("kind", "begins_anew"), [(Dynamo, True), (ZOO["change-by-its-goal"], False)])
+def test_a_change_begins_anew_when_another_one_ends(kind: type[Actor], begins_anew: bool) -> None:
+    """It leads to the same members as before, but from another ring: other nodes gain, from other sources."""
+    me, other, gainer = sorted(preference())[:3]
+    actor, _ = server(preference().index(me), kind=kind)
+    say(actor, gainer, ChangeMembers((), (me,)))
+    say(actor, gainer, Exchange((Rumour(other, 1, place=LEAVING, since=1),), answer=False))
+    say(actor, gainer, Moved(actor.change))
+    assert actor.moved == [gainer]
+    say(actor, gainer, Exchange((Rumour(other, 2, place=LEFT, since=2),), answer=False))
+    assert actor.record_of(me).place == LEAVING
+    assert actor.moved == ([] if begins_anew else [gainer])
 
 
 @pytest.mark.parametrize(

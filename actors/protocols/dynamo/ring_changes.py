@@ -58,7 +58,7 @@ class RingChanges(Tombstones):
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
-        self.change = 0  # the fingerprint of the members that a change leads to; 0: none is under way
+        self.change = 0  # see `present_change`; 0: none is under way
         self.pulls: list[tuple[int, NodeId]] = []  # (partition, source) still to fetch; the first one is in work
         self.pulled_upto = ""  # the last key received of that partition
         self.fetch = first_number(node)  # the number of the present request for a batch
@@ -158,12 +158,19 @@ class RingChanges(Tombstones):
         if self.next_ring is self.ring:
             self.change, self.pulls = 0, []
             return
-        # A later change may lead to the same members: reports on an earlier one must not count for it.
-        since = max(record.since for record in self.records.values() if record.place in (JOINING, LEAVING))
-        change = fingerprint_of(encode((since, self.next_ring.members)))
+        change = self.present_change()
         if change != self.change:
             self.change, self.pulls, self.moved = change, [], []
             self.node.set_timer("change", self.settings.ring_delay_ns)
+
+    def present_change(self) -> int:
+        """The fingerprint of the change that is under way; reports count only for the change that they name.
+
+        A later change may lead to the same members. And if one of two changes ends, the other leads to the same members
+        as before, but from another ring: its gainers and their sources are others.
+        """
+        since = max(record.since for record in self.records.values() if record.place in (JOINING, LEAVING))
+        return fingerprint_of(encode((since, self.ring.members, self.next_ring.members)))
 
     def begin_anew(self) -> None:
         """Another node cancelled its change and began it again; this node heard only of the second.
