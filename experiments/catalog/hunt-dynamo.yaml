@@ -113,7 +113,7 @@ variants:
     hunt:
       themes: [overlap_outages]
       vary:
-        system.dynamo.n: [2, 3]
+        system.dynamo.n: [3] # of two both may be away; then only hints hold a delete, and they may expire
         system.dynamo.hinted_handoff: [true]
         system.dynamo.tombstone_grace: [450ms]
         workload.siblings.clients: [24]
