@@ -42,7 +42,7 @@ class Codec:
         handled = (message for actor in self._kinds for message in actor.handlers)
         every: dict[type[Message], None] = dict.fromkeys((Corrupted, *handled))
         self._encode = msgspec.msgpack.Encoder(order="deterministic").encode
-        due_ns: Any = Annotated[int, msgspec.Meta(ge=0, lt=1 << 62)]
+        due_ns: Any = Annotated[int, msgspec.Meta(ge=0, lt=1 << 62)]  # the compiled heap compares times as C integers
         node: Any = Annotated[int, msgspec.Meta(ge=0, lt=nodes)]
         by_name = {message.__name__: message for message in every}
         self._decoders: dict[type[Actor], Any] = {}  # of several systems two may have a message of the same name

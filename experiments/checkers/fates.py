@@ -164,6 +164,7 @@ def _last_read(reads: list[Operation], writes: list[Operation]) -> Operation | N
 
 
 def value_of(write: Operation) -> Value:
+    """What a put writes, without what its process had seen."""
     return write.value[0] if isinstance(write.value, tuple) else write.value
 
 

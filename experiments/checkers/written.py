@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable, Sequence
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.experiments.checkers.checker import SIBLINGS, Checker
+from splitbrain.experiments.checkers.fates import value_of
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.long_history import by_key
 
@@ -21,7 +22,7 @@ def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> 
     checked, foreign = 0, []
     for _, placed in by_key(history):
         operations = [operation for _, operation in placed]
-        puts = {_put_value(one): one for one in operations if one.function == "put"}
+        puts = {value_of(one): one for one in operations if one.function == "put"}
         for read in operations:
             for value in _shown(read):
                 checked += 1
@@ -54,15 +55,10 @@ def _fault(put: Operation | None, read: Operation, name: Callable[[int], str]) -
 
 def _sentence(history: Iterable[Operation], read: Operation, value: Value, why: str, name: Callable[[int], str]) -> str:
     """A finding in words; if the value was put to another key, which one."""
-    homes = (one.key for one in history if one.function == "put" and one.key != read.key and _put_value(one) == value)
+    homes = (one.key for one in history if one.function == "put" and one.key != read.key and value_of(one) == value)
     home = next(homes, None)
     reader = f"{name(read.node)}/{read.process} (get, {read.invoke_ns / 1e6:.1f} ms)"
     return f"{reader} finds {value} in {read.key}: {why if home is None else f'it was put to {home}'}"
-
-
-def _put_value(put: Operation) -> Value:
-    """What a put writes, without what its process had seen."""
-    return put.value[0] if isinstance(put.value, tuple) else put.value
 
 
 def _shown(read: Operation) -> tuple[Value, ...]:

@@ -61,17 +61,19 @@ def finished(plans: Sequence[Plan], store: Path) -> Runs:
     for entry in entries(store):
         if entry.commit == commit and entry.state == "complete" and _key(entry) in names:
             run = open_run(store / entry.folder)
-            if run.summary is None or _is_in_vain(run.plan, run.summary):
+            if run.summary is None or _needs_another_try(run.plan, run.summary):
                 continue
             if (plan := wanted.pop(msgspec.json.encode(run.plan), None)) is not None:
                 found.append((plan, run.summary))
     return found
 
 
-def _is_in_vain(plan: Plan, summary: Summary) -> bool:
+def _needs_another_try(plan: Plan, summary: Summary) -> bool:
     """Whether a run's machine was too small to measure times. A run that broke something counts all the same."""
+    if not summary.too_small:
+        return False
     broken = {name for name, verdict in summary.verdicts.items() if verdict.valid is False} - set(named_checkers(plan))
-    return summary.too_small and not broken and all(line.holds is not False for line in summary.expect)
+    return not broken and all(line.holds is not False for line in summary.expect)
 
 
 def stored(runs: Runs) -> list[StoredRun]:
@@ -97,7 +99,7 @@ def run(plans: Sequence[Plan], store: Path, told: Callable[[Plan, Summary], None
     late: list[Plan] = []
     group = new_group()
     for plan, summary in _each(plans, store, group):
-        if _is_in_vain(plan, summary):
+        if _needs_another_try(plan, summary):
             late.append(plan)
         else:
             told(plan, summary)

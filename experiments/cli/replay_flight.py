@@ -99,12 +99,11 @@ def same_flight(loop: FlightLoop) -> Answer:
     }
 
     def view(out: Console) -> None:
-        for node, counts in nodes.items():
-            failed = f"; its handler raised {counts['raised']}" if counts["raised"] else ""
+        for node in sorted(loop.inputs):
+            failed = f"; its handler raised {loop.raised[node]}" if loop.raised.get(node) else ""
             out.print(
-                f"{node}  {counted(int(counts['starts'] or 0), 'start')}, {counts['inputs']:,} inputs, "
-                f"{counts['outputs']:,} outputs "
-                f"as recorded{failed}",
+                f"{name(node)}  {counted(loop.starts[node], 'start')}, {loop.inputs[node]:,} inputs, "
+                f"{loop.compared[node]:,} outputs as recorded{failed}",
                 soft_wrap=True,
             )
         out.print("the same run: the pure core did what the nodes did on Ray")

@@ -113,11 +113,12 @@ class Sealing:
         Raises: StoreError if the journals must be read once more and can't be.
         """
         plan, folder = self._plan, self._folder
-        if _journal_bytes(folder) >= LONG_BYTES:
+        is_long = _journal_bytes(folder) >= LONG_BYTES
+        if is_long:
             gc.collect()  # the simulated nodes are in reference cycles, and judging needs their memory
         with _explained(folder):
             recording = with_plan(self._recorder.told(topology_of(plan), plan.duration_ns, plan.warm_up_ns), plan)
-            if isinstance(recording.events, Reread) and _journal_bytes(folder) < LONG_BYTES:
+            if isinstance(recording.events, Reread) and not is_long:
                 recording = msgspec.structs.replace(recording, events=recording.events.held_if_few())
             if not isinstance(recording.history, LongHistory):
                 tables.write_history(folder, recording)

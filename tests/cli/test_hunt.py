@@ -4,7 +4,6 @@ import json
 import re
 import signal
 import time
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -22,14 +21,6 @@ check: [raft-safety, linearizable]
 hunt: {sometimes: [elections >= 2]}
 """
 ONE_SYSTEM = "cluster: {nodes: 5, latency: lan}\nsystem: {raft: {election_timeout: 150ms..300ms}}"
-
-
-@pytest.fixture(autouse=True)
-def _signals() -> Iterator[None]:
-    kept = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
-    yield
-    for number, handler in kept.items():
-        signal.signal(number, handler)
 
 
 def test_a_find_exits_with_1_and_its_file_can_be_replayed(tmp_path: Path) -> None:

@@ -1,8 +1,6 @@
 """Options and variables that no example uses: each has the effect that its help states."""
 
-import signal
 import webbrowser
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -19,14 +17,6 @@ workload: {calls: {clients: 50, rate: 10/s, mix: {read: 100%}, timeout: 200ms}}
 duration: 3s
 chaos: [{at: 500ms, surge: {factor: 2}, for: 200ms}]
 """
-
-
-@pytest.fixture(autouse=True)
-def _signals() -> Iterator[None]:
-    kept = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
-    yield
-    for number, handler in kept.items():
-        signal.signal(number, handler)
 
 
 @pytest.fixture(scope="module")

@@ -1,7 +1,5 @@
 """`splitbrain sweep`: a grid with one table, which goes on where it stopped."""
 
-import signal
-from collections.abc import Iterator
 from pathlib import Path
 
 import duckdb
@@ -12,14 +10,6 @@ from splitbrain.experiments.store import runs
 
 QUICK = SMALL.replace("3s", "2s")
 NUMBERS = ",".join(map(str, range(3, 1003)))
-
-
-@pytest.fixture(autouse=True)
-def _signals() -> Iterator[None]:
-    kept = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
-    yield
-    for number, handler in kept.items():
-        signal.signal(number, handler)
 
 
 def test_the_grid_is_run_summed_up_and_kept_as_one_row_a_run(tmp_path: Path) -> None:

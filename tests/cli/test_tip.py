@@ -3,7 +3,6 @@
 import json
 import os
 import signal
-from collections.abc import Iterator
 from pathlib import Path
 
 import msgspec
@@ -24,14 +23,6 @@ duration: 7s
 chaos: [{at: 500ms, surge: {factor: 6}, for: 2s}]
 matrix: {workload.calls.retry.attempts: [1, 2]}
 """
-
-
-@pytest.fixture(autouse=True)
-def _signals() -> Iterator[None]:
-    kept = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
-    yield
-    for number, handler in kept.items():
-        signal.signal(number, handler)
 
 
 def kept_runs(store: Path) -> int:

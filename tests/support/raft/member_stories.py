@@ -335,8 +335,8 @@ def a_quorum_is_forced_twice_in_a_row(kind: Kind) -> None:
     assert ended(cluster, CommandDone) == {7, 8}, "a command never ends"
 
 
-def a_command_of_a_removed_leader_is_sent_again(kind: Kind) -> None:
-    """As by `remove_node` and then `add_node`, which repeats its command."""
+def removed_with_a_command(kind: Kind):
+    """A cluster whose leader was removed while it held command 8, and has asked about it since; and that command."""
     cluster = led(kind, 4, voters=3)
     joining = ChangeMembers((3,), (), command=8)
     cluster.ask(0, ChangeMembers((), (0,), command=7))
@@ -344,6 +344,12 @@ def a_command_of_a_removed_leader_is_sent_again(kind: Kind) -> None:
     cluster.settle()
     cluster.elect(1)
     cluster.elect(0)
+    return cluster, joining
+
+
+def a_command_of_a_removed_leader_is_sent_again(kind: Kind) -> None:
+    """As by `remove_node` and then `add_node`, which repeats its command."""
+    cluster, joining = removed_with_a_command(kind)
     assert ended(cluster, CommandRefused) == {8}
     cluster.ask(1, joining)
     cluster.settle()
@@ -407,13 +413,7 @@ def the_next_leader_has_missed_the_forced_quorum(kind: Kind) -> None:
 
 def a_removed_leader_returns_and_gets_its_refused_command_again(kind: Kind) -> None:
     """It was told to ask again, is made a member, and leads before the next copy comes."""
-    cluster = led(kind, 4, voters=3)
-    joining = ChangeMembers((3,), (), command=8)
-    cluster.ask(0, ChangeMembers((), (0,), command=7))
-    cluster.ask(0, joining)
-    cluster.settle()
-    cluster.elect(1)
-    cluster.elect(0)
+    cluster, joining = removed_with_a_command(kind)
     cluster.ask(1, ChangeMembers((0,), (), command=9))
     cluster.settle()
     cluster.heartbeat(1)
