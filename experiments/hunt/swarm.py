@@ -187,13 +187,13 @@ def _check_values(tree: Tree, space: SearchSpace) -> None:
     problems = []
     for path, values in space.vary.items():
         for place, value in enumerate(values):
+            if repr(value) in map(repr, values[:place]):
+                continue  # written again so that it is drawn more often
             document = copy.deepcopy(space.base)
             put(document, path, value)
-            try:
-                spec_of(tree_of(document, str(tree.mark.file)), Path(tree.mark.file), {})
-            except InvalidFile as error:
-                first = error.problems[0]
-                problems.append(tree.problem(("hunt", "vary", path, place), f"{value!r}: {first.message}"))
+            _, wrong = validate(tree_of(document, str(tree.mark.file)), ())
+            if wrong:
+                problems.append(tree.problem(("hunt", "vary", path, place), f"{value!r}: {wrong[0].message}"))
     if problems:
         raise InvalidFile(problems)
 
