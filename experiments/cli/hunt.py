@@ -21,7 +21,6 @@ from splitbrain.experiments.cli.output import (
     Answer,
     answering,
     console,
-    counted,
     experiment_argument,
     store_option,
 )
@@ -30,6 +29,7 @@ from splitbrain.experiments.hunt.hunting import Outcome, hunt, idle_in, quarry_o
 from splitbrain.experiments.hunt.search import Effort, Progress
 from splitbrain.experiments.hunt.shrink import Progress as Shrinking
 from splitbrain.experiments.hunt.shrink.shrinking import BUDGET_RUNS
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
 
 TOLD_EVERY_S = 5.0

@@ -204,8 +204,3 @@ def _nothing_but_the_document() -> Iterator[None]:
 @contextmanager
 def _as_it_is() -> Iterator[None]:
     yield
-
-
-def counted(number: int, noun: str) -> str:
-    """A number with its noun: "1 run", "1,200 runs"."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"

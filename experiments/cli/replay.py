@@ -33,6 +33,7 @@ from splitbrain.experiments.hunt.trial import try_plan
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.store import StoredRun
@@ -186,7 +187,7 @@ def _changes(loop: Rerun, watch: str, watched: Watched) -> Answer:
         for one, change in zip(loop.watch.changes, changes, strict=True):
             old, new = (in_words(loop, watched.node, watched.attribute, value) for value in (one.old, one.new))
             out.print(f"{change['time_ms']:12.6f} ms  {old} -> {new}  by {change['by']}", soft_wrap=True)
-        out.print(f"{len(changes)} changes of {watch}")
+        out.print(f"{counted(len(changes), 'change')} of {watch}")
 
     return Answer({"watch": watch, "changes": changes}, view)
 
@@ -225,7 +226,7 @@ def _with_texts_as_keys(value: Any) -> Any:
 def _in_a_line(one: Glimpse, state: dict[str, Any]) -> str:
     """A node in one line, with the scalar parts of its state that are not zero, false or empty."""
     if not one.up:
-        return f"{one.node}  down, {_messages(one)} to it"
+        return f"{one.node}  down, {_messages(one)}"
     single = [name for name, value in (one.state or {}).items() if isinstance(value, int | str)]
     short = {name: state[name] for name in single if state[name]}
     words = [name if value is True else f"{name} {value}" for name, value in short.items()]
@@ -234,8 +235,7 @@ def _in_a_line(one: Glimpse, state: dict[str, Any]) -> str:
 
 
 def _messages(one: Glimpse) -> str:
-    count = len(one.coming)
-    return f"{count} message{'' if count == 1 else 's'} on {'its' if count == 1 else 'their'} way"
+    return f"{counted(len(one.coming), 'message')} in flight to it"
 
 
 def _short(text: str) -> str:
@@ -258,7 +258,7 @@ def _in_full(one: Glimpse, state: dict[str, Any]) -> list[str]:
         ("timers", timers),
         ("disk", disk),
         ("waiting", one.waiting),
-        ("on its way", one.coming),
+        ("in flight to it", one.coming),
     ]
     lines = [up]
     for title, entries in [*parts, ("last events", one.last)]:

@@ -11,8 +11,9 @@ from splitbrain.cluster.engine.flight import DamagedFlight, flights_of, merged
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, counted
+from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, StoreError, find_run, load_recording
 
 

@@ -9,6 +9,7 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, store_option
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, find_group
 from splitbrain.experiments.store.marks import read_marks
 from splitbrain.experiments.store.removal import remove, size_bytes, size_text
@@ -36,7 +37,7 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
     if running:
         raise BadRequest(f"{', '.join(running)}: in progress, so nothing is removed; end it first")
     size = size_text(sum(map(size_bytes, found)))
-    what = f"{len(found)} run{'s' if len(found) > 1 else ''}, {size}"
+    what = f"{counted(len(found), 'run')}, {size}"
     if not dry_run and not yes:
         _ask(list(found.values()), what)
     if not dry_run:

@@ -12,6 +12,7 @@ from rich.console import Console
 from splitbrain.experiments.cli.output import Answer, answering, experiment_argument, text
 from splitbrain.experiments.plan import Plan, encode, timeline
 from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec import load_spec
 from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.spec.systems import short_name
@@ -76,10 +77,7 @@ def print_plan(out: Console, plan: Plan, file: Path) -> None:
 
 def _servers(plan: Plan) -> str:
     """How many servers there are, where, and what runs on them."""
-    systems = ", ".join(
-        f"{part.servers} server{'' if part.servers == 1 else 's'} with {short_name(part.system.name)}"
-        for part in plan.parts
-    )
+    systems = ", ".join(f"{counted(part.servers, 'server')} with {short_name(part.system.name)}" for part in plan.parts)
     regions = Counter(plan.cluster.regions)
     where = ", ".join(f"{count} in {region}" for region, count in regions.items())
     return f"{systems} ({where})" if len(regions) > 1 else systems

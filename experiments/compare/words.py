@@ -5,6 +5,7 @@ from itertools import groupby
 from typing import Any
 
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Side, Word
+from splitbrain.experiments.plurals import counted, plural
 
 COMMIT_SHOWN = 10  # digits of a commit
 
@@ -95,9 +96,7 @@ def headline(comparison: Comparison, of: str) -> str:
         )
     rest = [(word, sum(1 for _ in rows)) for word, rows in groupby(row.word for row in metrics)]
     quiet = [
-        f"{word} ({count} metric{'' if count == 1 else 's'})"
-        for word, count in rest
-        if word not in ("worse", "better", "changed")
+        f"{word} ({counted(count, 'metric')})" for word, count in rest if word not in ("worse", "better", "changed")
     ]
     return "; ".join((*parts, *quiet)) or "there is nothing to compare"
 
@@ -116,7 +115,7 @@ def seeds_text(seeds: Sequence[int]) -> str:
         numbers = [number for _, number in run]
         parts.append(str(numbers[0]) if len(numbers) == 1 else f"{numbers[0]}..{numbers[-1]}")
     shown = ", ".join(parts[:4]) + (", ..." if len(parts) > 4 else "")
-    return f"seed{'s' if len(distinct) > 1 else ''} {shown}"
+    return f"{plural('seed', len(distinct))} {shown}"
 
 
 def value_text(path: str, value: Any) -> str:

@@ -11,6 +11,7 @@ from splitbrain.experiments.judge.claims import JudgedClaim, judge_claims
 from splitbrain.experiments.metrics import KEY_METRICS, METRICS
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.plan import Plan, point_name
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report import figures, verdicts
 from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.report.markup import Child, Markup, h
@@ -77,8 +78,8 @@ def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mappi
 def _head(runs: Sequence[StoredRun], names: list[str], outcome: Markup) -> Markup:
     seeds = len({run.plan.seed for run in runs})
     fabrics = ", ".join(dict.fromkeys(run.plan.fabric for run in runs))
-    many = f"{seeds} seed{'' if seeds == 1 else 's'}"
-    facts = [f"group {runs[0].origin.group}", f"{len(runs)} runs", many, f"fabric {fabrics}", when(runs[0])]
+    many = counted(seeds, "seed")
+    facts = [f"group {runs[0].origin.group}", counted(len(runs), "run"), many, f"fabric {fabrics}", when(runs[0])]
     about = dict.fromkeys(run.plan.description for run in runs if run.plan.description)
     return h(
         "header",

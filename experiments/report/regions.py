@@ -9,6 +9,7 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_of
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.report.places import PLACES
 from splitbrain.experiments.report.words import plain
@@ -153,7 +154,7 @@ def _spots(spots: list[Spot], height: float) -> list[Markup]:
     ]
     drawn = []
     for spot in spots:
-        servers = f"{spot.servers} server{'' if spot.servers == 1 else 's'}"
+        servers = counted(spot.servers, "server")
         name = None
         for box, anchor, x in _places_for(spot):
             left, top, width, tall = box

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording.services import caller
 from splitbrain.experiments.report.call_graph import Box, picture
 from splitbrain.experiments.report.call_steps import steps
@@ -76,7 +77,9 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     boxes = [Box(f"clients {one.called}", one.called, f"{plain(one.settings.get('clients', 1))} clients")
              for one in plan.workloads]  # fmt: skip
     full = saturated([part.name for part in plan.parts], metrics)
-    boxes += [Box(part.name, part.name, _servers(part.servers), full.get(part.name, "")) for part in plan.parts]
+    boxes += [
+        Box(part.name, part.name, counted(part.servers, "server"), full.get(part.name, "")) for part in plan.parts
+    ]
     arrows = [(one.box, one.service, _arrow_label(one, metrics)) for one in found]
     labels, columns = by_service(plan, metrics, BY_SERVICE)
     services = [[name, *_cells(metrics, columns, label)] for name, label in labels.items()]
@@ -91,10 +94,6 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
         table(["service", *columns], services, figures=1),
         h("details", h("summary", "By caller"), table(["caller and service", *BY_CALLER], callers, figures=1)),
     )
-
-
-def _servers(count: int) -> str:
-    return f"{count} server{'' if count == 1 else 's'}"
 
 
 def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str) -> list[Child]:

@@ -12,6 +12,7 @@ from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.siblings import SETTLE_NS
 from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.spec.latency import INSIDE_REGION_RTT_MS, WRITTEN
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
@@ -184,7 +185,7 @@ def _lasts(step: Any) -> bool:
 
 
 def _few_runs(file: ExperimentFile) -> Iterator[Oddity]:
-    runs = f"{file.repeat} run{'s' if file.repeat > 1 else ''}"
+    runs = counted(file.repeat, "run")
     for number, claim in enumerate(file.claim):
         if "_p9" in claim.metric:
             yield (

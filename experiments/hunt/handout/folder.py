@@ -17,6 +17,7 @@ from splitbrain.experiments.hunt.resolve import resolve_document
 from splitbrain.experiments.hunt.shrink.paths import Document, replaced, without
 from splitbrain.experiments.hunt.story import story_of
 from splitbrain.experiments.hunt.trial import SeveralRuns, Trial, plan_of, try_document
+from splitbrain.experiments.plurals import plural
 from splitbrain.experiments.spec.systems import short_name
 
 FACTS, README = "mystery.json", "README.md"
@@ -103,7 +104,7 @@ def _sheet(document: Document, trial: Trial, mistake: Mistake | None, hints: lis
 def _what_runs(document: Document) -> str:
     """The system of a document, or its services, in words."""
     if services := document.get("services"):
-        return f"the service{'s' if len(services) > 1 else ''} {', '.join(services)}"
+        return f"the {plural('service', len(services))} {', '.join(services)}"
     system = document["system"]
     return short_name(system if isinstance(system, str) else system.get("use") or next(iter(system)))
 
