@@ -19,12 +19,17 @@ from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.store import StoredRun, find_run, tabled
 
 FORMATS = ("chrome", "otlp")
+SUFFIXES = {"chrome": ".json", "otlp": ".jsonl"}
 
 
 @click.command
 @click.argument("run")
 @click.option("--to", "form", type=click.Choice(FORMATS), default="chrome", show_default=True, help="The format.")
-@click.option("--out", type=click.Path(path_type=Path, dir_okay=False), help="The file; default: standard output.")
+@click.option(
+    "--out",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="The file; default: standard output, or trace-RUN.json if that is a terminal.",
+)
 @click.option("--from", "begin", metavar="TIME", help="Leave out what happened before, such as 10s after the start.")
 @click.option("--until", "end", metavar="TIME", help="Leave out what happened after.")
 @click.option(
@@ -68,6 +73,8 @@ def trace(
     counted = Counted(happenings(stored, from_ns=from_ns, to_ns=to_ns))
     lines = _lines(stored, counted, form=form, window=(from_ns, to_ns))
     document: dict[str, Any] = {"run": stored.origin.run, "format": form}
+    if out is None and sys.stdout.isatty():  # nobody reads megabytes of JSON there
+        out = Path(f"trace-{stored.origin.run}{SUFFIXES[form]}")
     if out is None:
         return Answer(document, lambda _: sys.stdout.writelines(lines))
     size_bytes = write_lines(out, lines)
@@ -77,6 +84,8 @@ def trace(
         console.print(f"{counted} in {out} ({size_bytes / 1e6:,.1f} MB)", soft_wrap=True)
         if form == "chrome":
             console.print("open it in https://ui.perfetto.dev or chrome://tracing", soft_wrap=True)
+        else:
+            console.print("post each line to an OpenTelemetry collector; see docs/traces.md", soft_wrap=True)
 
     return Answer(document, view)
 

@@ -1,8 +1,11 @@
 """The files that traces are written to: for a browser, and for OpenTelemetry."""
 
 import json
+import os
+import pty
 import re
 import subprocess
+import sys
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -10,9 +13,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
-from support.command import splitbrain, write
+from support.command import ROOT, splitbrain, write
 from support.outside.otlp_parser import Parsed, parsed
 from support.stores.traced_runs import RAFT, simulated, traced
+from support.waiting import PATIENCE_S
 
 import splitbrain as door
 from splitbrain.experiments.exporters import otlp
@@ -84,6 +88,20 @@ def test_the_command_writes_a_file_that_json_reads_with_a_band_and_marks_for_the
     regions = [event["args"]["name"] for event in events if event["name"] == "process_name"]
     assert regions[0] == "faults"
     assert len(regions) == 2
+
+
+@pytest.mark.parametrize(("form", "suffix"), [("chrome", ".json"), ("otlp", ".jsonl")])
+def test_a_terminal_gets_the_name_of_a_file_and_a_pipe_gets_the_trace(
+    store: Path, tmp_path: Path, form: str, suffix: str
+) -> None:
+    screen, terminal = pty.openpty()
+    with open(screen, "rb", buffering=0) as shown, open(terminal, "wb") as out:
+        command = [sys.executable, "-m", "splitbrain", "trace", "@last", "--to", form, "--store", str(store)]
+        env = {**os.environ, "PYTHONPATH": str(ROOT)}
+        subprocess.run(command, stdout=out, cwd=tmp_path, env=env, check=True, timeout=PATIENCE_S)
+        (file,) = tmp_path.glob(f"trace-*{suffix}")
+        assert file.name.encode() in shown.read(4096)
+    assert splitbrain("trace", "@last", "--to", form, store=store).out == file.read_text()
 
 
 def test_the_documents_command_sends_each_line_whole_however_long_it_is(tmp_path: Path) -> None:
