@@ -330,7 +330,7 @@ def _judge_run(run: str, store: Path) -> Answer:
         out.print()
         out.print(verdicts_table(judged.verdicts, judged.expect, judged.metrics))
         out.print()
-        if not print_broken(out, stored.path, judged):
+        if not print_broken(out, stored.path, judged, fabric=stored.plan.fabric):
             out.print("ok" if judged.ok else "NOT OK")
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}

@@ -82,7 +82,7 @@ def print_broken_of(out: Console, done: Sequence[Finished], group: str) -> None:
         out.print(_outcomes(done))
         out.print()
         first = min(broken, key=lambda one: one.summary.ok)
-        out.print(replay_of(first.path), soft_wrap=True)
+        out.print(replay_of(first.path, fabric=first.plan.fabric), soft_wrap=True)
     for store in {one.path.parent for one in done}:
         elsewhere = "" if is_default_store(store) else f" --store {shlex.quote(near(store))}"
         out.print(f"look:   splitbrain report {group} --open{elsewhere}", soft_wrap=True)

@@ -66,7 +66,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
         out.print()
         out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics))
     out.print()
-    if not print_broken(out, path, summary):
+    if not print_broken(out, path, summary, fabric=plan.fabric):
         out.print(look_at(path), soft_wrap=True)
 
 
@@ -84,22 +84,25 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
     out.print()
 
 
-def print_broken(out: Console, path: Path, judged: Summary | Judged) -> bool:
-    """Print three lines on what broke: what, the command that replays it, one that opens its picture.
+def print_broken(out: Console, path: Path, judged: Summary | Judged, *, fabric: str = "sim") -> bool:
+    """Print three lines on what broke: the failure, the command that repeats the run, the one that opens its page.
 
     Returns: False if nothing broke, and nothing was printed.
     """
     broken = what_broke(judged)
     if broken:
         out.print(Text(f"broke:  {broken}", style=YELLOW if judged.ok else RED), soft_wrap=True)
-        out.print(replay_of(path), soft_wrap=True)
+        out.print(replay_of(path, fabric=fabric), soft_wrap=True)
         out.print(look_at(path), soft_wrap=True)
     return bool(broken)
 
 
-def replay_of(path: Path) -> str:
-    """The command that repeats a run."""
-    return f"replay: splitbrain run {shlex.quote(near(path / 'plan.json'))}"
+def replay_of(path: Path, *, fabric: str = "sim") -> str:
+    """The command that repeats a run. Only the simulator repeats it exactly; on Ray the plan gives a new run."""
+    command = f"splitbrain run {shlex.quote(near(path / 'plan.json'))}"
+    if fabric == "sim":
+        return f"replay: {command}"
+    return f"rerun:  {command}  # a new run on Ray: timing and result may differ"
 
 
 def look_at(path: Path) -> str:

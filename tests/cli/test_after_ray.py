@@ -47,6 +47,15 @@ def test_a_page_promises_the_same_run_only_on_the_simulator(tmp_path: Path, fabr
     assert ("Run it again, exactly" in page.read_text()) == (fabric == "sim")
 
 
+@pytest.mark.parametrize(("fabric", "word"), [("sim", "replay:"), ("ray", "rerun: ")])
+def test_only_a_simulated_failure_is_offered_as_a_replay(tmp_path: Path, fabric: str, word: str) -> None:
+    store = store_with_a_run(tmp_path, fabric)
+    (plan,) = store.glob("*/plan.json")
+    plan.write_text(json.dumps(json.loads(plan.read_text()) | {"expect": ["latency_p50_ms <= 1ns"]}))
+    hint = splitbrain("check", "@last", store=store).out.splitlines()[-2]
+    assert (hint.startswith(f"{word} splitbrain run "), "a new run on Ray" in hint) == (True, fabric == "ray")
+
+
 def test_the_list_of_groups_names_the_fabric(tmp_path: Path) -> None:
     head, row, *_ = splitbrain("list", "groups", store=store_with_a_run(tmp_path, "sim")).out.splitlines()
     assert row[head.index(" on ") :].split()[0] == "sim"
