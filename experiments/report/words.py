@@ -8,6 +8,7 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.metrics import KEY_METRICS, METRICS, Recovery
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.store import Expected, StoredRun, Summary
 from splitbrain.experiments.store.summary import FaultEffect
@@ -145,7 +146,9 @@ def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
         measured = metrics.get(metrics_named[0].name + metrics_named[0].labels)
         small = "not judged: the machine was too small for this run"
         return f"{value_text}: {METRICS[metrics_named[0].name].formula}" if measured is None else small
-    return value_text if isinstance(line.value, list) else f"it is {value_text}"
+    if isinstance(line.value, list):
+        return value_text
+    return f"the verdict is {value_text}" if checker_of(line.text) and line.value is not None else f"it is {value_text}"
 
 
 class Broken(NamedTuple):
@@ -189,9 +192,10 @@ def broken_lines(summaries: Sequence[Summary]) -> list[str]:
     for (name, outcome), those in found.items():
         first, broken = those[0]
         expected = ", as this file expects" if all(summary.ok for summary, _ in those) else ""
-        # An expectation has its own verb.
-        judged = f"{name}: {outcome}" if outcome == "violated" else f"{name} is {outcome}"
-        lines.append(f"{judged} in {len(those)}{expected}; in {first.run}: {broken.because}")
+        # An expectation has its own verb, so it is quoted.
+        is_check = name in first.verdicts
+        judged = f"{name} is {outcome}" if is_check else f'the expectation "{name}" is {outcome}'
+        lines.append(f"{judged} in {counted(len(those), 'run')}{expected} (run {first.run}: {broken.because})")
     return lines
 
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from support.command import splitbrain
+from support.command import TWO, splitbrain, write
 from support.stores.made_store import make_run
 
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -38,8 +38,8 @@ def test_what_broke_is_a_line_a_variant_with_counts(tmp_path: Path) -> None:
     start = lines.index("variant runs ok what broke")
     assert lines[start + 1 : start + 4] == [
         "calm 8 of 8",
-        "late 0 of 8 recovers is unknown in 8; in 00000001: nothing broke",
-        "stale 0 of 8 linearizable is invalid in 8; in 00000002: k1 is stale",
+        "late 0 of 8 recovers is unknown in 8 runs (run 00000001: nothing broke)",
+        "stale 0 of 8 linearizable is invalid in 8 runs (run 00000002: k1 is stale)",
     ]
 
 
@@ -61,3 +61,11 @@ def test_checks_that_all_runs_pass_are_named_once(tmp_path: Path) -> None:
         verdicts = {"linearizable": Verdict(valid=True, checked=9), "raft-safety": Verdict(valid=True, checked=9)}
         make_run(tmp_path, number, group="g", verdicts=verdicts)
     assert "3 of 3 runs ok; valid in all: linearizable, raft-safety" in shown(tmp_path).splitlines()
+
+
+def test_a_violated_expectation_about_a_verdict_is_quoted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "200")
+    file = write(tmp_path, TWO.replace("availability >= 1%", "linearizable is invalid"))
+    said = splitbrain("run", file, "--variant", "a", store=tmp_path / "runs")
+    assert 'the expectation "linearizable is invalid" is violated in 2 runs (run ' in said.out
+    assert ": the verdict is valid)" in said.out

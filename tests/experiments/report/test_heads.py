@@ -37,7 +37,7 @@ def test_the_head_of_a_group_has_a_line_a_variant_that_failed(tmp_path: Path) ->
         more = {"variant": "stale", "verdicts": STALE, "ok": False} if number % 2 else {"variant": "calm"}
         make_run(tmp_path, number, group="g", **more)
     head = words_of(join(group_page._reasons(find_group(tmp_path, "g"), {})))
-    assert head == "00000001 stale: 0 of 8 runs ok. linearizable is invalid in 8; in 00000001: k1 is stale"
+    assert head == ("00000001 stale: 0 of 8 runs ok. linearizable is invalid in 8 runs (run 00000001: k1 is stale)")
 
 
 def test_a_comparison_that_is_better_and_worse_is_headed_so(tmp_path: Path) -> None:
