@@ -107,7 +107,7 @@ def cause_of(inquiry: Inquiry) -> tuple[Cause, str, str]:
         return cause, inquiry.evidence.topology.service_of(changes[0].node), on_change(inquiry, changes)
     now, before = inquiry.requests(CLIENTS)
     if now >= MORE * before and last.place.what not in ("standstill", "network"):
-        return "traffic-surge", last.place.service, f"Clients ask {rate(now)}, else {rate(before)}."
+        return "traffic-surge", last.place.service, f"Clients send requests {rate(now)} instead of {rate(before)}."
     return _by_place(inquiry, last)
 
 
@@ -119,7 +119,7 @@ def _by_place(inquiry: Inquiry, last: Growth) -> tuple[Cause, str, str]:
     if what in ("cpu", "queue"):
         now, before = inquiry.requests(service)
         if now >= MORE * before:
-            return "more-calls", service, f"{service} is asked {rate(now)}, else {rate(before)}."
+            return "more-calls", service, f"{service} is called {rate(now)} instead of {rate(before)}."
         return ("slow-queries" if what == "cpu" else "slow-processor"), service, changed(last)
     if what == "time" and (queue := inquiry.queue_behind(last.place)) is not None:
         return OF_PLACE[queue.place.what], service, changed(last)
