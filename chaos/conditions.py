@@ -187,7 +187,7 @@ CONDITIONS: dict[str, str] = {
     "leader changes": "another server is elected than the last time",
     "leader elected": "a server leads where none did before",
     "no leader": "the last leader is gone, and no other one is elected yet",
-    "node stands": "a server stands for election",
+    "node stands": "a server becomes candidate",
     "node leads": "a server wins an election, even if it led before",
     "node follows": "a server enters a term that another one began: most often it votes in it",
     "node crashes": "a server stops, whatever the reason",

@@ -43,7 +43,7 @@ SHOWN = 5  # of a kind
 @click.option("--seed", type=click.IntRange(min=0, max=1 << 62), default=0, show_default=True, help="The first seed.")
 @click.option(
     "--mutant",
-    help="Hunt a wrong variant of the file's system: one of `list mutants`, or your own, path/to/file.py:ClassName.",
+    help="Hunt a faulty variant of the file's system: one of `list mutants`, or your own, path/to/file.py:ClassName.",
 )
 @click.option(
     "--shrink",
@@ -132,7 +132,7 @@ def _shrinking(stderr: Console) -> Callable[[Shrinking], None]:
         nonlocal printed_s
         if (now_s := time.monotonic()) - printed_s >= TOLD_EVERY_S:
             printed_s = now_s
-            stderr.print(f"shrinking: {progress.runs:,} runs, {progress.faults} faults left", soft_wrap=True)
+            stderr.print(f"shrinking: {progress.runs:,} runs, {counted(progress.faults, 'fault')} left", soft_wrap=True)
 
     return report
 
@@ -152,16 +152,17 @@ def _view(out: Console, outcome: Outcome) -> None:
         out.print(f"seed {one.seed}, run {one.runs:,}: {one.violation} is violated", soft_wrap=True)
         out.print(f"  {one.reason}", soft_wrap=True)
         before, tried = counted(one.faults_before, "fault"), counted(one.shrink_runs, "run")
-        out.print(f"  {before}, {one.faults_after} after {tried} of shrinking")
-        out.print(f"  how it came about: see the first lines of {near(Path(one.file))}", soft_wrap=True)
-        out.print(f"  again: splitbrain replay {near(Path(one.file))}", soft_wrap=True)
+        shrunk = f"shrunk from {before} to {one.faults_after} in {tried}"
+        out.print(f"  {shrunk}" if one.shrink_runs else f"  {before}, not shrunk")
+        out.print(f"  explained at the top of {near(Path(one.file))}", soft_wrap=True)
+        out.print(f"  replay: splitbrain replay {near(Path(one.file))}", soft_wrap=True)
     if len(outcome.found) > SHOWN:
         out.print(
             f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}", soft_wrap=True
         )
     for accused in outcome.accused[:SHOWN]:
         names = ", ".join(accused.right_violated)
-        out.print(f"THE RIGHT CODE FAILS TOO: seed {accused.seed} breaks {names} without the mutant", soft_wrap=True)
+        out.print(f"THE CORRECT CODE FAILS TOO: seed {accused.seed} breaks {names} without the mutant", soft_wrap=True)
     if outcome.cut_off:
         seeds = ", ".join(map(str, outcome.cut_off[:SHOWN])) + (", ..." if len(outcome.cut_off) > SHOWN else "")
         cut_off = counted(len(outcome.cut_off), "run")

@@ -33,7 +33,7 @@ LAST = "last"
 @click.option("--hint", type=click.IntRange(min=1), metavar="NUMBER", help="Show this hint; the first is 1.")
 @click.option("--answer", metavar="SUSPECT", help="Check an answer: exit code 0 if it is right, 1 if it is not.")
 @click.option("--reveal", is_flag=True, help="Show the mistake.")
-@click.option("--mutant", help="A wrong class of your own, path/to/file.py:ClassName, or one of `list mutants`.")
+@click.option("--mutant", help="A faulty class of your own, path/to/file.py:ClassName, or one of `list mutants`.")
 @click.option("--out", type=click.Path(path_type=Path), metavar="FOLDER", help="Write a new mystery here.")
 @store_option
 @answering
@@ -55,10 +55,10 @@ def mystery_command(
     splitbrain mystery                                   an easy one
     splitbrain mystery --level hard --seed 5
     splitbrain mystery --hint 1                          the first hint for the one shown last
-    splitbrain mystery --answer SUSPECT                  is it this one?
+    splitbrain mystery --answer SUSPECT                  check your answer
 
     WHAT is the folder of a mystery. To make one that you can hand out, name a counterexample that a hunt has found,
-    or an experiment and a wrong class. The answer is written next to its folder:
+    or an experiment and a faulty class. The answer is written next to its folder:
 
     \b
     splitbrain mystery store.yaml --mutant wrong.py:Forgetful --out sheet

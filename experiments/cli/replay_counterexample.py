@@ -45,5 +45,5 @@ def counterexample_again(marks: Marks, trial: Trial) -> Answer:
 
 def _why_another(found_by: str, this: str) -> str:
     if found_by != this:
-        return f"it was found by {found_by}, and this is {this}: what a seed draws may differ between them"
-    return "the file, or the code of what it runs, was changed since"
+        return f"it was found by {found_by}, and this is {this}: a seed may give another run in each version"
+    return "the file or the code that it runs was changed since"

@@ -32,14 +32,14 @@ def why(target: str, store: Path) -> Answer:
     found = find_why(plan, lambda line: stderr.print(f"running {line}"))
 
     def view(out: Console) -> None:
-        out.print(f"failed: {'; '.join(found.failed)}" if found.failed else "all that was asked for held")
+        out.print(f"failed: {'; '.join(found.failed)}" if found.failed else "no check or expectation failed")
         for one in found.faults:
-            out.print(f"{one.step} caused:" if one.caused else f"{one.step} caused nothing that this command can see")
+            out.print(f"{one.step} caused:" if one.caused else f"{one.step} had no measurable effect")
             for line in one.caused:
                 out.print(f"  {line}", soft_wrap=True)
         if found.without_any:
             out.print(f"fails without any fault: {'; '.join(found.without_any)}")
         if found.unexplained:
-            out.print(f"fails without any one of the faults too: {'; '.join(found.unexplained)}")
+            out.print(f"still fails if any single fault is removed: {'; '.join(found.unexplained)}")
 
     return Answer(msgspec.to_builtins(found), view)

@@ -20,8 +20,10 @@ from splitbrain.experiments.hunt.parties import Party, parties, system_name
 from splitbrain.experiments.hunt.shrink import Progress, Shrunk, shrink
 from splitbrain.experiments.hunt.shrink.condemned import OutOfBudget
 from splitbrain.experiments.hunt.shrink.paths import Document
-from splitbrain.experiments.hunt.story import story_of
+from splitbrain.experiments.hunt.story import legend, story_of
 from splitbrain.experiments.hunt.trial import Trial, plan_of, try_document
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.store.folder import write_atomically
 
@@ -50,7 +52,7 @@ def keep(
     """Shrink a failing document and write the result with an explanation. An interrupt ends only the shrinking.
 
     Args:
-        found: a sentence on how it was found, written into the file.
+        found: a sentence for the header that says how the failure was found.
 
     Raises: OSError if the file can't be written; and as `shrink`.
     """
@@ -87,23 +89,25 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield f"What goes wrong: {shrunk.violation}{exact} is violated."
     for part in shrunk.reason.split("; "):
         yield from textwrap.wrap(part, WIDTH - 4, initial_indent="  ", subsequent_indent="    ")
+    if shrunk.violation != "invariants" and (rule := rule_of(shrunk.violation)):  # an invariant states its own rule
+        yield from textwrap.wrap(f"The rule: {rule}", WIDTH, subsequent_indent="  ")
     yield ""
+    yield from textwrap.wrap(f"Setup: {_setting(document)}.", WIDTH, subsequent_indent="  ")
+    yield "What happens:"
     lines = story_of(plan_of(document), shrunk.reason)
-    marked = "; > marks what the verdict names" if any(line.is_named for line in lines) else ""
-    yield from textwrap.wrap(f"How it comes about, with {_setting(document)}{marked}:", WIDTH)
-    for line in lines:
-        yield from textwrap.wrap(line.written(), WIDTH, initial_indent="  ", subsequent_indent=" " * 19)
+    yield from (f"  {row}" for line in lines for row in line.wrapped(WIDTH - 2))
+    yield from legend([line.written() for line in lines])
     yield ""
     near = nearest(document, shrunk.reason)
     yield from _what_it_takes(shrunk, near)
     yield ""
-    yield "See it again; exit code 1 says that it still fails, 0 that it no longer does:"
+    yield "To replay it (exit code 1 if it still fails, 0 if it passes):"
     is_wrong = any(is_own(_mutant(party) or "") for party in parties(document))
     file = path if is_wrong else path.name  # a mutant's path, too, is relative to the working directory
     yield f"  splitbrain replay {file}"
     if near is not None and near.document["seed"] == document["seed"]:
-        yield f"  splitbrain replay {file} --around '#{near.shared}'      (where they part, step by step)"
-    yield f"  splitbrain replay {file} --fabric ray --steer      (in the same order, on real sockets)"
+        yield f"  splitbrain replay {file} --around '#{near.shared}'      (the steps where the two runs diverge)"
+    yield f"  splitbrain replay {file} --fabric ray --steer      (the same order, on real sockets)"
     yield ""
     if found:
         yield from textwrap.wrap(found, WIDTH)
@@ -111,6 +115,11 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield f"violation: {shrunk.violation}"
     yield f"digest: {shrunk.digest}"
     yield f"written by: splitbrain {own_version()}"
+
+
+def rule_of(violation: str) -> str:
+    """The rule of the checker with this name, in one sentence; "" if the name is not a checker's."""
+    return next((term.line for term in glossary.find(violation) if term.kind == "checker"), "")
 
 
 def _mutant(party: Party) -> str | None:
@@ -123,43 +132,44 @@ def _setting(document: Document) -> str:
     parts = []
     for party in parties(document):
         mutant = _mutant(party)
-        wrong = f" with the mutant {mutant}" if mutant else ""
-        servers = "one server" if party.servers == 1 else f"{party.servers} servers"
-        parts.append(f"{servers} of {short_name(system_name(party))}{wrong}")
-    return f"{', '.join(parts)} and seed {document['seed']}"
+        wrong = f" with the bug {mutant}" if mutant else ""
+        service = f"{party.name}: " if document.get("services") else ""
+        parts.append(f"{service}{counted(party.servers, 'server')} running {short_name(system_name(party))}{wrong}")
+    return f"{'; '.join(parts)}; seed {document['seed']}"
 
 
 def _what_it_takes(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
     """Lines on the faults that the failure needs, and on the nearest run that passes."""
-    steps = shrunk.document.get("chaos") or []
-    names = needed(shrunk.document)
-    if not steps:
-        yield "What it takes: no fault at all; the code is wrong without any."
-    elif len(names) == len(steps):
-        if len(steps) == 1:
-            yield "What it takes: this fault; without it the run passes."
-        elif len(steps) == 2:
-            yield "What it takes: both faults; without either of them the run passes."
-        else:
-            yield f"What it takes: all of these {len(steps)} faults; without any one of them the run passes."
-    else:
-        yield from textwrap.wrap(
-            f"What it takes: without {' or '.join(names) or 'any one fault'}, alone, it passes.", WIDTH
-        )
+    yield from textwrap.wrap(f"Faults needed: {_faults_needed(shrunk.document)}", WIDTH, subsequent_indent="  ")
     if shrunk.held_against_right_code:
-        yield "The right code passes this file, with this seed."
+        yield "The correct code passes with the same file and seed."
     if near is None:
-        yield "Every run near it that was tried fails, too."
+        yield "Every similar run that was tried fails too."
         return
-    yield from textwrap.wrap(f"The nearest run that passes: {near.change}.", WIDTH)
-    for title, difference in (("only here:", near.here), ("only there:", near.there)):
+    yield from textwrap.wrap(f"A similar run passes: the one {near.change}.", WIDTH, subsequent_indent="  ")
+    for title, difference in (("only in the failing run:", near.here), ("only in the passing run:", near.there)):
         if difference:
-            yield from textwrap.wrap(f"{title:12} {difference}", WIDTH, initial_indent="  ", subsequent_indent=" " * 15)
+            yield from textwrap.wrap(f"{title} {difference}", WIDTH, initial_indent="  ", subsequent_indent=" " * 27)
+
+
+def _faults_needed(document: Document) -> str:
+    """The faults that the failure needs, as the rest of a sentence."""
+    count, names = len(document.get("chaos") or []), needed(document)
+    if not count:
+        return "none. The code fails without any fault."
+    if not names:
+        return "no single one. The run still fails if any one fault is removed."
+    if count == 1:
+        return f"{names[0]}. The run passes without it."
+    if len(names) == count:
+        return f"{'both' if count == 2 else f'all {count}'}. The run passes if any one of them is removed."
+    return f"{len(names)} of {count}. The run passes if any one of these is removed: {', '.join(names)}."
 
 
 def _made_smaller(shrunk: Shrunk) -> str:
-    end = "nothing that was tried makes it smaller" if shrunk.fixed else "more runs may make it smaller still"
-    return f"Made smaller from {shrunk.faults_before} faults to {shrunk.faults_after} in {shrunk.runs:,} runs; {end}."
+    end = "no change that was tried shrinks it further" if shrunk.fixed else "more runs may shrink it further"
+    before, runs = counted(shrunk.faults_before, "fault"), counted(shrunk.runs, "run")
+    return f"Shrunk from {before} to {shrunk.faults_after} in {runs}; {end}."
 
 
 def own_version() -> str:

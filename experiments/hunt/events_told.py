@@ -15,10 +15,20 @@ from splitbrain.cluster.named import who_is
 from splitbrain.experiments.checkers.raft_safety import entry_named
 from splitbrain.experiments.hunt.mentions import Mentions
 from splitbrain.experiments.hunt.overhearing import Overheard, voters
+from splitbrain.experiments.plurals import plural
 from splitbrain.experiments.recording import Observed
 
 NAMED, FIRST, SECOND, LAST = range(4)
 """Priorities: named by the reason; always shown; shown if there is room; only if there is much room."""
+
+PLACES = {
+    "out": "is not in the ring",
+    "joining": "is joining the ring",
+    "normal": "is a full member of the ring",
+    "leaving": "is leaving the ring",
+    "left": "has left the ring",
+}
+"""A node's place in the ring -> its description."""
 
 
 class Teller:
@@ -39,7 +49,7 @@ class Teller:
         self._members: dict[NodeId, set[tuple[int, Configuration]]] = defaultdict(set)  # already shown
 
     def tell(self, one: Observed) -> tuple[int, str] | None:
-        """An event's weight and words; None if it is of no interest here."""
+        """An event's priority and description; None if the story leaves it out."""
         who, event = who_is(one.node, self._name), one.event
         match event:
             case RoleChanged():
@@ -50,57 +60,57 @@ class Teller:
                 self._leads.pop(one.node, None)
                 return FIRST, f"{who} is down"
             case NodePaused():
-                return SECOND, f"{who} stands still"
+                return SECOND, f"{who} is paused"
             case NodeResumed():
-                return SECOND, f"{who} goes on"
+                return SECOND, f"{who} resumes"
             case DiskFailed():
-                return FIRST, f"{who} stops: {event.reason}"
+                return FIRST, f"{who} stops because its disk failed: {event.reason}"
             case InvariantBroken():
-                after = f", after {event.after}" if event.after else ""
-                return NAMED, f"{self.standing(one.node)}{after}: this does not hold: {event.invariant}"
+                after = f" after handling {event.after}" if event.after else ""
+                return NAMED, f'{self.standing(one.node)} violates the invariant "{event.invariant}"{after}'
             case LogChanged():
                 return self._log(one.node, who, event)
             case Compacted():
                 return self._compacted(one.node, who, event)
             case StateSummed() if event.index in self._named.indices:
-                state = f"state after index {event.index}"
+                state = f"state machine after index {event.index}"
                 return NAMED, f"{who}'s {state} is version {self._version(state, event.checksum)}"
             case Held():
                 return self._holds(one.node, who, event) if event.key in self._named.keys else None
             case PlaceChanged():
-                return FIRST, f"{who} stands with the ring: {event.place}"
+                return FIRST, f"{who} {PLACES[event.place]}"
             case Committed():
                 return self._commit(one.node, who, event)
             case Retried():
-                return LAST, f"{who}'s process {event.process} asks again, attempt {event.attempt}"
+                return LAST, f"{who}/{event.process} retries its request (attempt {event.attempt})"
             case MembersChanged():
                 return self._changed_members(one.node, who, event)
             case _:
                 return None
 
     def standing(self, node: NodeId) -> str:
-        """A node's name and state: "n1 (leader of term 5, commit index 2, log up to 9)".
+        """A node's name and state: "n1 (leader of term 5, commit index 2, last index 9)".
 
         For a store's replica, the state is its versions of the keys that the reason names.
         """
         who = self._name(node)
         if node not in self._length:
-            held = ", ".join(f"{key}: version {version}" for key, version in self._holding[node].items())
+            held = ", ".join(f"has version {version} of {key}" for key, version in self._holding[node].items())
             return f"{who} ({held})" if held else who
         leads = f"leader of term {self._leads[node]}, " if node in self._leads else ""
-        return f"{who} ({leads}commit index {self._committed[node]}, log up to {self._length[node]})"
+        return f"{who} ({leads}commit index {self._committed[node]}, last index {self._length[node]})"
 
     def _holds(self, node: NodeId, who: str, event: Held) -> tuple[int, str]:
         """Describe a replica's new content for a key. Equal version numbers mean equal content."""
         if not event.fingerprint:
             self._holding[node].pop(event.key, None)
-            return SECOND, f"{who} holds nothing of {event.key} any more"
+            return SECOND, f"{who} no longer stores {event.key}"
         version = self._holding[node][event.key] = self._version(event.key, event.fingerprint)
-        what = f"{event.siblings} siblings" if event.siblings > 1 else "one value" if event.siblings else "deleted"
-        return SECOND, f"{who} holds version {version} of {event.key}: {what}"
+        what = f"{event.siblings} siblings" if event.siblings > 1 else "one value" if event.siblings else "a tombstone"
+        return SECOND, f"{who} stores version {version} of {event.key}: {what}"
 
     def _version(self, what: str, fingerprint: int) -> int:
-        """Fingerprints of one thing, numbered in order of appearance: the same version is the same content."""
+        """The version number of a content. Contents of a key or state are numbered in order of appearance."""
         versions = self._versions[what]
         return versions.setdefault(fingerprint, len(versions) + 1)
 
@@ -110,12 +120,12 @@ class Teller:
         if change in known:
             return None
         known.add(change)
-        return FIRST, f"{who} takes over the members of index {event.index}: {self._groups(event.configuration)}"
+        return FIRST, f"{who} uses the configuration at index {event.index}: {self._groups(event.configuration)}"
 
     def _groups(self, configuration: Configuration) -> str:
         groups = {
             "voters": configuration.voters,
-            "jointly with": configuration.outgoing,
+            "joint with the old voters": configuration.outgoing,
             "learners": configuration.learners,
             "witnesses": configuration.witnesses,
         }
@@ -124,27 +134,27 @@ class Teller:
     def _start(self, node: NodeId, who: str, event: NodeStarted) -> tuple[int, str] | None:
         self._committed[node] = 0
         self._fresh.add(node)
-        return (FIRST, f"{who} starts again from its disk") if event.incarnation else None
+        return (FIRST, f"{who} restarts") if event.incarnation else None
 
     def _role(self, one: Observed, who: str, event: RoleChanged) -> tuple[int, str] | None:
         node, term = one.node, event.term
         if event.role == "leader":
-            stands, self._leads[node] = self.standing(node), term
+            candidate, self._leads[node] = self.standing(node), term
             votes = [self._name(voter) for voter in voters(node, term, one.time_ns, self._heard)]
-            chosen = f", with the vote{'s' * (len(votes) > 1)} of {', '.join(votes)}" if votes else ""
-            return NAMED if term in self._named.terms else FIRST, f"{stands} becomes leader of term {term}{chosen}"
+            chosen = f", with the {plural('vote', len(votes))} of {', '.join(votes)}" if votes else ""
+            return NAMED if term in self._named.terms else FIRST, f"{candidate} becomes leader of term {term}{chosen}"
         if self._leads.pop(node, None) is not None:
-            return SECOND, f"{self.standing(node)} leads no longer: it is a {event.role} in term {term}"
-        return (LAST, f"{who} stands for election in term {term}") if event.role == "candidate" else None
+            return SECOND, f"{self.standing(node)} steps down and becomes {event.role} in term {term}"
+        return (LAST, f"{who} becomes candidate in term {term}") if event.role == "candidate" else None
 
     def _compacted(self, node: NodeId, who: str, event: Compacted) -> tuple[int, str] | None:
         self._committed[node] = max(self._committed[node], event.index)
         if not event.installed:
             return None
         before, self._length[node] = self._length[node], event.index
-        instead = f" in place of its {_count(before)}" if before else ""
+        instead = f", replacing its log of {_count(before)}" if before else ""
         weight = NAMED if any(index <= event.index for index in self._named.indices) else FIRST
-        return weight, f"{who} takes a snapshot of the first {event.index} entries{instead}"
+        return weight, f"{who} installs a snapshot up to index {event.index}{instead}"
 
     def _log(self, node: NodeId, who: str, event: LogChanged) -> tuple[int, str] | None:
         before, self._length[node] = self._length[node], event.after + len(event.entries)
@@ -156,11 +166,11 @@ class Teller:
         if node in self._fresh:
             self._fresh.discard(node)
             if self._length[node] < before:
-                return FIRST, f"{who} finds {_count(self._length[node])} in its log, and had {before}"
+                return FIRST, f"{who} recovers {_count(self._length[node])} from its disk; its log had {before}"
             return None
         if event.after < before:
-            put = f" and puts {self._put(node, event)}" if event.entries else ""
-            return FIRST, f"{who} cuts its log from {before} to {event.after} entries{put}"
+            put = f" and appends {self._put(node, event)}" if event.entries else ""
+            return FIRST, f"{who} truncates its log from {_count(before)} to {event.after}{put}"
         if any(event.after < index <= self._length[node] for index in self._named.indices):
             return SECOND, f"{who} appends {self._put(node, event)}"
         return None
@@ -172,12 +182,11 @@ class Teller:
         if len(new) == len(event.entries):
             return named
         terms = sorted({entry[0] for entry in event.entries})
-        entries = f"{_count(len(event.entries))} of term {' and '.join(map(str, terms))}"
-        return f"{entries}, among them {named}" if named else entries
+        entries = f"{_count(len(event.entries))} of {plural('term', len(terms))} {' and '.join(map(str, terms))}"
+        return f"{entries}, including {named}" if named else entries
 
     def _commit(self, node: NodeId, who: str, event: Committed) -> tuple[int, str] | None:
-        """Describe a commit with its entries. The first node to commit an entry at an index is marked as the
-        suspect."""
+        """Describe a commit with its entries. Only the first node that commits an entry at an index is marked."""
         before, self._committed[node] = self._committed[node], event.index
         new = [
             (index, self._held.get((node, index)))
@@ -191,8 +200,8 @@ class Teller:
         what = ", ".join(
             f"{entry_named(entry)} at index {index}" if entry else f"index {index}" for index, entry in new
         )
-        return NAMED if is_news else SECOND, f"{who} commits {what}, in term {event.term}"
+        return NAMED if is_news else SECOND, f"{who}, in term {event.term}, commits {what}"
 
 
 def _count(entries: int) -> str:
-    return "no entry" if not entries else "one entry" if entries == 1 else f"{entries} entries"
+    return "1 entry" if entries == 1 else f"{entries} entries"

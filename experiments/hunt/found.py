@@ -54,7 +54,7 @@ def keep(
     resolved = resolve_document(drawn, violation=violation)
     document = {**resolved.document, "name": name_of(target, attempt.seed)}
     path = store / FOLDER / f"{document['name']}.yaml"
-    origin = f"Found by a hunt over {target.swarm.name} in its run {runs:,}, with seed {attempt.seed}."
+    origin = f"Found in run {runs:,} of a hunt with {target.swarm.name}, with seed {attempt.seed}."
     note, before = resolved.note, len(document["chaos"])
     found = Found(
         file=str(path),
@@ -76,7 +76,7 @@ def keep(
                     found, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs
                 )
             except OutOfBudget:
-                found = msgspec.structs.replace(found, note=f"{note} Too few runs to begin with shrinking.".strip())
+                found = msgspec.structs.replace(found, note=f"{note} Not shrunk: --shrink allows too few runs.".strip())
             except NotCondemned as reason:
                 found = msgspec.structs.replace(found, note=f"{note} {reason}".strip())
         path.parent.mkdir(parents=True, exist_ok=True)

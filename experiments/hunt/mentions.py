@@ -10,6 +10,8 @@ KEY = re.compile(r"^(\S+): |\bkey (\S+?)[,;: ]|\b(?:of|to) (\S+?)(?=,| by\b| is\
 PROCESS = re.compile(r"\bprocess (\d+)|\bc\d+/(\d+) \(")
 TERM = re.compile(r"\b(?:leader of|elected in|led in|replaced by \S+ in) term (\d+)")
 COMMAND = re.compile(r"\bcommand (\d+)/(\d+)")
+PLACE = re.compile(r"\b(\d+) of process (\d+)\b(?!, never)")  # a story must not end where a lost value was written
+TRANSACTION = re.compile(r"\btxn (\d+)")
 SPAN = re.compile(r"\b(\d+\.\d+)(?:-|\.\.)[\d.]* (m?s)\b")  # of an operation, from its invoke on
 
 
@@ -22,10 +24,19 @@ class Mentions(NamedTuple):
     processes: frozenset[int]
     commands: frozenset[tuple[int, int]]  # (process, serial)
     starts_ns: tuple[tuple[int, int], ...]  # (start of an operation, largest rounding error)
+    places: frozenset[tuple[int, int]] = frozenset()  # (an operation's number in the history, its process)
+    transactions: frozenset[int] = frozenset()  # their numbers in the history
 
-    def names(self, operation: Operation, serial: int) -> bool:
-        """Whether the reason mentions this operation. `serial` is its number within its process, from 1."""
-        if (operation.process, serial) in self.commands:
+    def names(self, operation: Operation, serial: int, place: int | None = None) -> bool:
+        """Whether the reason mentions this operation.
+
+        Args:
+            serial: its number within its process, from 1.
+            place: its number in the history, from 0.
+        """
+        if (operation.process, serial) in self.commands or (place, operation.process) in self.places:
+            return True
+        if operation.function == "txn" and place in self.transactions:
             return True
         began_then = any(abs(operation.invoke_ns - time_ns) <= off_ns for time_ns, off_ns in self.starts_ns)
         return began_then and operation.process in self.processes
@@ -42,6 +53,8 @@ def mentions(reason: str) -> Mentions:
         processes=frozenset(processes | {process for process, _ in commands}),
         commands=commands,
         starts_ns=tuple(_start(began, 1e6 if unit == "ms" else 1e9) for began, unit in SPAN.findall(reason)),
+        places=frozenset((int(place), int(process)) for place, process in PLACE.findall(reason)),
+        transactions=frozenset(map(int, TRANSACTION.findall(reason))),
     )
 
 

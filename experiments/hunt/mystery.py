@@ -110,7 +110,7 @@ def _shuffled(seed: int, level: str | None) -> Iterator[tuple[str, str]]:
 def _every(number: int, report: Callable[[str], None]) -> Callable[[Progress], None]:
     def now_and_then(progress: Progress) -> None:
         if progress.done % number == 1:
-            report(f"something is wrong; run {progress.done} of {RUNS} that may show it")
+            report(f"looking for a run that shows the bug: run {progress.done} of at most {RUNS}")
 
     return now_and_then
 
@@ -125,9 +125,9 @@ def _caught(system: str, mutant: str, seed: int, report: Callable[[str], None]) 
     target, progress = _by_its_harm(quarry_of(CATALOG / HUNTED[system], mutant=mutant)), Progress(first=seed * RUNS)
     search(target, progress, Effort(runs=RUNS, until_found=True), _every(30, report))
     if not progress.found:
-        report("well hidden; another mistake, then")
+        report("no run showed this bug; trying another one")
         return None
-    report(f"run {progress.done} shows that something is wrong; making it smaller")
+    report(f"run {progress.done} shows the bug; shrinking it")
     attempt = progress.found[0]
     violation = next(name for name in attempt.violated if name not in attempt.right_violated)
     document = resolve_document(drawn_for(target, attempt.seed), violation=violation).document

@@ -10,6 +10,7 @@ import msgspec
 
 from splitbrain.cluster.sim.trace import first_parting
 from splitbrain.experiments.hunt.events_told import LAST
+from splitbrain.experiments.hunt.fault_words import noun_of
 from splitbrain.experiments.hunt.shrink.condemned import TryDocument
 from splitbrain.experiments.hunt.shrink.paths import Document, replaced, without
 from splitbrain.experiments.hunt.shrink.schedule import begins_ns, fault_of
@@ -24,6 +25,7 @@ from splitbrain.experiments.spec.written import duration_text
 
 MS = 1_000_000
 NUDGES_MS = (1, 2, 5, 10, 20, 50, 100, 200, 500)
+SHIFTS = {"at": ("starting", "later", "earlier"), "for": ("lasting", "longer", "less")}
 OTHER_SEEDS = 20
 NTH = ("first", "second", "third", "fourth", "fifth")
 
@@ -31,7 +33,7 @@ NTH = ("first", "second", "third", "fourth", "fifth")
 class Nearest(msgspec.Struct, frozen=True, kw_only=True):
     """A run that passes, and how it differs."""
 
-    change: str  # in words: with the crash of n1 at 2.1 s in place of 2 s
+    change: str  # in words: with the crash of n1 starting 5 ms later
     document: dict[str, Any]
     shared: int  # steps that the two runs have in common
     here: str  # the first notable event that only the failing run has; "" if there is none
@@ -39,7 +41,7 @@ class Nearest(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def nearest(document: Document, reason: str, *, try_document: TryDocument = try_document) -> Nearest | None:
-    """The smallest change found with which a failing document passes; None if none of those tried does."""
+    """The smallest change found that makes a failing document pass; None if no change that was tried does."""
     for change, other in neighbours(document):
         if _passes(other, try_document):
             return _compared(document, other, change, reason)
@@ -47,7 +49,7 @@ def nearest(document: Document, reason: str, *, try_document: TryDocument = try_
 
 
 def needed(document: Document, *, try_document: TryDocument = try_document) -> list[str]:
-    """The faults without which, one at a time, the document passes; in words."""
+    """The faults that the failure needs, in words: the document passes if any one of them is removed."""
     steps = document.get("chaos") or []
     return [
         named(steps, place) for place in range(len(steps)) if _passes(without(document, ("chaos", place)), try_document)
@@ -60,32 +62,32 @@ def neighbours(document: Document) -> Iterator[tuple[str, Document]]:
     steps = document.get("chaos") or []
     for nudge_ms in NUDGES_MS:
         for place, step in enumerate(steps):
-            for key, what in (("at", "beginning at"), ("for", "lasting")):
+            for key, (verb, more, less) in SHIFTS.items():
                 if key in step:
-                    for sign in (1, -1):
+                    for sign, way in ((1, more), (-1, less)):
                         moved_ns = duration_ns(step[key]) + sign * nudge_ms * MS
                         if moved_ns >= (key == "for"):
-                            moved = duration_text(moved_ns)
-                            change = f"with {named(steps, place)} {what} {moved} in place of {step[key]}"
-                            yield change, replaced(document, ("chaos", place, key), moved)
+                            change = f"with {named(steps, place)} {verb} {nudge_ms} ms {way}"
+                            yield change, replaced(document, ("chaos", place, key), duration_text(moved_ns))
     for place in range(len(steps)):
         yield f"without {named(steps, place)}", without(document, ("chaos", place))
     for seed in range(1, OTHER_SEEDS + 1):
         if seed != document["seed"]:
-            yield f"with seed {seed} in place of {document['seed']}", {**document, "seed": seed}
+            yield f"with seed {seed} instead of {document['seed']}", {**document, "seed": seed}
 
 
 def named(steps: list[dict[str, Any]], place: int) -> str:
-    """A step in words: the second crash, of n1; the partition."""
-    fault = _name(steps[place])
-    in_order = sorted(range(len(steps)), key=lambda one: begins_ns(steps[one]))
-    alike = [other for other in in_order if _name(steps[other]) == fault]
-    number = alike.index(place)
-    nth = "" if len(alike) == 1 else f"{NTH[number]} " if number < len(NTH) else f"{number + 1}th "
-    settings = steps[place].get("with" if "fault" in steps[place] else fault)
+    """A step in words: "the partition". One of several of its kind gets its time: "the crash of n1 at 20.5 ms"."""
+    step, fault = steps[place], _name(steps[place])
+    settings = step.get("with" if "fault" in step else fault)
     nodes = settings.get("nodes") if isinstance(settings, dict) else None
-    targets = f" of {' and '.join(nodes)}" if isinstance(nodes, list) else ""
-    return f"the {nth}{fault.replace('_', ' ')}{targets}"
+    what = f"{noun_of(fault)} of {' and '.join(nodes)}" if isinstance(nodes, list) else noun_of(fault)
+    alike = [other for other in range(len(steps)) if _name(steps[other]) == fault]
+    if len(alike) == 1:
+        return f"the {what}"
+    if "at" in step and sum(begins_ns(steps[other]) == begins_ns(step) for other in alike) == 1:
+        return f"the {what} at {begins_ns(step) / MS:.1f} ms"
+    return f"the {what} in the {NTH[place]} step" if place < len(NTH) else f"the {what} in step {place + 1}"
 
 
 def _name(step: dict[str, Any]) -> str:

@@ -1,5 +1,7 @@
 """Summarises a run in the few lines that help most to find its bug."""
 
+import re
+import textwrap
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from heapq import merge
@@ -8,8 +10,9 @@ from typing import Literal, NamedTuple
 
 from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.history import Operation, Retried
-from splitbrain.cluster.journal import NodeStarted, NodeStopped
+from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.experiments.hunt.events_told import FIRST, LAST, NAMED, SECOND, Teller
+from splitbrain.experiments.hunt.fault_words import beginning, ending
 from splitbrain.experiments.hunt.mentions import Mentions, mentions
 from splitbrain.experiments.hunt.overhearing import Overheard, answer_to, overhear
 from splitbrain.experiments.hunt.trial import run_in_memory
@@ -19,10 +22,20 @@ from splitbrain.experiments.run import runner
 
 FEW, MOST = 8, 24  # lines
 READS = ("read", "get")
+ANSWERED_BY = "answered by"
+STEPS = {"r": "read", "w": "write"}
+
+NOTATION = {
+    r"^>": "The checker's message refers to the lines that are marked with >.",
+    r"\bc\d+/\d+\b": "c1/4 means process 4 of client c1. A process sends one operation at a time.",
+    r"\bversion \d+": "Versions are numbered for this list only: the same number means the same content.",
+    r"\bcommand \d+/\d+": "command 4/2 means the second operation of client process 4.",
+}
+"""A pattern in a written line -> the sentence that explains it."""
 
 
 class Line(NamedTuple):
-    """Something that happened."""
+    """One line of a story: a fault, a server's event or a client's operation."""
 
     time_ns: int
     weight: int
@@ -38,6 +51,19 @@ class Line(NamedTuple):
         """The line with its time, and a mark if the reason mentions it."""
         return f"{'>' if self.is_named else ' '}{self.time_ns / 1e6:9.1f} ms  {self.text}"
 
+    def wrapped(self, width: int) -> list[str]:
+        """The written line in rows of at most `width`. A long answer is broken before the server that gave it."""
+        written, indent = self.written(), " " * 17
+        operation, words, server = written.partition(f" {ANSWERED_BY} ")
+        parts = [operation, f"{indent}{words.lstrip()}{server}"] if words and len(written) > width else [written]
+        wrapper = textwrap.TextWrapper(width, subsequent_indent=indent, break_on_hyphens=False)
+        return [row for part in parts for row in wrapper.wrap(part)]
+
+
+def legend(written: Sequence[str]) -> list[str]:
+    """Sentences that explain the notation which these written lines use."""
+    return [sentence for pattern, sentence in NOTATION.items() if any(re.search(pattern, line) for line in written)]
+
 
 def story_of(plan: Plan, reason: str, *, most: int = MOST) -> list[Line]:
     """Simulate a plan and describe the events that led to a violation.
@@ -50,7 +76,7 @@ def story_of(plan: Plan, reason: str, *, most: int = MOST) -> list[Line]:
 
 
 def everything_of(plan: Plan, reason: str) -> list[Line]:
-    """Simulate a plan, and put all its events into words."""
+    """Simulate a plan and describe all its events."""
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False)
     lines = everything(ran.recording, reason, overhear(plan))
     if ran.failure is not None:
@@ -90,24 +116,26 @@ def shortened(lines: list[Line], most: int = MOST) -> list[Line]:
 
 
 def _faults(recording: Recording) -> Iterator[Line]:
-    """Each fault's beginning and end, unless a node's own start says that it is over."""
+    """The start and end of each fault. The end is left out if the restart of its nodes shows it."""
     started = {(one.time_ns, one.node) for one in recording.events if isinstance(one.event, NodeStarted)}
     to_the_end = [fault.healed_ns for fault in recording.faults if (fault.healed_ns or 0) >= recording.duration_ns]
     for fault in recording.faults:
-        yield Line(fault.injected_ns, FIRST, f"{fault.fault}: {fault.detail}", "fault")
+        yield Line(fault.injected_ns, FIRST, beginning(fault, recording.topology), "fault")
         healed_ns = fault.healed_ns
         if healed_ns is None or healed_ns in (fault.injected_ns, *to_the_end):
             continue
+        if fault.fault == "crash":  # its nodes restart now, or when another fault that keeps them down ends
+            continue
         if not fault.nodes or any((healed_ns, node) not in started for node in fault.nodes):
-            yield Line(healed_ns, FIRST, f"{fault.fault} is over ({fault.detail})", "fault")
+            yield Line(healed_ns, FIRST, ending(fault, recording.topology), "fault")
     if to_the_end:
-        yield Line(min(filter(None, to_the_end)), FIRST, "the workload ends, and with it all faults", "fault")
+        yield Line(min(filter(None, to_the_end)), FIRST, "the workload ends, and all remaining faults end", "fault")
 
 
 def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard]) -> Iterator[Line]:
-    """Events and operations in one order; an answer comes with its server's state at that time."""
+    """Events and operations in time order. An answer is shown with its server's state at that time."""
     teller = Teller(recording.topology.name, named, heard)
-    felled = {(fault.injected_ns, node) for fault in recording.faults for node in fault.nodes}
+    implied = _implied_by_faults(recording)
     asked = sorted(_asked(recording, named, heard), key=lambda one: one.time_ns)
     both: Iterable[Observed | Asked] = merge(recording.events, asked, key=attrgetter("time_ns"))
     found: dict[str, object] = {}  # key -> last value read
@@ -125,7 +153,7 @@ def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard])
             yield Line(one.time_ns, weight, _operation(one, recording, teller), "operation")
             continue
         described = teller.tell(one)
-        if described is None or (isinstance(one.event, NodeStopped) and (one.time_ns, one.node) in felled):
+        if described is None or (type(one.event), one.time_ns, one.node) in implied:
             continue
         weight, text = described
         yield Line(one.time_ns, NAMED if _is_retry_of_named(one, asked) else weight, text)
@@ -133,14 +161,30 @@ def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard])
         yield _end(recording, teller)
 
 
+def _implied_by_faults(recording: Recording) -> set[tuple[type, int | None, int]]:
+    """(kind, time, node) of the events that would only repeat the line of a fault."""
+    return {
+        (kind, time_ns, node)
+        for fault in recording.faults
+        for node in fault.nodes
+        for kind, time_ns in (
+            (NodeStopped, fault.injected_ns),
+            (NodePaused, fault.injected_ns),
+            (NodeResumed, fault.healed_ns if (fault.healed_ns or 0) < recording.duration_ns else None),
+        )
+    }
+
+
 def _end(recording: Recording, teller: Teller) -> Line:
     """The servers' states when the workload ended."""
-    servers = ", ".join(map(teller.standing, recording.topology.servers))
-    return Line(recording.duration_ns, FIRST, f"at the workload's end: {servers}", "end")
+    topology = recording.topology
+    states = [state for server in topology.servers if (state := teller.standing(server)) != topology.name(server)]
+    text = f"state at the end of the workload: {', '.join(states)}" if states else "the clients stop sending"
+    return Line(recording.duration_ns, FIRST, text, "end")
 
 
 def _is_retry_of_named(one: Observed, asked: Iterable["Asked"]) -> bool:
-    """Whether a client asks again for an operation that the reason names."""
+    """Whether an event is the retry of an operation that the reason names."""
     return isinstance(one.event, Retried) and any(
         each.weight == NAMED
         and each.operation.process == one.event.process
@@ -150,7 +194,7 @@ def _is_retry_of_named(one: Observed, asked: Iterable["Asked"]) -> bool:
 
 
 class Asked(NamedTuple):
-    """An operation at the time at which its answer left, or at which it was sent if none came."""
+    """An operation, placed at the time when its answer was sent. Without an answer: when the client sent it."""
 
     time_ns: int
     weight: int
@@ -163,39 +207,56 @@ def _asked(recording: Recording, named: Mentions, heard: Sequence[Overheard]) ->
     serials: Counter[int] = Counter()
     for place, one in enumerate(recording.history):
         serials[one.process] += 1
-        weight = NAMED if named.names(one, serials[one.process]) else SECOND if one.key in named.keys else LAST
+        weight = NAMED if named.names(one, serials[one.process], place) else SECOND if one.key in named.keys else LAST
         answer = answer_to(one, heard)
         time_ns = answer.left_ns if answer else one.invoke_ns if one.return_ns is None else one.return_ns
         yield Asked(time_ns, weight, place, one, answer)
 
 
 def _operation(asked: Asked, recording: Recording, teller: Teller) -> str:
-    """An operation in words: "n1 answers c1's read 35 (process 6, asked at 977.9 ms) of k1: nothing"."""
+    """An operation in words: "c1/6: read(k1) returns 5 (operation 35, sent at 977.9 ms), answered by n1"."""
     one = asked.operation
-    what = f"{recording.topology.name(one.node)}'s {one.function} {asked.place} (process {one.process}"
+    call = f"{recording.topology.name(one.node)}/{one.process}: {_call(one)}"
+    number = f"{'txn' if one.function == 'txn' else 'operation'} {asked.place}"
     if one.return_ns is None:
         meaning = meaning_of(one.error)
-        return f"{what}) of {_subject(one)}: {meaning.meaning if meaning else 'no answer'}"
-    who = f"{teller.standing(asked.answer.sender)} answers " if asked.answer else ""
-    ended = f"fails ({one.error})" if one.outcome == "fail" else _found(one)
-    return f"{who}{what}, asked at {one.invoke_ns / 1e6:.1f} ms) of {_subject(one)}: {ended}"
+        why = meaning.meaning if meaning else "no answer"
+        return f"{call} is sent, outcome unknown: {why} ({number})"
+    server = f", {ANSWERED_BY} {teller.standing(asked.answer.sender)}" if asked.answer else ""
+    return f"{call} {_outcome(one)} ({number}, sent at {one.invoke_ns / 1e6:.1f} ms){server}"
 
 
-def _subject(one: Operation) -> str:
-    """The key, the value to write, and the values that the process had seen."""
+def _call(one: Operation) -> str:
+    """An operation as a call: "write(k1, 5)". A put or delete also shows the values that its context covers."""
     if one.function in ("put", "delete") and isinstance(one.value, tuple):
         new, *seen = one.value
-        return f"{one.key if new is None else f'{new} to {one.key}'}, having seen {_value(tuple(seen))}"
+        context = f"after reading {_value(tuple(seen))}" if seen else "with an empty context"
+        return f"{one.function}({one.key}{'' if new is None else f', {new}'}) {context}"
     if one.function == "cas" and isinstance(one.value, tuple):
-        return f"{one.value[0]} to {one.value[1]} in {one.key}"
-    return one.key if one.value is None else f"{_value(one.value)} to {one.key}"
+        return f"cas({one.key}, from {_value(one.value[0])} to {one.value[1]})"
+    if one.function == "txn" and isinstance(one.value, tuple):
+        steps = one.result if one.outcome == "ok" and isinstance(one.result, tuple) else one.value
+        return f"txn({'; '.join(_step(step, has_result=steps is one.result) for step in steps)})"
+    arguments = (one.key, "" if one.value is None else _value(one.value))
+    return f"{one.function}({', '.join(filter(None, arguments))})"
 
 
-def _found(one: Operation) -> str:
-    return _value(one.result) if one.function in READS else "done"
+def _step(step: object, *, has_result: bool) -> str:
+    """One step of a transaction: "read k1 = 5", "write k1 = 6". An unanswered read has no value."""
+    if not isinstance(step, tuple) or len(step) != 3:
+        return _value(step)
+    kind, key, value = step
+    what = f"{STEPS.get(kind, kind)} {_value(key)}"
+    return what if value is None and not has_result else f"{what} = {_value(value)}"
+
+
+def _outcome(one: Operation) -> str:
+    if one.outcome == "fail":
+        return f"fails ({one.error})"
+    return f"returns {_value(one.result)}" if one.function in READS else "succeeds"
 
 
 def _value(value: object) -> str:
     if value is None or value == ():
         return "nothing"
-    return ", ".join(map(str, value)) if isinstance(value, tuple) else str(value)
+    return f"[{', '.join(map(_value, value))}]" if isinstance(value, tuple) else str(value)

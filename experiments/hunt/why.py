@@ -2,7 +2,7 @@
 
 A block of the schedule is left out as a whole, and then each of its members by itself.
 
-Every step of a schedule draws from a stream of its own, so leaving one out changes nothing but what follows from it.
+Each step of a schedule has its own random stream, so removing a step changes only its own consequences.
 """
 
 import tempfile
@@ -26,11 +26,11 @@ TOLD = {  # metric -> (sign of worse, smallest difference to report, smallest fa
 
 
 class Removed(msgspec.Struct, frozen=True, kw_only=True):
-    """What is different without one fault."""
+    """The difference that removing one fault makes."""
 
     step: str  # its label, or its fault and its place in the schedule
     fault: str
-    caused: list[str]  # in words; empty if all is as it was
+    caused: list[str]  # in words; empty if nothing changes
     violations: list[str]  # the checks and expectations that fail with it and not without it
     metrics: dict[str, dict[str, float | None]]  # name -> with it, without it
 
@@ -60,7 +60,7 @@ def why(plan: Plan, watch: Callable[[str], None]) -> Why:
                 raise KeyboardInterrupt
             return summary
 
-        whole = summary_of(plan.chaos, "as it was")
+        whole = summary_of(plan.chaos, "with all faults")
         removed = []
         for path, step in steps_within(plan.chaos):
             name = name_of(step, *path)
@@ -79,7 +79,7 @@ def why(plan: Plan, watch: Callable[[str], None]) -> Why:
 
 
 def steps_within(steps: Sequence[Step], above: tuple[int, ...] = ()) -> Iterator[tuple[tuple[int, ...], Step]]:
-    """Each step with its place, a block ahead of its members; waits are left out, for they break nothing.
+    """Each step with its place, a block ahead of its members; waits break nothing and are left out.
 
     A place is the index in the schedule, then in the block, and so on. A block's only member is not listed separately.
     """
@@ -128,9 +128,9 @@ def _removed(step: Step, name: str, whole: Summary, rest: Summary) -> Removed:
         for metric in TOLD
         if _worse(metric, whole.metrics.get(metric), rest.metrics.get(metric))
     }
-    caused = [f"{what}: fails with it, holds without it" for what in violations]
+    caused = [f"{what} fails with this fault and holds without it" for what in violations]
     caused += [
-        f"{metric}: {figure(metric, both['with'])}, without it {figure(metric, both['without'])}"
+        f"{metric}: {figure(metric, both['with'])} with this fault, {figure(metric, both['without'])} without it"
         for metric, both in metrics.items()
     ]
     return Removed(step=name, fault=step.name, caused=caused, violations=violations, metrics=metrics)

@@ -248,7 +248,7 @@ def _value_axis(frame: Frame) -> Iterator[Markup]:
 
 def _key(names: Sequence[str]) -> Iterator[Markup]:
     """What the colours mean, at the top right."""
-    words = {"fail": "failed", "info": "unknown", "leader": "leads", "candidate": "stands for election"}
+    words = {"fail": "failed", "info": "unknown", "leader": "leads", "candidate": "is candidate"}
     right = WIDTH - RIGHT
     for name in reversed(names):
         text = words.get(name, name)

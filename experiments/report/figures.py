@@ -26,7 +26,7 @@ RETRIES_KEY = (Key("line", "--series-1", "sent again after no answer"),)
 AVAILABILITY_KEY = (Key("box", "--share-ok", "answered in time"), Key("box", "--share-info", "not answered"))
 ROLES_KEY = (
     Key("box", "--series-1", "leads"),
-    Key("box", "--share-info", "stands for election"),
+    Key("box", "--share-info", "is candidate"),
     Key("box", "--share-fail", "follows, or is up"),
     Key("dash", "--bad", "down"),
 )

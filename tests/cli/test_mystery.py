@@ -136,7 +136,7 @@ def test_one_of_the_zoo_stands_among_others(teacher: Path) -> None:
 @pytest.mark.parametrize(
     ("change", "told"),
     [
-        (("mutant: wrong.py:Forgetful", "with: {}"), "breaks no promise"),
+        (("mutant: wrong.py:Forgetful", "with: {}"), "passes every check"),
         (("wrong.py:Forgetful", "ledger.py:Forgetful"), "a file of its own"),
         (("seed: 1", "seed: [1, 2]"), "2 runs"),
     ],

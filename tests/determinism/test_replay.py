@@ -56,7 +56,7 @@ def test_why_ends_at_an_interrupt_and_not_with_the_run_that_it_met(monkeypatch: 
     told: list[str] = []
     with pytest.raises(KeyboardInterrupt):
         why(plan_of(NUMBER), told.append)
-    assert told == ["as it was"]
+    assert told == ["with all faults"]
 
 
 @pytest.mark.parametrize("number", [2, 7, 19])

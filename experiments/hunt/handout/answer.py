@@ -37,5 +37,5 @@ def read_answer(folder: Path) -> Answer:
     """The answer beside a mystery's folder. Raises BadRequest if it is not there."""
     path = place_of_answer(folder)
     if not path.is_file():
-        raise BadRequest(f"the answer is not here: {path} is kept by the author of this mystery")
+        raise BadRequest(f"the answer is not here: the author of this mystery keeps {path}")
     return msgspec.convert(yaml.safe_load(path.read_text("utf-8")), Answer)

@@ -21,7 +21,7 @@ def failing_run_of(file: Path | None, mutant: str | None, store: Path, told: Cal
     """The document of a run that fails.
 
     Args:
-        file: a counterexample, or with a mutant the experiment to hunt it with; None: that of the mutant's system.
+        file: a counterexample, or with a mutant the experiment to hunt it with; None: the built-in one.
 
     Raises: BadRequest if the mutant is not found; splitbrain.experiments.spec.InvalidFile.
     """
@@ -37,16 +37,16 @@ def _found(file: Path, mutant: str, store: Path, told: Callable[[str], None]) ->
 
     def now_and_then(progress: Progress) -> None:
         if progress.done % 50 == 0:
-            told(f"{progress.done} of {RUNS:,} runs: nothing is wrong yet")
+            told(f"{progress.done} of {RUNS:,} runs: no failure yet")
 
-    told(f"looking for a run that {mutant} fails and the right code passes, and making it small: a minute or two")
+    told(f"looking for a run that fails with {mutant} and passes without it; with shrinking this takes a minute or two")
     effort = Effort(runs=RUNS, until_found=True)
     outcome = hunt(quarry_of(file, mutant=mutant), effort, store, first=0, shrink_runs=SHRINK_RUNS, told=now_and_then)
     if outcome.interrupted:
         raise KeyboardInterrupt
     if not outcome.found:
         longer = f"splitbrain hunt {file} --mutant {mutant} --until-found --runs {100 * RUNS}"
-        raise BadRequest(f"{mutant} broke no promise in {outcome.runs:,} runs; search longer: {longer}")
+        raise BadRequest(f"{mutant} passed every check in {outcome.runs:,} runs; search longer: {longer}")
     return Path(outcome.found[0].file)
 
 
@@ -59,4 +59,4 @@ def _experiment_for(mutant: str) -> Path:
     for system, name in HUNTED.items():
         if mutant in MUTANTS[system] or (kind is not None and issubclass(kind, SYSTEMS[system])):
             return CATALOG / name
-    raise BadRequest(f"--mutant {mutant}: name the experiment of its system, too: splitbrain mystery FILE --mutant ...")
+    raise BadRequest(f"--mutant {mutant}: also give its system's experiment: splitbrain mystery FILE --mutant ...")

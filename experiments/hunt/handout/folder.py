@@ -32,7 +32,7 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
         document: an experiment of one run that fails.
         suspects: how many there are to choose from.
 
-    Raises: BadRequest if the run passes, the folder is there already, or a file in it would show what is wrong.
+    Raises: BadRequest if the run passes, the folder exists, or a file in it would reveal the bug.
     """
     refuse_taken(folder)
     document, trial = _one_run(document)
@@ -52,7 +52,7 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
 def refuse_taken(folder: Path) -> None:
     """Raises BadRequest if the folder's path exists already."""
     if folder.exists():
-        raise BadRequest(f"{folder} is there already; name another folder, or delete it")
+        raise BadRequest(f"{folder} exists already; choose another folder, or delete it")
 
 
 def _one_run(document: Document) -> tuple[Document, Trial]:
@@ -60,10 +60,10 @@ def _one_run(document: Document) -> tuple[Document, Trial]:
     try:
         document = {**document, "seed": plan_of(document).seed}
     except SeveralRuns as error:
-        raise BadRequest(f"a mystery is one run, and this file stands for {error}") from error
+        raise BadRequest(f"a mystery is one run, and this file describes {error}") from error
     trial = try_document(document)
     if not trial.violated:
-        raise BadRequest("this run breaks no promise, so there is nothing to find; --mutant names a wrong class")
+        raise BadRequest("this run passes every check, so there is no bug to find; give a faulty class with --mutant")
     if isinstance(document.get("chaos", []), list):
         return document, trial
     resolved = resolve_document(document, violation=min(trial.violated))
@@ -73,14 +73,14 @@ def _one_run(document: Document) -> tuple[Document, Trial]:
 
 
 def read_sheet(folder: Path) -> Sheet:
-    """The sheet of a mystery's folder. Raises BadRequest if it is none."""
+    """The sheet of a mystery's folder. Raises BadRequest if it has none."""
     try:
         return msgspec.json.decode((folder / FACTS).read_bytes(), type=Sheet)
     except OSError as error:
-        where = "`splitbrain mystery` makes one, and says in which folder"
-        raise BadRequest(f"there is no mystery in {folder}, for it has no {FACTS}; {where}") from error
+        where = "`splitbrain mystery` makes one and prints its folder"
+        raise BadRequest(f"there is no mystery in {folder}: it has no {FACTS}; {where}") from error
     except msgspec.MsgspecError as error:
-        raise BadRequest(f"{folder / FACTS} can't be read: {error}; copy the folder anew") from error
+        raise BadRequest(f"{folder / FACTS} can't be read: {error}; copy the folder again") from error
 
 
 def _sheet(document: Document, trial: Trial, mistake: Mistake | None, hints: list[str]) -> Sheet:
@@ -120,7 +120,7 @@ def _files(document: Document, trial: Trial, mistake: Mistake | None) -> dict[st
         files[FILE] = mistake.sealed.encode()
         own |= modules_beside(mistake.file) if mistake.file else {}
         if mistake.file in own.values():
-            why = f"{mistake.file} also holds what the right code needs, so that all could read it"
+            why = f"{mistake.file} also holds code that the correct class needs, so students could read the bug"
             raise BadRequest(f"{why}; put {short_name(mistake.name)} into a file of its own")
     marks = {"violation": min(trial.violated), "digest": trial.digest, "written by": written_by()}
     head = "".join(f"# {key}: {value}\n" for key, value in marks.items())

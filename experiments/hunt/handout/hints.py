@@ -3,35 +3,34 @@
 from collections.abc import Iterator
 
 from splitbrain.cluster.streams import stream
+from splitbrain.experiments.hunt.counterexample import rule_of
 from splitbrain.experiments.hunt.handout.suspects import Suspects
 from splitbrain.experiments.hunt.nearest import nearest, needed
 from splitbrain.experiments.hunt.shrink.paths import Document
 from splitbrain.experiments.hunt.trial import Trial
-from splitbrain.experiments.reference import glossary
 
-ENOUGH = 3  # suspects; with fewer, to name some of them would be the answer
+ENOUGH = 3  # suspects; with fewer, a short list would give the answer away
 
 
 def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[str]:
-    """Hints, each of more help than the one before it.
+    """Hints, from the weakest to the strongest.
 
     Args:
         document: the failing run; variations of it are run to see which faults it needs.
         trial: its result.
     """
     violation = min(trial.violated)
-    for term in glossary.find(violation):
-        if term.kind == "checker":
-            yield f"{violation} failed. Its rule is: {term.line}"
+    if rule := rule_of(violation):
+        yield f"{violation} failed. Its rule is: {rule}"
     if not document.get("chaos"):
         yield "The failure needs no fault at all."
     elif names := needed(document):
-        steps = "this step" if len(names) == 1 else "any one of these steps"
-        yield f"The run passes without {steps}: {', '.join(names)}."
+        steps = "this fault" if len(names) == 1 else "any one of these faults"
+        yield f"The run passes if {steps} is removed: {', '.join(names)}."
     if (near := nearest(document, trial.reasons[violation])) is not None:
-        yield f"A run passes that is almost the same: {near.change}."
+        yield f"A similar run passes: the one {near.change}."
         if near.here:
-            yield f"This happens here, and not in that run: {near.here}"
+            yield f"This happens in the failing run, but not in the similar run that passes: {near.here}"
     if len(suspects.named) >= ENOUGH:
         innocent = [name for name in suspects.named if name not in suspects.guilty]
         stream(document["seed"], "hints").shuffle(innocent)

@@ -8,6 +8,9 @@ from collections.abc import Iterator
 
 import msgspec
 
+from splitbrain.experiments.hunt.story import legend
+from splitbrain.experiments.plurals import counted
+
 EXPERIMENT = "mystery.yaml"
 
 
@@ -49,39 +52,41 @@ def fingerprint(answer: str) -> str:
 
 
 def text_of(sheet: Sheet) -> str:
-    """The sheet as people read it, in Markdown."""
+    """The sheet in Markdown."""
     return "\n".join(_lines(sheet)) + "\n"
 
 
 def _lines(sheet: Sheet) -> Iterator[str]:
     yield "# What is wrong here?"
     yield ""
-    mistake = ", with one mistake in the code" if sheet.suspects else ""
-    yield f"These servers run {sheet.system}{mistake}. `{sheet.violation}` is violated:"
+    mistake = ", with one bug in the code" if sheet.suspects else ""
+    yield f"These servers run {sheet.system}{mistake}. The check `{sheet.violation}` fails:"
     yield ""
     yield f"    {sheet.reason}"
     yield ""
-    marked = any(line.startswith(">") for line in sheet.story)
-    yield f"How it came about{' (`>` marks what the verdict names)' if marked else ''}:"
+    yield "What happened:"
     yield ""
     yield from (f"    {line}" for line in sheet.story)
     yield ""
+    if notation := legend(sheet.story):
+        yield from (f"- {sentence}" for sentence in notation)
+        yield ""
     if sheet.suspects:
-        yield "One of these is the mistake:"
+        yield "Which of these is the bug?"
         yield ""
         yield from (f"- `{name}`: {about}" if about else f"- `{name}`" for name, about in sheet.suspects.items())
         yield ""
-    yield f"To look closer, in this folder, with {sheet.written_by}:"
+    yield f"To investigate, run these commands in this folder (with {sheet.written_by}):"
     yield ""
     commands = [
-        (f"replay {EXPERIMENT}", "it fails again: exit code 1"),
-        (f"replay {EXPERIMENT} --until {math.ceil(sheet.last_ms * 10) / 10:.1f}ms", "what each server knows then"),
+        (f"replay {EXPERIMENT}", "repeats the failure: exit code 1"),
+        (f"replay {EXPERIMENT} --until {math.ceil(sheet.last_ms * 10) / 10:.1f}ms", "each server's state at that time"),
         (f"run {EXPERIMENT}", "the whole run; then: splitbrain report @last --open"),
-        ("mystery . --hint 1", f"the first of {len(sheet.hints)} hints"),
+        ("mystery . --hint 1", f"the first of {counted(len(sheet.hints), 'hint')}"),
     ]
     if sheet.suspects:
-        commands.append(("mystery . --answer NAME", "is it this one?"))
+        commands.append(("mystery . --answer NAME", "checks your answer"))
     yield from (f"    splitbrain {command:40} # {what}" for command, what in commands)
     if sheet.suspects:
         yield ""
-        yield f"Without `mutant:` in {EXPERIMENT} the right code runs, and passes."
+        yield f"If you remove `mutant:` from {EXPERIMENT}, the correct code runs and the check passes."

@@ -92,7 +92,7 @@ def shrink(
     )
     best = Best(whole, shows)
     if not shows(whole):
-        raise NotCondemned(f"the right code does not pass this document and seed, so that {violation} says nothing")
+        raise NotCondemned(f"the correct code fails with this file and seed too, so {violation} proves nothing")
     fixed = True
     try:
         rounds = [(COARSE, seeds) for seeds in FIRST_MORE_SEEDS] + [(tuple(PASSES), seeds) for seeds in MORE_SEEDS]

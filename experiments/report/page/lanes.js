@@ -1,6 +1,6 @@
 // Roles and terms: one lane per server.
 
-const ROLES = { leader: "leads", candidate: "stands for election", follower: "follows", up: "is up", down: "is down" };
+const ROLES = { leader: "leads", candidate: "is candidate", follower: "follows", up: "is up", down: "is down" };
 const LANE = 26; // px
 
 function rolesChart(host, run) {

@@ -14,13 +14,13 @@ function happenings(run) {
   };
   for (const fault of run.faults) {
     add(fault.from, `begins: ${fault.detail}`, fault.step || fault.fault);
-    if (!fault.open) add(fault.to, `is over: ${fault.detail}`, fault.step || fault.fault);
+    if (!fault.open) add(fault.to, `ends: ${fault.detail}`, fault.step || fault.fault);
   }
   for (const lane of run.lanes.lanes) {
     lane.spans.forEach(([from, , what, term], place) => {
       const before = lane.spans[place - 1]?.[2];
       if (what === "leader") add(from, `leads in term ${term}`, lane.name);
-      else if (what === "candidate") add(from, `stands for election in term ${term}`, lane.name);
+      else if (what === "candidate") add(from, `becomes candidate in term ${term}`, lane.name);
       else if (what === "down") add(from, "is down", lane.name);
       else if (before === "down") add(from, "is up again", lane.name);
       else if (before === "leader") add(from, "no longer leads", lane.name);

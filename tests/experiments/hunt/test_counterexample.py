@@ -80,13 +80,14 @@ def test_its_comments_say_what_went_wrong_who_did_what_and_what_it_takes(file):
     for said in (
         "What goes wrong: raft-safety (leader completeness) is violated.",
         "n2 became leader of term",
-        "How it comes about, with 3 servers of raft with the mutant no-log-freshness and seed",
-        "partition: n2 | n1,n3",
+        "The rule: ",
+        "Setup: 3 servers running raft with the bug no-log-freshness; seed",
+        "a partition separates n2 from n1, n3",
         "becomes leader of term 1",
-        "What it takes: this fault; without it the run passes.",
-        "The right code passes this file, with this seed.",
-        "The nearest run that passes: with",
-        "  only here: ",
+        "Faults needed: the partition. The run passes without it.",
+        "The correct code passes with the same file and seed.",
+        "A similar run passes: the one with",
+        "  only in the failing run: ",
         "splitbrain replay forgetful.yaml",
         "Found by a test.",
     ):
@@ -108,7 +109,7 @@ def test_a_document_as_yaml_is_that_document():
 
 def test_the_neighbours_of_a_document_are_near_first_and_each_is_another_one():
     found = list(neighbours(FAILS))
-    assert found[0][0] == "with the partition beginning at 11ms in place of 10ms"
+    assert found[0][0] == "with the partition starting 1 ms later"
     assert all(document != FAILS for _, document in found)
 
 
@@ -117,10 +118,11 @@ def test_a_step_is_named_so_that_it_can_be_told_from_its_like():
         {"at": "2s", "pause": {"nodes": ["n1"]}}
     ]
     assert [named(steps, place) for place in range(3)] == [
-        "the second crash of n3",
-        "the first crash of n1",
+        "the crash of n3 at 3000.0 ms",
+        "the crash of n1 at 1000.0 ms",
         "the pause of n1",
     ]
+    assert named([steps[0], steps[0]], 1) == "the crash of n3 in the second step"
 
 
 def test_an_interrupt_keeps_what_was_made_smaller_so_far(tmp_path, monkeypatch):

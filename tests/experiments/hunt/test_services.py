@@ -82,7 +82,7 @@ def test_a_wrong_service_is_found_and_made_smaller(file, tmp_path):
     said = splitbrain("hunt", file("linearizable"), *options, store=tmp_path / "runs")
     (found,) = said.document["found"]
     assert found["faults_after"] < found["faults_before"]
-    assert "servers of Web" in Path(found["file"]).read_text()
+    assert "servers running Web" in Path(found["file"]).read_text()
     assert splitbrain("replay", found["file"], store=tmp_path / "runs").code == 1
 
 

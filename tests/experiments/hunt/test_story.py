@@ -2,15 +2,17 @@
 
 import re
 from collections.abc import Sequence
+from typing import get_args
 
 import msgspec
 import pytest
 from support.command import SMALL
 
 from splitbrain.actors.election import RoleChanged
-from splitbrain.experiments.hunt.events_told import NAMED
+from splitbrain.actors.events.members import Place
+from splitbrain.experiments.hunt.events_told import NAMED, PLACES
 from splitbrain.experiments.hunt.overhearing import Overheard, answer_to, overhear, voters
-from splitbrain.experiments.hunt.story import MOST, Line, everything, shortened
+from splitbrain.experiments.hunt.story import MOST, Line, everything, legend, shortened
 from splitbrain.experiments.hunt.trial import plan_of, run_in_memory
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
@@ -43,15 +45,15 @@ def test_faults_and_their_ends_are_always_told_and_each_once(recording):
     told = [line.text for line in story(recording, "")]
     (fault,) = recording.faults
     name = recording.topology.name(fault.nodes[0])
-    assert {f"crash: {name}", f"{name} starts again from its disk"} <= set(told)
-    assert not {f"{name} is down", f"crash is over ({name})"} & set(told)
+    assert {f"{name} crashes", f"{name} restarts"} <= set(told)
+    assert not {f"{name} is down", f"the crash ends ({name})"} & set(told)
     assert sum("becomes leader" in text for text in told) >= 1
 
 
 def test_an_index_that_the_reason_names_brings_in_who_committed_what_there_first(recording):
     with_index = [line.text for line in story(recording, "at index 7 n1 committed something else")]
     without = [line.text for line in story(recording, "")]
-    assert re.match(r"n\d commits command \d+/\d+ of term \d+ at index 7, in term \d+$", with_index[-1])
+    assert re.match(r"n\d, in term \d+, commits command \d+/\d+ of term \d+ at index 7$", with_index[-1])
     assert not any("commits" in text for text in without)
 
 
@@ -60,7 +62,7 @@ def test_the_operation_that_the_reason_names_is_told_among_hundreds(recording):
     one = recording.history[len(recording.history) // 2]
     began, ended = (f"{time_ns / 1e9:.6f}" for time_ns in (one.invoke_ns, one.ended_ns))
     told = story(many, f"{one.key}: c1's {one.function} (process {one.process}, {began}-{ended} s) is wrong")
-    assert all(f"(process {one.process}, asked at" in line.text for line in told if line.weight == NAMED)
+    assert all(line.text.startswith(f"c1/{one.process}: ") for line in told if line.weight == NAMED)
     assert told[-1].weight == NAMED  # what comes behind it explains nothing
     assert len(told) <= MOST
 
@@ -86,7 +88,7 @@ def test_an_answer_is_told_with_what_its_server_knew_just_then(recording, heard)
     began, ended = (f"{time_ns / 1e9:.6f}" for time_ns in (one.invoke_ns, one.ended_ns))
     told = story(recording, f"{one.key}: c1's write (process {one.process}, {began}-{ended} s) is wrong", heard=heard)
     (line,) = [line for line in told if line.weight == NAMED]
-    said = re.match(r"n\d \(leader of term (\d+), commit index (\d+), log up to (\d+)\) answers c1's write", line.text)
+    said = re.search(r"answered by n\d \(leader of term (\d+), commit index (\d+), last index (\d+)\)", line.text)
     assert said is not None
     assert 1 <= int(said[2]) <= int(said[3])
 
@@ -106,6 +108,48 @@ def test_a_key_that_a_store_is_accused_of_brings_in_what_its_replicas_held():
     recording = run_in_memory(plan, runner.controller_of(plan), with_digest=False).recording
     told = {line.text for line in story(recording, "5 of k1 is back: c1/0 deleted it, c1/1 sees it")}
     for node in ("n1", "n2", "n3"):
-        held = {line.split(": ")[1] for line in told if line.startswith(f"{node} holds version")}
-        assert {"one value", "deleted"} <= held
-    assert not any("holds" in line.text for line in story(recording, "5 of k2 is back: c1/0 deleted it"))
+        held = {line.split(": ")[1] for line in told if line.startswith(f"{node} stores version")}
+        assert {"one value", "a tombstone"} <= held
+    assert not any("stores" in line.text for line in story(recording, "5 of k2 is back: c1/0 deleted it"))
+
+
+def recording_of(text: str) -> Recording:
+    plan = plan_of(parse(text, "story.yaml").plain())
+    return run_in_memory(plan, runner.controller_of(plan), with_digest=False).recording
+
+
+def test_an_operation_that_the_reason_names_by_its_number_is_marked(recording):
+    one = recording.history[20]
+    lines = story(recording, f"{one.function} 20 of process {one.process} is wrong")
+    (line,) = [line for line in lines if line.is_named]
+    assert "(operation 20" in line.text
+    lost = story(recording, f"5, put in by {one.function} 20 of process {one.process}, never came out")
+    assert lost[-1].kind == "end"
+
+
+def test_transactions_that_the_reason_names_are_shown_step_by_step():
+    text = "{name: t, cluster: {nodes: 1}, system: transactions, workload: {list-append: {clients: 2}}, duration: 1s}"
+    marked = [line.text for line in story(recording_of(text), "txn 1 and txn 2 both read it") if line.is_named]
+    assert len(marked) == 2
+    assert all(re.match(r"c1/\d: txn\((read|append) \S+ = .*\(txn [12], sent at", text) for text in marked)
+
+
+def test_a_pause_is_one_line_and_its_end_another():
+    lines = everything(recording_of(SMALL.replace("crash: {nodes: random}", "pause: {nodes: n2}")), "", ())
+    assert [line.text for line in lines if re.search("pause|resume", line.text)] == ["n2 is paused", "n2 resumes"]
+
+
+def test_each_place_in_the_ring_has_words():
+    assert set(PLACES) == set(get_args(Place))
+
+
+def test_the_legend_explains_only_the_notation_that_is_used():
+    assert legend(["  1.0 ms  n1 crashes"]) == []
+    marks, process = legend(["> 2.0 ms  c1/0 retries its request (attempt 2)"])
+    assert ("marked with >" in marks, "process" in process) == (True, True)
+
+
+def test_a_long_answer_is_broken_before_its_server():
+    line = Line(0, NAMED, "c1/0: read(k1) returns 5, answered by n1 (commit index 3, last index 3)")
+    assert line.wrapped(100) == [line.written()]
+    assert line.wrapped(70)[1].strip() == "answered by n1 (commit index 3, last index 3)"
