@@ -40,8 +40,8 @@ class Retry(Settings, frozen=True):
     attempts: int = 1  # in total; 1: no retry
     after_ns: DurationNs = 500 * MS  # without an answer
     backoff: float = 2.0  # each wait is this many times the one before
-    jitter: Share = 0.0  # each wait is longer by up to this share of itself, drawn anew
-    budget: Share | None = None  # retries earned per successful operation, plus 10 at first; else unlimited
+    jitter: Share = 0.0  # each wait is longer by a random part of itself, up to this share
+    budget: Share | None = None  # retries earned per successful operation, plus 10 at first; none: no limit
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

@@ -40,7 +40,7 @@ def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int 
     if of_hunt and name != "hunt":
         raise BadRequest(f"--runs and --seed go with bench hunt, not with bench {name}")
     if runs is not None and budget is not None:
-        raise BadRequest("--runs is a limit in place of --budget; leave one out")
+        raise BadRequest("--runs and --budget both set a limit; give only one of them")
     module, _, function = (SCALES if scale else BENCHES)[name].partition(":")
     options: dict[str, Any] = {"peers": True} if peers else {**of_hunt}
     if budget is not None:

@@ -38,9 +38,9 @@ STYLES = {"holds": "green", "disagrees": "yellow", "unjudged": "red"}
 
 
 @click.command
-@click.option("--only", metavar="CLAIMS", help="Judge these: numbers, or words of theirs, as C03,stampede.")
+@click.option("--only", metavar="CLAIMS", help="Judge only these claims, by number or by a word: C03,stampede.")
 @click.option("--fabric", type=click.Choice(tuple(FABRICS)), default="sim", show_default=True)
-@click.option("--seed", type=click.IntRange(min=0), help="The first run's seed; the file's if not said.")
+@click.option("--seed", type=click.IntRange(min=0), help="The first run's seed; default: the file's.")
 @click.option("--full", is_flag=True, help="All experiments of each claim, every variant, with 8 seeds: hours.")
 @click.option("--report", metavar="FOLDER", type=click.Path(path_type=Path, file_okay=False), help=COURSE)
 @store_option
@@ -48,7 +48,7 @@ STYLES = {"holds": "green", "disagrees": "yellow", "unjudged": "red"}
 def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, report: Path | None, store: Path) -> Answer:
     """Run what texts on distributed systems say, and show what was measured.
 
-    What this version has run before is taken from the store: the same call goes on where an earlier one stopped.
+    Runs that this version has made before are reused, so repeating the command continues an interrupted one.
 
     \b
     splitbrain list claims                     which there are

@@ -59,7 +59,7 @@ def run(
 ) -> Answer:
     """Run an experiment, record it and judge it.
 
-    FILE is an experiment file, a run's plan.json or the name of a run; a plan is repeated exactly.
+    FILE is an experiment file, a run's plan.json or the name of a run. On the simulator a plan is repeated exactly.
 
     \b
     splitbrain run experiments/catalog/leader-election.yaml

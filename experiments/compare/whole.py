@@ -71,7 +71,7 @@ def _measured_alike(sides: Sequence[Ready]) -> tuple[list[Ready], list[str]]:
         one._replace(runs=[run if _release(run) == here else _measured_anew(run) for run in one.runs]) for one in sides
     ]
     others = ", ".join(sorted(str(release or "another release") for release in releases - {here}))
-    return alike, [f"runs recorded by splitbrain {others} were measured anew, so that figures mean the same"]
+    return alike, [f"runs recorded by splitbrain {others} were measured again, so that the figures are comparable"]
 
 
 def _release(run: StoredRun) -> str | None:

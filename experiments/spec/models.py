@@ -79,7 +79,7 @@ class ClusterFile(FileModel):
     """The keys of `cluster:` that files write differently from the fields of `ClusterSettings`."""
 
     nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="servers, all in one region")
-    regions: dict[str, int] | None = key(default=None, description="servers in each region; in place of nodes")
+    regions: dict[str, int] | None = key(default=None, description="servers in each region; instead of nodes")
     latency: Latency | None = key(
         default=None, description="how long messages travel, see below; else lan, or aws-2025 with regions"
     )
@@ -123,7 +123,7 @@ class ServiceFile(FileModel):
     """One of several services: where its servers are. The keys for its system are added from the tables."""
 
     nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="its servers, all in one region; else 1")
-    regions: dict[str, int] | None = key(default=None, description="its servers in each region; in place of nodes")
+    regions: dict[str, int] | None = key(default=None, description="its servers in each region; instead of nodes")
     cpu: CpuFile | None = key(default=None, description="its servers' CPU time per message; else the cluster's")
     groups: int | None = key(
         default=None, ge=1, description="beside raft: many groups over these servers, each with a range of the keys"
@@ -141,7 +141,7 @@ class ClaimFile(FileModel):
     says: str = key(description="the text's statement, in short")
     metric: str = key(default="", description="what measures it, with labels; variant.metric where there are variants")
     figure: Figure | None = key(default=None, description="the text's figure, with its unit")
-    shown_by: str = key(default="", description="in place of both: the line of `expect` that says the same")
+    shown_by: str = key(default="", description="instead of both: the line of `expect` that says the same")
     within: Share = key(
         default=0.1,
         description="how far the measured median may be off, as a share of the figure",
@@ -232,7 +232,7 @@ class ExperimentFile(FileModel):
         default=None, description="all: run it again for each disk write, crash there, and judge each of these runs"
     )
     record: RecordLevel = key(default="events", description="how much is recorded; each includes those before")
-    hunt: HuntFile = key(default=HuntFile(), description="what a hunt draws anew for each run, and must have seen")
+    hunt: HuntFile = key(default=HuntFile(), description="what a hunt varies, and what it must have seen")
     claim: list[ClaimFile] = key(default=[], max_length=MAX_CLAIMS, description="what a text claims")
     size: SizeFile | None = key(default=None, description="the resources needed, in sums that `splitbrain size` prints")
 

@@ -24,7 +24,7 @@ class RandomTimes(FileModel):
     """When a step happens at random: exponential times, drawn from the seed."""
 
     between: Duration = key(description="the mean time from a heal to the next injection")
-    heal: Duration | None = key(default=None, description="the mean time to the heal; in place of for")
+    heal: Duration | None = key(default=None, description="the mean time until it heals; instead of for")
 
 
 def _until(value: Any) -> int | str | None:

@@ -76,7 +76,7 @@ function latencyChart(host, run) {
       if (bin < 0) return [];
       const many = level.p99[bin] !== null;
       return [
-        ["p50", ms(level.p50[bin])], [many ? "p99" : "greatest", ms(many ? level.p99[bin] : level.max[bin])],
+        ["p50", ms(level.p50[bin])], [many ? "p99" : "max", ms(many ? level.p99[bin] : level.max[bin])],
         ...(level.p999[bin] !== null ? [["p99.9", ms(level.p999[bin])]] : []),
         ["answered", `${figure(level.answered[bin], 9)} in ${span(level.width)}`],
       ];
