@@ -1,6 +1,7 @@
 """Metrics of replicated logs: compactions, snapshots, rotten logs, changes of members."""
 
-from splitbrain.actors.events.logs import Compacted, LogRotten, MembersChanged
+from splitbrain.actors.events.logs import Committed, Compacted, LogRotten, MembersChanged
+from splitbrain.actors.message import Event, NodeId
 from splitbrain.experiments.metrics.sample import Metric, Sample
 from splitbrain.experiments.recording import of_kinds
 
@@ -15,12 +16,20 @@ def _installed(sample: Sample) -> float:
 
 
 def _rotten(sample: Sample) -> float:
-    """A node reports the same damage at each start until its log is whole, so one report counts for each fault."""
+    """A node reports the same damage at each start until its log is whole, so one report counts for each fault.
+
+    A fault may hit another log of the node. Then the report is the same as before, with no commit in between.
+    """
+    events = sample.recording.events
+    if not any(of_kinds(events, LogRotten)):
+        return 0
     faults = [fault for fault in sample.recording.faults if fault.fault == "bit_rot"]
-    found = {
-        (one.node, sum(one.node in fault.nodes and fault.planned_ns <= one.time_ns for fault in faults))
-        for one in of_kinds(sample.recording.events, LogRotten)
-    }
+    found: set[tuple[NodeId, int]] = set()
+    last: dict[NodeId, Event] = {}
+    for one in of_kinds(events, LogRotten, Committed):
+        if isinstance(one.event, LogRotten) and one.event != last.get(one.node):
+            found.add((one.node, sum(one.node in fault.nodes and fault.planned_ns <= one.time_ns for fault in faults)))
+        last[one.node] = one.event
     return len(found)
 
 
