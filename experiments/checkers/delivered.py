@@ -120,24 +120,53 @@ def _has_backlog(run: Recording, read_ns: int) -> bool:
     A consumer fetches from an offset only when it is done with all records before it, whenever it commits them.
     """
     readers = _readers(run)
-    ends: dict[Place, int] = {}  # the offset after the last acknowledged record
-    fetched: dict[Place, dict[str, int]] = defaultdict(dict)  # by group: where its last fetch began
+    fetched = _fetched(run, read_ns, readers.groups)
+    return any(
+        min(fetched[log, key].values(), default=-1) < end or not readers.of_log[log] <= fetched[log, key].keys()
+        for (log, key), end in _ends(run, read_ns).items()
+    )
+
+
+def _ends(run: Recording, read_ns: int) -> dict[Place, int]:
+    """The offset after the last acknowledged record of each partition. Answers need not come in order of offsets."""
+    offsets: dict[Place, set[int]] = defaultdict(set)
     appends: dict[int, tuple[Place, int]] = {}  # by process: where to, and how many records
     for one in _until(run, read_ns, CallBegan, CallEnded):
         match one.event:
             case CallBegan(process, function="append", service=log, key=key, value=(*_, tuple(), tuple(records))):
                 appends[process] = (log, key), len(records)
-            case CallBegan(function="read", service=log, key=key, value=(int(offset), int(), bool())):
-                service = run.topology.service_of(one.node)
-                fetched[log, key][readers.groups.get(service, service)] = offset
             case CallEnded(process, outcome, first) if process in appends:
                 place, count = appends.pop(process)
                 if outcome == "ok" and isinstance(first, int):
-                    ends[place] = first + count
-    return any(
-        min(fetched[log, key].values(), default=-1) < end or not readers.of_log[log] <= fetched[log, key].keys()
-        for (log, key), end in ends.items()
-    )
+                    given = range(first, first + count)
+                    if not offsets[place].isdisjoint(given):  # given twice: the log has lost its end
+                        offsets[place] = {offset for offset in offsets[place] if offset < first}
+                    offsets[place].update(given)
+    return {place: max(known, default=-1) + 1 for place, known in offsets.items()}
+
+
+def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[Place, dict[str, int]]:
+    """Where the last fetch of each group began. A member may go on fetching what the keeper has given to another."""
+    fetched: dict[Place, dict[str, int]] = defaultdict(dict)
+    holders: dict[tuple[str, str], tuple[int, NodeId]] = {}  # (group, partition) -> (since which generation, member)
+    attends: dict[int, str] = {}  # by process: which group
+    for one in _until(run, read_ns, CallBegan, CallEnded):
+        match one.event:
+            case CallBegan(function="read", service=log, key=key, value=(int(offset), int(), bool())):
+                service = run.topology.service_of(one.node)
+                group = groups.get(service, service)
+                if holders.get((group, key), (0, one.node))[1] == one.node:
+                    fetched[log, key][group] = offset
+            case CallBegan(process, function="attend", key=name):
+                attends[process] = f"group {name}"
+            case CallEnded(process, _, given) if process in attends:
+                group = attends.pop(process)
+                for share in given if isinstance(given, tuple) else ():
+                    match share:
+                        case (int(number), int(since), _):
+                            held = (since, one.node)
+                            holders[group, str(number)] = max(held, holders.get((group, str(number)), held))
+    return fetched
 
 
 def _readers(run: Recording) -> Readers:

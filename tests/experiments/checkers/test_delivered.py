@@ -91,14 +91,14 @@ def test_what_no_consumer_has_worked_through_is_no_loss(tmp_path, how):
     assert (verdict["valid"], counted) == ("unknown", None)
 
 
-def judged(tmp_path, services, chaos, *, settle_s):
+def judged(tmp_path, services, chaos, *, settle_s, rate="20/s", seed=1):
     """The verdict and `lost_messages` after a second of messages."""
     file = {
         "name": "waiting",
         "services": {**services, "inbox": {"inbox": {}}},
-        "workload": {"messages": {"clients": 20, "rate": "20/s", "settle": f"{settle_s}s"}},
+        "workload": {"messages": {"clients": 20, "rate": rate, "settle": f"{settle_s}s"}},
         "duration": f"{1 + settle_s}s",
-        "seed": 1,
+        "seed": seed,
         "chaos": [step | {"max_affected": "all"} for step in chaos],
         "check": ["delivered"],
     }
@@ -165,6 +165,31 @@ def test_a_loss_is_found_beside_a_second_service_in_any_group(tmp_path, other):
     verdict, counted = judged(tmp_path, services, [crash_of_the_consumer("800ms", "100ms")], settle_s=7)
     assert verdict is False
     assert counted > 0
+
+
+ONE_PARTITION = LOG | {"log": {"broker": {"replicas": 1, "min_in_sync": 1, "partitions": 1}}}
+
+
+@pytest.mark.parametrize(("settle_s", "found"), [(5, ("unknown", None)), (20, (True, 0))])
+def test_what_an_evicted_member_has_skipped_and_its_successor_works_on_is_no_loss(tmp_path, settle_s, found):
+    """The first member can't commit, so it skips all records, and fetches from the end of the log."""
+    worker = {"worker": {"commit": "before", "work": "8s", "at_once": 100, "group": {"faster": 10}}}
+    chaos = [
+        {"at": "0ms", "pause": {"nodes": "more"}, "for": "500ms"},
+        {"at": "0ms", "pause": {"nodes": "shop"}, "for": "700ms"},
+        {"at": "600ms", "loss": {"nodes": "consumer", "peers": "keeper", "share": "100%"}, "for": "3s"},
+    ]
+    services = ONE_PARTITION | {"consumer": worker, "more": worker}
+    assert judged(tmp_path, services, chaos, settle_s=settle_s, rate="50/s") == found
+
+
+@pytest.mark.parametrize(("settle_s", "found"), [(3, ("unknown", None)), (15, (True, 0))])
+def test_a_late_answer_to_one_sender_hides_no_later_record_of_another(tmp_path, settle_s, found):
+    """The consumer has fetched all but the last record when it restarts."""
+    services = ONE_PARTITION | {"shop": {"nodes": 2, "sender": {"timeout": "3s"}}, "consumer": {"worker": {}}}
+    late = {"nodes": "log", "peers": "shop1", "direction": "out", "time": "400ms"}
+    chaos = [{"at": "600ms", "delay": late, "for": "400ms"}, {"at": "850ms", "restart": {"nodes": "consumer"}}]
+    assert judged(tmp_path, services, chaos, settle_s=settle_s, rate="8/s", seed=8) == found
 
 
 def test_events_may_be_given_without_their_run():
