@@ -104,6 +104,54 @@ class ChangeByItsGoal(Dynamo):
         return fingerprint_of(encode((since, self.next_ring.members)))
 
 
+class ReportsBeforeFetching(Dynamo):
+    """Keeps the timer of an earlier change, and reports at once that it has all keys of the next (they are lost)."""
+
+    def begin_change(self) -> None:
+        """See `RingChanges.begin_change`."""
+        if self.next_ring is self.ring:
+            self.change, self.pulls = 0, []
+        elif (change := self.present_change()) != self.change:
+            self.change, self.pulls, self.moved = change, [], []
+            self.node.set_timer("change", self.settings.ring_delay_ns)
+
+
+class OldNewsDropsKeys(Dynamo):
+    """Drops the keys that it has fetched when it hears late that another change was taken back (they are lost)."""
+
+    def record_changed(self, former: Rumour, rumour: Rumour) -> None:
+        """See `RingChanges.record_changed`; this one does not ask whether that node is changing its place."""
+        super().record_changed(former, rumour)
+        if former.place == rumour.place and former.since != rumour.since:
+            self.begin_anew()
+
+
+class ForgetsStepBack(Dynamo):
+    """Does not save that a change was taken back (after a restart an old rumour begins it again)."""
+
+    def has_ever_moved(self, record: Rumour) -> bool:
+        """See `RingView.has_ever_moved`."""
+        return self.has_moved(record)
+
+
+class WaitsForNoGainer(Dynamo):
+    """Ends a dead node's leave only at a gainer's report (it never ends if no node gains anything)."""
+
+    def on_change(self) -> None:
+        """See `RingChanges.on_change`; without gainers this one looks only once."""
+        super().on_change()
+        if not self.awaited():
+            self.node.cancel_timer("fetch_again")
+
+
+class ReplacedAnyway(Dynamo):
+    """Goes on replacing a member that a later command keeps (the command is reported as done, and the member goes)."""
+
+    def heirs(self, node: NodeId) -> list[NodeId]:
+        """See `RingCommands.heirs`."""
+        return []
+
+
 class LateBatchCounts(Dynamo):
     """Accepts a batch requested before a restart as the answer to its present request (keys are skipped)."""
 
@@ -160,6 +208,11 @@ MEMBERS: dict[str, type[Actor]] = {
     "answers-by-old-ring": AnswersByOldRing,
     "hint-ages-with-first": HintAgesWithFirst,
     "hint-waits-in-mail": HintWaitsInMail,
+    "reports-before-fetching": ReportsBeforeFetching,
+    "old-news-drops-keys": OldNewsDropsKeys,
+    "forgets-step-back": ForgetsStepBack,
+    "waits-for-no-gainer": WaitsForNoGainer,
+    "replaced-anyway": ReplacedAnyway,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -182,4 +235,9 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "answers-by-old-ring": Fact("deletes are final", "this store, until it was noticed"),
     "hint-ages-with-first": Fact("replicas converge", "this store, until it was noticed"),
     "hint-waits-in-mail": Fact("deletes are final", "this store, until it was noticed"),
+    "reports-before-fetching": Fact("acknowledged writes are kept", "this store, until it was noticed", hunted=False),
+    "old-news-drops-keys": Fact("acknowledged writes are kept", "this store, until it was noticed", hunted=False),
+    "forgets-step-back": Fact("operators are obeyed", "this store, until it was noticed", hunted=False),
+    "waits-for-no-gainer": Fact("operators are obeyed", "this store, until it was noticed", hunted=False),
+    "replaced-anyway": Fact("operators are obeyed", "this store, until it was noticed", hunted=False),
 }

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 from support.dynamo.alone import preference, server
-from support.dynamo.ring_stories import STORIES, members, tell, undone
+from support.dynamo.ring_stories import STORIES, add, crash, members, remove, tell, undone
 from support.dynamo.storms import complaints, fast, run_dynamo
 from support.fabrics.scenario import simulate, small_setup
 from support.fabrics.scenario import tell as say
@@ -13,7 +13,7 @@ from support.fabrics.scenario import tell as say
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
-from splitbrain.actors.operator import ChangeMembers
+from splitbrain.actors.operator import ChangeMembers, CommandDone
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import LEAVING, LEFT, Exchange, Rumour
 from splitbrain.actors.protocols.dynamo.messages import (
@@ -204,6 +204,37 @@ def test_a_change_begins_anew_when_another_one_ends(kind: type[Actor], begins_an
     assert actor.moved == ([] if begins_anew else [gainer])
 
 
+@pytest.mark.parametrize(("kind", "loses"), [(Dynamo, False), (ZOO["reports-before-fetching"], True)])
+def test_a_change_that_follows_another_at_once_moves_its_keys(kind: type[Actor], loses: bool) -> None:
+    """Each key has one replica. The second newcomer still has a timer of the first change."""
+    steps = add(2000, "n5"), add(3400, "n6")
+    run = tell(
+        *steps, kind=kind, seconds=10, n=1, ring_delay_ns=SECOND, probe_every_ns=50 * MS, probe_timeout_ns=20 * MS
+    )
+    assert bool(complaints(run, ("writes-kept", "writes-visible"))) is loses
+
+
+@pytest.mark.parametrize(("kind", "keeps"), [(Dynamo, True), (ZOO["old-news-drops-keys"], False)])
+def test_late_news_of_a_change_that_was_taken_back_drops_no_key_of_another(kind: type[Actor], keeps: bool) -> None:
+    """The change that is under way goes on as it was, so nothing would be fetched again."""
+    leaver, other = preference()[:2]
+    actor, _ = server(3, kind=kind)
+    say(actor, other, Exchange((Rumour(leaver, 1, place=LEAVING, since=1),), answer=False))
+    clock, _ = actor.mechanism.update(actor.mechanism.empty, NOTHING_SEEN, Content(7), Writer(99, 0, 0))
+    say(actor, leaver, WriteReplica(0, "k1", clock))
+    change = actor.change
+    say(actor, other, Exchange((Rumour(other, 2, since=2),), answer=False))
+    assert actor.change == change
+    assert ("k1" in actor.store) is keeps
+
+
+@pytest.mark.parametrize(("kind", "ends"), [(Dynamo, True), (ZOO["waits-for-no-gainer"], False)])
+def test_a_node_that_dies_while_it_leaves_is_removed_though_no_key_moves(kind: type[Actor], ends: bool) -> None:
+    """Each of the three servers has all keys. The dead one is started again only after the last second."""
+    run = tell(remove(2000, "n3"), crash(2400, "n3"), servers=3, spares=0, kind=kind, seconds=10)
+    assert any(one.time_ns < 9 * SECOND for one in of_kinds(run.recording.events, CommandDone)) is ends
+
+
 @pytest.mark.parametrize(
     ("mutant", "name"),
     [
@@ -211,6 +242,8 @@ def test_a_change_begins_anew_when_another_one_ends(kind: type[Actor], begins_an
         ("seat-falls-back", "who was replaced joins again beside its successor"),
         ("old-command-counts", "an operator thinks again"),
         ("waits-for-the-dead", "a dead node is removed while another one leaves"),
+        ("replaced-anyway", "a member is to stay while it is being replaced"),
+        ("forgets-step-back", "a node restarts just after its leave was taken back"),
     ],
 )
 def test_the_ring_ends_otherwise_than_the_operator_said(mutant: str, name: str) -> None:

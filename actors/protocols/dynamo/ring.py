@@ -151,6 +151,8 @@ class RingView(PhiDetector):
         """A change of place changes the rings."""
         super().record_changed(former, rumour)
         if (former.place, former.seat) == (rumour.place, rumour.seat):
+            if former.since != rumour.since:
+                self.remember_rings()
             return
         self.vacate(seat_of(rumour))
         before, moves, kept_by = self.ring, self.moves, self.write_rings()
@@ -194,7 +196,7 @@ class RingView(PhiDetector):
 
     def remember_rings(self) -> None:
         """Save the rings, so that a restarted node does not take former owners for present ones."""
-        moved = (record for _, record in sorted(self.records.items()) if self.has_moved(record))
+        moved = (record for _, record in sorted(self.records.items()) if self.has_ever_moved(record))
         healthy = tuple(msgspec.structs.replace(record, health=ALIVE) for record in moved)
         formers = tuple(former.moves for former in self.formers)
         self.node.save(**{RINGS: Remembered(healthy, formers)})
@@ -216,6 +218,10 @@ class RingView(PhiDetector):
         """Whether a node has left its initial place."""
         initial = self.initial(record.node)
         return (record.place, record.seat) != (initial.place, initial.seat)
+
+    def has_ever_moved(self, record: Rumour) -> bool:
+        """Whether a node has moved, or has moved and come back: then old rumours of its move must not count."""
+        return record.since > 0 or self.has_moved(record)
 
     def ring_with(self, places: tuple[int, ...], moves: tuple[Move, ...]) -> Ring:
         """The ring of all nodes in these places; of this node alone if there are none."""

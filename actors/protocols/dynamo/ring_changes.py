@@ -127,15 +127,18 @@ class RingChanges(Tombstones):
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
         """A change of place begins or ends a change of the ring."""
         super().record_changed(former, rumour)
-        if former.place == rumour.place and former.since != rumour.since:
-            self.begin_anew()
-        elif former.place != rumour.place:
+        changes = (JOINING, LEAVING)
+        if former.place != rumour.place:
             self.begin_change()
             if rumour.place in (NORMAL, LEFT):
                 self.tell_owned()
-            changes, mine = (JOINING, LEAVING), self.record_of(self.node.id)
+            mine = self.record_of(self.node.id)
             if rumour.node < mine.node and rumour.place in changes and mine.place in changes:
                 self.give_way()
+        elif former.since != rumour.since and rumour.place in changes:
+            self.begin_anew()
+        elif former.since != rumour.since:
+            self.begin_change()  # its change is over; what was fetched for another one must stay
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
         """See `RingView.owners_changed`; partitions that this node lost are forgotten soon."""
@@ -161,6 +164,7 @@ class RingChanges(Tombstones):
         change = self.present_change()
         if change != self.change:
             self.change, self.pulls, self.moved = change, [], []
+            self.node.cancel_timer("fetch_again")  # of an earlier change: it would take the empty list for the end
             self.node.set_timer("change", self.settings.ring_delay_ns)
 
     def present_change(self) -> int:
@@ -169,7 +173,7 @@ class RingChanges(Tombstones):
         A later change may lead to the same members. And if one of two changes ends, the other leads to the same members
         as before, but from another ring: its gainers and their sources are others.
         """
-        since = max(record.since for record in self.records.values() if record.place in (JOINING, LEAVING))
+        since = [self.record_of(node).since for node in self.changers()]
         return fingerprint_of(encode((since, self.ring.members, self.next_ring.members)))
 
     def begin_anew(self) -> None:
@@ -196,7 +200,6 @@ class RingChanges(Tombstones):
         ]
         self.ask_behind("")
         self.on_fetch_again()
-        self.complete_if_moved()
 
     def sources(self, partition: int) -> list[NodeId]:
         """The owner that loses a partition to this node; if it is down, the others, if they can answer a read.
@@ -216,6 +219,7 @@ class RingChanges(Tombstones):
         """Ask for the next batch, or report that all is here. Repeat it after a while: messages get lost."""
         if not self.change:
             return
+        self.node.set_timer("fetch_again", FETCH_AGAIN_NS)
         if self.pulls and not self.is_up(self.pulls[0][1]):
             self.ask_others()
         if self.pulls:
@@ -224,7 +228,8 @@ class RingChanges(Tombstones):
         elif self.gains(self.node.id):
             for node in self.changers():
                 self.node.send(node if self.is_up(node) else self.deputy(), Moved(self.change))
-        self.node.set_timer("fetch_again", FETCH_AGAIN_NS)
+        else:
+            self.complete_if_moved()  # if no node gains anything, no report comes; and the leaving node may die
 
     def ask_behind(self, key: str) -> None:
         """Ask for the keys that follow this one; answers to earlier requests no longer count."""

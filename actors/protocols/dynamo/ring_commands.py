@@ -104,7 +104,7 @@ class RingCommands(RingChanges):
         """The outcome of a command, if it ends now."""
         if self.is_called_off(number):
             return CommandRefused(number, "a later command says otherwise")
-        comes = all(self.record_of(node).place == NORMAL for node in change.coming)
+        comes = all(self.record_of(node).place == NORMAL and not self.heirs(node) for node in change.coming)
         if comes and not any(map(self.is_member, change.leaving)):
             return CommandDone(number)
         reason = self.obey(change)
@@ -118,6 +118,12 @@ class RingCommands(RingChanges):
     def is_member(self, node: NodeId) -> bool:
         """Whether a node is a member of the ring, or joins it."""
         return self.record_of(node).place in (JOINING, NORMAL, LEAVING)
+
+    def heirs(self, node: NodeId) -> list[NodeId]:
+        """The nodes that are joining to take this member's seat."""
+        member = self.record_of(node)
+        joining = (record for record in map(self.record_of, self.changers()) if record.place == JOINING)
+        return [record.node for record in joining if member.place == NORMAL and seat_of(record) == seat_of(member)]
 
     def let_dead_go_first(self) -> None:
         """Put off a change that waits for a dead member to fetch its share, if that member is to go."""
@@ -158,6 +164,8 @@ class RingCommands(RingChanges):
             reason = self.come(next((node for node in successors if successors[node] == me), None))
         elif me in change.leaving:
             reason = self.go(replaced=me in successors)
+        elif any(me in self.heirs(node) for node in change.coming):
+            self.step_back()  # the node that this one was to replace is to stay
         if self.deputy() == me:
             for node in change.leaving:
                 self.let_go(node, replaced=node in successors)

@@ -169,6 +169,26 @@ def test_who_misses_that_a_change_was_called_off_and_begun_again_begins_anew_too
     assert node.sent(Fetch)
 
 
+def test_the_earlier_of_two_changes_begins_anew_too() -> None:
+    """The gainer drops its keys then, so it must fetch them again."""
+    actor, _ = server(3)
+    hears(actor, leaving(FIRST, 1), leaving(SECOND, 5))
+    first = actor.change
+    hears(actor, leaving(FIRST, 3))
+    assert actor.change != first
+
+
+def test_a_restart_does_not_make_news_of_a_change_that_began_again() -> None:
+    """It may have reported by then that it has all keys."""
+    actor, node = server(3)
+    hears(actor, leaving(FIRST, 1))
+    hears(actor, leaving(FIRST, 3))
+    gives(actor)
+    again, _ = server(3, disk=disk_of(node))
+    hears(again, leaving(FIRST, 3))
+    assert KEY in again.store
+
+
 def test_if_the_loser_goes_down_while_it_is_asked_the_other_owners_are_asked_and_nothing_is_skipped() -> None:
     """It has seen whatever a quorum with it has seen; without it, it takes as many as a read does."""
     actor, node = server(3)

@@ -128,6 +128,16 @@ STORIES = {
         FOUR,
         ("add_node at 2 s (n5 joins) was refused: a later command says otherwise",),
     ),
+    "a member is to stay while it is being replaced": Story(
+        (replace(2000, "n2", "n5"), add(2200, "n2")),
+        FOUR,
+        ("replace_node at 2 s (n2 replaced by n5) was refused: a later command says otherwise",),
+    ),
+    "a node restarts just after its leave was taken back": Story(
+        (remove(2000, "n3", lasts=450), crash(2455, "n3", lasts=50)),
+        FOUR,
+        ("remove_node at 2 s (n3 leaves) was taken back at 2.45 s, before it was done",),
+    ),
     "all leave but one": Story(
         (remove(2000, "n4"), remove(5000, "n3"), remove(8000, "n2"), remove(11000, "n1")),
         {"n1": 1},
