@@ -26,6 +26,11 @@ from splitbrain.experiments.store.index import PLAN
 
 __all__ = ["BadRequest", "Changes", "Wanted", "overrides", "plans_of", "plans_of_mapping"]
 
+WITHOUT_CALM = (
+    "only `splitbrain hunt` ends a run without new faults; `run` injects all of them until the end, "
+    "which the system may not promise to survive"
+)
+
 
 class Wanted(NamedTuple):
     """The runs of a command, and the experiment file behind them as it was given."""
@@ -106,7 +111,10 @@ def _from_experiment(path: Path, changes: Changes) -> Wanted:
     """Validate a file and unfold it."""
     spec = load_spec(path, overrides(changes), chosen=changes.variant)
     unfolded = unfold(spec, fabric=changes.fabric or "sim")
-    return Wanted(_of_variant(unfolded, changes, str(path)), path.read_bytes(), spec.warnings)
+    warnings = spec.warnings
+    if any(point.file.hunt.calm for point in spec.points):
+        warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM),)
+    return Wanted(_of_variant(unfolded, changes, str(path)), path.read_bytes(), warnings)
 
 
 def _of_variant(plans: list[Plan], changes: Changes, source: str) -> list[Plan]:

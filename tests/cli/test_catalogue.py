@@ -65,3 +65,9 @@ def test_a_file_here_comes_before_one_that_comes_along(tmp_path, monkeypatch):
     write(tmp_path, SMALL, "leader-election")
     said = splitbrain("run", "leader-election", "--json", store=tmp_path / "runs")
     assert said.document["runs"][0]["experiment"] == "small"
+
+
+@pytest.mark.parametrize(("hunt", "warns"), [("hunt: {calm: 100ms}", True), ("hunt: {sometimes: [ok >= 1]}", False)])
+def test_a_plain_run_says_that_it_lacks_the_calm_of_a_hunt(tmp_path, hunt, warns):
+    said = splitbrain("run", str(write(tmp_path, f"{SMALL}\n{hunt}\n")), store=tmp_path / "runs")
+    assert (said.code, "only `splitbrain hunt` ends a run" in said.err) == (0, warns)
