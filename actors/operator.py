@@ -20,6 +20,12 @@ class ChangeMembers(Message, frozen=True):
     command: int = -1
 
 
+class CommandSaved(Event, frozen=True):
+    """The emitting node has an operator's command on its disk: the command must end, even if all servers restart."""
+
+    command: int
+
+
 class CommandDone(Event, frozen=True):
     """An operator's command is done, as far as the emitting node knows."""
 

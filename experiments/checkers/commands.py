@@ -2,13 +2,15 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
+from itertools import chain
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.logs import MembersChanged, QuorumForced
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import CommandDone, CommandRefused
+from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 from splitbrain.chaos.cluster_fault import ASK_EVERY_NS, ASKS
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.checker import Checker
@@ -23,6 +25,8 @@ SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a l
 
 REPEATED = ("add_node", "remove_node", "replace_node")
 
+FORGETTING = ("wipe", "lost_writes")  # faults after which a server lacks what it had saved
+
 
 class Undone(NamedTuple):
     """An operator's command that no server reported as done."""
@@ -31,12 +35,15 @@ class Undone(NamedTuple):
     given_ns: int
     ignored: bool  # it was neither refused nor withdrawn
     may_be: bool  # the schedule allows it
+    command: int = -1  # its number in the run
 
 
 def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     """Every operator command is done, refused or withdrawn. A command that all servers refused is not done later.
 
-    A refusal that says "ask again" does not end a command that its step sends again.
+    A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
+    servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
+    before the named servers have become the voters.
 
     Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
@@ -45,13 +52,14 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if tells_of_commands(recording) else 0
     if not given:
         return Verdict(valid="unknown", checked=0, reason="no command was given whose outcome a server would report")
-    if (revived := next(_revived(recording), None)) is not None:
-        return Verdict(valid=False, checked=given, reason=revived)
+    if (untrue := next(chain(_revived(recording), _done_but_not_forced(recording)), None)) is not None:
+        return Verdict(valid=False, checked=given, reason=untrue)
     recording = _without_the_removed(recording)
     ignored = [one for one in undone_commands(recording) if one.ignored]
     calm_ns = _calm_since_ns(recording)
     late = [one for one in ignored if recording.end_ns - max(one.given_ns, calm_ns) >= within_ns]
-    late = [one for one in late if _was_heard(recording, one.given_ns)]
+    saved = _saved(recording)
+    late = [one for one in late if one.command in saved or _was_heard(recording, one.given_ns)]
     late += _asked_in_vain(recording, calm_ns, within_ns)
     if late and _nobody_leads(recording):
         reason = f"{late[0].text}; but nobody leads, which is a matter of liveness"
@@ -81,6 +89,33 @@ def _revived(recording: Recording) -> Iterator[str]:
                     yield f"{text} was refused by all servers, and done by {server} at {seen.time_ns / 1e9:.3g} s"
 
 
+def _done_but_not_forced(recording: Recording) -> Iterator[str]:
+    """Descriptions of the forced quorums that were reported as done before their servers had ever been the voters.
+
+    A server reports new members before it tells another server of them, and so before they are committed.
+    """
+    if recording.deciders is None or not any(of_kinds(recording.events, QuorumForced)):
+        return  # the first voters or their changes were not recorded
+    named = {one.detail: frozenset(one.nodes) for one in recording.faults if one.fault == "force_quorum"}
+    since_ns = {frozenset(recording.deciders).intersection(ids): 0 for ids in recording.topology.services.values()}
+    for seen in of_kinds(recording.events, MembersChanged):
+        if isinstance(seen.event, MembersChanged) and not seen.event.configuration.is_joint:
+            since_ns.setdefault(frozenset(seen.event.configuration.voters), seen.time_ns)
+    given: dict[int, tuple[int, frozenset[NodeId]]] = {}
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone):
+        match seen.event:
+            case CommandGiven(command, "force_quorum", detail) if detail in named:
+                given[command] = (seen.time_ns, named[detail])
+            case CommandDone(command) if command in given:
+                at_ns, nodes = given.pop(command)
+                if nodes not in since_ns or since_ns[nodes] > seen.time_ns + recording.clock_bound_ns:
+                    server, names = recording.topology.name(seen.node), recording.topology.names(nodes)
+                    yield (
+                        f"force_quorum at {at_ns / 1e9:.3g} s was reported as done by {server} "
+                        f"at {seen.time_ns / 1e9:.3g} s, but {names} had not become the voters"
+                    )
+
+
 def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterator[Undone]:
     """The commands that were sent again without faults after their last "ask again", and got no answer in time."""
     given: dict[int, tuple[int, CommandGiven]] = {}
@@ -101,7 +136,14 @@ def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterat
         again_ns = max(refused_ns[number], calm_ns) + ASK_EVERY_NS  # the next copy has come by then
         if again_ns <= min(at_ns + ASKS * ASK_EVERY_NS, recording.asked_until_ns, recording.end_ns - within_ns):
             text = f"{one.fault} at {at_ns / 1e9:.3g} s ({one.detail}) was sent again as asked, and got no answer"
-            yield Undone(text, at_ns, True, one.may_fail)
+            yield Undone(text, at_ns, True, one.may_fail, number)
+
+
+def _saved(recording: Recording) -> set[int]:
+    """The commands that some server has saved on a disk that loses nothing."""
+    forgetful = {node for one in recording.faults if one.fault in FORGETTING for node in one.nodes}
+    reports = (one for one in of_kinds(recording.events, CommandSaved) if one.node not in forgetful)
+    return {one.event.command for one in reports if isinstance(one.event, CommandSaved)}
 
 
 def _was_heard(recording: Recording, given_ns: int) -> bool:
@@ -152,8 +194,8 @@ def _without_the_removed(recording: Recording) -> Recording:
     crashes = [one for one in lasting if one.fault == "crash" and one.nodes == removal.nodes]
     if removal.fault != "remove_node" or len(removal.nodes) > 1 or not crashes:
         return recording
-    judged = of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused, NodeStopped, NodeStarted)
-    events = [one for one in judged if one.time_ns < end_ns]
+    judged = (CommandGiven, CommandSaved, CommandDone, CommandRefused, NodeStopped, NodeStarted)
+    events = [one for one in of_kinds(recording.events, *judged) if one.time_ns < end_ns]
     events = [one for one in events if one.node not in removal.nodes or not isinstance(one.event, NodeStopped)]
     faults = [replace(one, healed_ns=removal.injected_ns) if one in crashes else one for one in recording.faults]
     return replace(recording, end_ns=end_ns, events=events, faults=faults)
@@ -196,7 +238,8 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
         else:
             ignored = True
         back = "taking back: " if one.takes_back >= 0 else ""
-        yield Undone(f"{one.fault} at {at_ns / 1e9:.3g} s ({back}{one.detail}) {end}", at_ns, ignored, one.may_fail)
+        text = f"{one.fault} at {at_ns / 1e9:.3g} s ({back}{one.detail}) {end}"
+        yield Undone(text, at_ns, ignored, one.may_fail, number)
 
 
 COMMANDS = Checker(

@@ -8,7 +8,7 @@ that earlier leaders had committed.
 import msgspec
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import ASK_AGAIN, ChangeMembers, CommandDone, CommandRefused
+from splitbrain.actors.operator import ASK_AGAIN, ChangeMembers, CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.protocols.raft.base import RaftBase
 from splitbrain.actors.protocols.raft.messages import (
     CommandEnded,
@@ -64,6 +64,7 @@ class Commands(RaftBase):
     def watch(self, request: OperatorsCommand) -> None:
         if request.command >= 0:
             self.note(request.command, Order(request, self.term))
+            self.node.emit(CommandSaved(request.command))
 
     def note(self, number: int, order: Order | None) -> None:
         """Save the state of a command: all servers that got it may restart before it has ended."""

@@ -23,7 +23,7 @@ from splitbrain.actors.events.logs import (
     StateSummed,
 )
 from splitbrain.actors.layout import compiled
-from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
+from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.protocols.raft.base import names
 from splitbrain.actors.protocols.raft.clients import Clients
 from splitbrain.actors.protocols.raft.commands import Commands
@@ -111,6 +111,7 @@ class Raft(Invariants, Elections, Replication, Snapshots, Reads, Membership, Tra
         LogRotten,
         QuorumForced,
         ChangeRefused,
+        CommandSaved,
         CommandDone,
         CommandRefused,
     )
