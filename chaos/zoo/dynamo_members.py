@@ -229,7 +229,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "seat-falls-back": Fact("operators are obeyed", CASSANDRA),
     "old-command-counts": Fact("operators are obeyed", "general knowledge"),
     "waits-for-the-dead": Fact("operators are obeyed", "this store, until it was noticed"),
-    "change-by-its-goal": Fact("operators are obeyed", "this store, until a hunt found it", hunted=False),
+    "change-by-its-goal": Fact("operators are obeyed", "this store, until a hunt found it"),
     "late-batch-counts": Fact("acknowledged writes are kept", "general knowledge"),
     "trusts-old-ring": Fact("deletes are final", "this store, until it was noticed"),
     "answers-by-old-ring": Fact("deletes are final", "this store, until it was noticed"),

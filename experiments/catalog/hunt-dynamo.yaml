@@ -53,7 +53,7 @@ variants:
     chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
     check: [{commands: {within: 2s}}]
     hunt: {vary: {cluster.nodes: [5, 6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3]}}
-  ring-with-dead: # a change waits for a member that is dead, until that is removed
+  ring-with-dead: # a change waits for a member that is dead, until that is removed; or two changes begin at once
     system.dynamo.ring_delay: 100ms
     system.dynamo.spares: 1
     chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
@@ -61,7 +61,7 @@ variants:
     duration: 8s
     hunt:
       calm: 6s
-      themes: [remove_dead]
+      themes: [remove_dead, cross_changes]
       vary: {cluster.nodes: [6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [3], workload.siblings.rate: [10/s]}
   newcomer: # each key has one replica, in memory: a key that is skipped while it moves is lost
     system.dynamo: {storage: memory, spares: 1, anti_entropy: none, timeout: 2s, detector: phi, probe_every: 50ms, ring_delay: 60ms}

@@ -123,7 +123,7 @@ variants:
       themes: [reorganise + keep_away, replace_unseen, replace_unseen, recruit_dead]
       vary: {cluster.nodes: [4, 5], system.raft.voters: [3]}
       outside: [{crash: {nodes: leader}}, {crash: {nodes: random}}]
-  hasty: # an operator who waits for no answer; `remove_node` and `add_node` repeat their commands
+  hasty: # an operator who waits for no answer; `remove_node` and `add_node` repeat their commands; power fails meanwhile
     chaos:
       - {random: {between: 1s}, remove_node: {nodes: leader}, max_affected: all, allow_empty: true}
       - {random: {between: 1s}, remove_node: {nodes: random}, max_affected: all}
@@ -133,12 +133,15 @@ variants:
       - {random: {between: 2s}, members: {voters: all}}
       - {random: {between: 4s}, leave_joint: {nodes: all}}
       - {random: {between: 4s}, transfer: {to: random}}
+      - {random: {between: 8s}, crash: {nodes: all}, max_affected: all}
+      - {random: {between: 8s, heal: 1s}, slow_fsync: {nodes: random, time: 20ms}}
     check: [{commands: {within: 2500ms}}]
     hunt:
-      themes: [command_hastily]
+      themes: [command_hastily, recall_leader, command_alone + cut_power]
+      answers: [each MembersChanged, each Committed]
       vary: {system.raft.voters: [null], system.raft.learners: [0]}
       outside: []
-  needless: # a quorum is forced though no server is lost, so all guarantees hold
+  needless: # a quorum is forced though one server at most is lost, so all guarantees hold
     system.raft.pre_vote: false # and a server that has just restarted gives its vote
     system.raft.check_quorum: false
     chaos:
@@ -147,7 +150,7 @@ variants:
       - {random: {between: 2s}, members: {voters: leader}, allow_empty: true}
     check: [linearizable, {commands: {within: 2500ms}}]
     hunt:
-      themes: [force_again, force_unheard, force_unheard]
+      themes: [force_again, force_unheard, force_unheard, force_unheard, force_unheard, force_unheard]
       vary: {system.raft.voters: [null], system.raft.learners: [0], system.raft.reads: [log, read-index]}
       outside: []
   forced: # a majority is lost for good now and then, and what it alone held with it

@@ -21,6 +21,7 @@ PARTED = 0.6  # probability of a later split into halves, in which neither may d
 AGAIN = 0.5  # probability that one or more of the remaining servers are lost, too
 UP_NS, DOWN_NS = 100 * MS, 10 * MS  # of a server that restarts before it stands for election
 HELD_UP = (4, 9)  # such restarts in a row
+ONE_LOST = 0.2  # probability that one server is lost before a needless forced quorum
 
 
 class Cast(NamedTuple):
@@ -88,6 +89,7 @@ def force_unheard(scene: Scene) -> Iterator[Step]:
     """Force a quorum of all servers while one is down. The others restart again and again, so that it stands first.
 
     Then the members change, and the servers are split into halves. No server is lost, so no data may be.
+    Now and then one is lost before the command, and nothing follows: the old and the new quorums still overlap.
     """
     at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 5)
     often = scene.rng.randint(*HELD_UP)
@@ -96,11 +98,15 @@ def force_unheard(scene: Scene) -> Iterator[Step]:
         return
     unaware, *others = scene.rng.sample(scene.servers, len(scene.servers))
     yield {"at": duration_text(at_ns - min(at_ns, MS)), **down([unaware]), "for": duration_text(DOWN_NS)}
-    yield {"at": duration_text(at_ns), "force_quorum": {"nodes": sorted(scene.servers)}}
+    lost = [others.pop()] if len(others) > 1 and scene.rng.random() < ONE_LOST else []
+    if lost:
+        yield {"at": duration_text(at_ns - min(at_ns, MS)), **down(lost)}
+    yield {"at": duration_text(at_ns), "force_quorum": {"nodes": sorted([unaware, *others])}}
     restart = {"restart": {"nodes": sorted(others), "down": duration_text(DOWN_NS)}, "max_affected": "all"}
     yield {"at": duration_text(at_ns), "repeat": often, "sequence": [{"wait": duration_text(UP_NS)}, restart]}
-    yield {"at": duration_text(changed_ns), **scene.choice(scene.kinds(Members)).step, "allow_empty": True}
-    yield from halves(scene, scene.servers, changed_ns)
+    if not lost:
+        yield {"at": duration_text(changed_ns), **scene.choice(scene.kinds(Members)).step, "allow_empty": True}
+        yield from halves(scene, scene.servers, changed_ns)
 
 
 def may_force(scene: Scene) -> bool:

@@ -15,16 +15,18 @@ from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.restart import Restart
 from splitbrain.chaos.faults.transfer import Transfer
 from splitbrain.chaos.operator_step import OperatorStep
-from splitbrain.experiments.hunt.scene import AT_WORK_NS, SOON_NS, TERM_NS, Scene, Step, aimed, lasting
+from splitbrain.experiments.hunt.scene import AT_WORK_NS, SOON_NS, TERM_NS, TIMEOUT_NS, Scene, Step, aimed, lasting
 from splitbrain.experiments.hunt.search_space import Kind
 from splitbrain.experiments.spec.written import duration_text
 
 STEPS_NS = (100 * MS, 1500 * MS)  # between two steps
+APART_NS = (MS, 100 * MS)  # between two steps that overlap
 FAILS_NS = (MS, 50 * MS)  # too short for other servers to notice
 LATE_NS = (10 * MS, 300 * MS)
 ENTRUSTS_NS = (80 * MS, 400 * MS)
 AILS_NS = (50 * MS, 400 * MS)
 AGAIN = 0.6  # probability that the next step removes the server that joined in the last one
+JUST_REMOVED = 0.5  # probability that the only server to get a command is the one that the last command removed
 AT_ONCE = (2, 4)  # commands of a hasty operator
 FEWEST = 3  # servers that stay
 OUTAGES = (Crash, Pause, Partition)
@@ -130,6 +132,25 @@ def resettle(scene: Scene) -> Iterator[Step]:
             return
 
 
+def cross_changes(scene: Scene) -> Iterator[Step]:
+    """Remove a server, then add it and the last one at nearly one moment, so that neither has heard of the other.
+
+    This is repeated with another server each time: a later command for the same one would end its change.
+    """
+    if not scene.kinds(ClusterFault) or len(scene.servers) < FEWEST + 2:
+        return
+    *members, spare = scene.servers
+    gap_ns, names = scene.time_ns(*TERM_NS), scene.rng.sample(members, len(members))
+    for at_ns, name in zip(range(0, scene.safety_ns - 2 * gap_ns, 3 * gap_ns), names, strict=False):
+        steps = (
+            (at_ns, {"remove_node": {"nodes": spare}, "max_affected": "all"}),
+            (at_ns + gap_ns, {"remove_node": {"nodes": name}, "max_affected": "all"}),
+            (at_ns + 2 * gap_ns - scene.time_ns(*APART_NS), {"add_node": {"nodes": spare}}),
+            (at_ns + 2 * gap_ns, {"add_node": {"nodes": name}}),
+        )
+        yield from ({"at": duration_text(step_ns), **step, "allow_empty": True} for step_ns, step in steps)
+
+
 def command_alone(scene: Scene) -> Iterator[Step]:
     """An operator asks for other members twice in a row while all but the leader restart, and miss the commands."""
     kinds = scene.kinds(Members)
@@ -149,9 +170,10 @@ def command_anybody(scene: Scene) -> Iterator[Step]:
         return
     every_ns, wait_ns, down_ns = scene.time_ns(*STEPS_NS), scene.time_ns(*AT_WORK_NS), scene.time_ns(*FAILS_NS) + MS
     for at_ns in range(every_ns, scene.safety_ns - wait_ns - down_ns, every_ns):
-        others = {"crash": {"nodes": f"not {scene.rng.choice(scene.servers)}"}}
-        yield {"at": duration_text(at_ns), **scene.choice(kinds).step, "allow_empty": True}
-        yield {"at": duration_text(at_ns + wait_ns), **lasting(others, down_ns)}
+        rest = f"not {scene.rng.choice(scene.servers)}"
+        first = {"members": {"voters": rest}} if scene.rng.random() < JUST_REMOVED else scene.choice(kinds).step
+        yield {"at": duration_text(at_ns), **first, "allow_empty": True}
+        yield {"at": duration_text(at_ns + wait_ns), **lasting({"crash": {"nodes": rest}}, down_ns)}
         yield {"at": duration_text(at_ns + wait_ns + MS), **scene.choice(kinds).step, "allow_empty": True}
 
 
@@ -176,6 +198,28 @@ def command_hastily(scene: Scene) -> Iterator[Step]:
     for at_ns in range(every_ns, scene.safety_ns, every_ns):
         for _ in range(scene.rng.randint(*AT_ONCE)):
             yield {"at": duration_text(at_ns), **scene.choice(kinds).step, "allow_empty": True}
+
+
+def recall_leader(scene: Scene) -> Iterator[Step]:
+    """An operator removes the leader and gives one more command, then brings the server back and hands it the lead.
+
+    The second command is of a step that repeats it, so a copy may reach the server when it leads again.
+    """
+    kinds = scene.kinds(ClusterFault)
+    if not kinds or not scene.kinds(Members) or not scene.kinds(Transfer) or len(scene.servers) < 2:
+        return
+    settles_ns, away_ns = scene.time_ns(*AT_WORK_NS), scene.time_ns(*TIMEOUT_NS)
+    every_ns = 2 * settles_ns + away_ns + scene.time_ns(*TERM_NS)
+    for at_ns in range(scene.time_ns(*TERM_NS), scene.safety_ns - 2 * settles_ns - away_ns, every_ns):
+        name, removed_ns = scene.rng.choice(scene.servers), at_ns + settles_ns
+        steps = (
+            (at_ns, handed_to(name)),
+            (removed_ns, {"members": {"voters": f"not {name}"}}),
+            (removed_ns + scene.time_ns(*SOON_NS), scene.choice(kinds).step),
+            (removed_ns + away_ns, {"members": {"voters": "all"}}),
+            (removed_ns + away_ns + settles_ns, handed_to(name)),
+        )
+        yield from ({"at": duration_text(step_ns), **step, "allow_empty": True} for step_ns, step in steps)
 
 
 def named_members(scene: Scene, kind: Kind) -> dict[str, Any]:

@@ -12,6 +12,8 @@ OF_ONE_SYSTEM = (
     "overtake",
     "entrust",
     "resettle",
+    "cross_changes",
+    "recall_leader",
     "retire",
     "recruit_dead",
     "remove_dead",
