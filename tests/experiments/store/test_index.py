@@ -6,7 +6,6 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -200,18 +199,17 @@ def test_a_store_brought_from_another_machine_works(store: Path, tmp_path: Path)
     assert json.loads(said.stdout)["dir"] == str(there / "20231114-000002-made-up-00000002")
 
 
-def test_many_runs_are_listed_in_a_quarter_of_the_time_that_opening_them_takes(tmp_path: Path) -> None:
-    """A ratio, for machines differ; `splitbrain bench store` has the times of 10,000."""
-    from splitbrain.experiments.store import runs
+def test_listing_reads_a_new_folder_once_and_no_other(store: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """This is why listing is fast; `splitbrain bench store` has the times of 10,000 runs."""
+    read, opened = index._read, list[str]()
 
-    labelled = {f"latency_p99_ms[region=r{number}]": float(number) for number in range(100)}
-    for number in range(300):
-        settle(make_run(tmp_path, number, metrics={"latency_p99_ms": 1.0, **labelled}))
-    entries(tmp_path)
-    took: dict[str, list[float]] = {"index": [], "folders": []}
-    for _ in range(5):
-        for name, look in (("index", entries), ("folders", runs)):
-            began = time.process_time()
-            look(tmp_path)
-            took[name].append(time.process_time() - began)
-    assert min(took["index"]) < min(took["folders"]) / 4
+    def counted(folder: str, name: str) -> Entry:
+        opened.append(name)
+        return read(folder, name)
+
+    monkeypatch.setattr(index, "_read", counted)
+    assert (len(entries(store)), opened) == (3, [])
+    settle(make_run(store, 3))
+    entries(store)
+    listed = entries(store)
+    assert (len(listed), opened) == (4, [listed[-1].folder])
