@@ -63,7 +63,7 @@ def figures(progress: Progress) -> dict[str, float]:
             with path.open("w") as file:
                 file.writelines(appends.lines(case.operations) if case in LIST_APPEND else lines(case))
             took[case] = in_a_process(path, case.model)
-            progress(told(case, took[case]))
+            progress(described(case, took[case]))
     wide, narrow = took[REGISTER[2]], took[REGISTER[5]]
     quarter, tenth = took[REGISTER[1]], took[CAS[0]]
     some, many = (took[case] for case in LIST_APPEND)
@@ -85,7 +85,7 @@ def figures(progress: Progress) -> dict[str, float]:
     }
 
 
-def told(case: Case, took: Took) -> str:
+def described(case: Case, took: Took) -> str:
     """A case's result as one line of text."""
     return (
         f"{case.model:>12}  {case.operations:>9,} operations  {case.keys:>2} keys  {case.clients:>3} clients  "

@@ -30,7 +30,7 @@ class Spread(load.Window):
     def write(self) -> None:
         """See `Window.write`."""
         self.serial += 1
-        if self.serial % load.TELL_EVERY == 0:
+        if self.serial % load.REPORT_EVERY == 0:
             self.asked_ns[self.serial] = self.node.monotonic_ns()
         self.ask(self.serial)
 

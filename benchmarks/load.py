@@ -13,7 +13,7 @@ from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.topology import Topology
 
-TELL_EVERY = 64
+REPORT_EVERY = 64
 
 
 class Token(Message, frozen=True):
@@ -85,7 +85,7 @@ class Window(Actor):
 
     def write(self) -> None:
         self.serial += 1
-        if self.window == 1 or self.serial % TELL_EVERY == 0:
+        if self.window == 1 or self.serial % REPORT_EVERY == 0:
             self.asked_ns[self.serial] = self.node.monotonic_ns()
         self.node.send(self.leader, Request(Command(self.serial % 1024, self.serial, "write", "k", self.serial)))
 

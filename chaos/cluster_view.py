@@ -20,7 +20,7 @@ class ClusterView:
         self.now_ns = 0  # the time of the last event
         self.node: NodeId | None = None  # the node that emitted it
         self.members: tuple[NodeId, ...] = ()  # of a group
-        self.told_times: dict[str, int] = {}  # number of events, by class name
+        self.event_counts: dict[str, int] = {}  # number of events, by class name
         self.leaders: list[NodeId] = []  # nodes that believe they lead, the last elected at the end
         self.elections = self.changes = 0  # a change: the elected node differs from the previous one
         self.elected: NodeId | None = None  # the last elected leader
@@ -60,7 +60,7 @@ class ClusterView:
             self._services[self.topology.service_of(node)].observe(node, event, time_ns)
         self.now_ns = max(self.now_ns, time_ns)
         self.node, kind = node, type(event).__name__
-        self.told_times[kind] = self.told_times.get(kind, 0) + 1
+        self.event_counts[kind] = self.event_counts.get(kind, 0) + 1
         for group in self.groups.values() if isinstance(event, NodeStarted | NodeStopped) else ():
             self._observe_in(group, node, event, time_ns)
         match event:
@@ -89,7 +89,7 @@ class ClusterView:
         """The server that has emitted most events; none before the first event."""
         return (max(self.heard, key=lambda node: (self.heard[node], -node)),) if self.heard else ()
 
-    def told(self, kind: str, field: str) -> float:
+    def field_value(self, kind: str, field: str) -> float:
         """A field of the last event of a kind that any node emitted; nan if there was none, or it is no number."""
         value = getattr(self.last.get(kind), field, None)
         return value if isinstance(value, int | float) else float("nan")

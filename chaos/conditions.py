@@ -94,7 +94,7 @@ def _watch(words: str, text: str) -> Watch:
         return WATCHES[words]
     if each := _EACH.fullmatch(words):
         kind = each[1]
-        return _moment(lambda view: view.told_times.get(kind, 0))
+        return _moment(lambda view: view.event_counts.get(kind, 0))
     match = _COMPARISON.fullmatch(words)
     if match is None:
         known = ", ".join(WATCHES)
@@ -131,7 +131,7 @@ def subject_of(text: str) -> tuple[str, str] | None:
 def _gauge(name: str) -> Callable[[ClusterView], float]:
     kind, dot, field = name.partition(".")
     if dot:
-        return lambda view: view.told(kind, field)
+        return lambda view: view.field_value(kind, field)
     if name not in GAUGES:
         raise MalformedCondition(f"there is no {name!r} to compare; there are {', '.join(GAUGES)}, and Event.field")
     return GAUGES[name]

@@ -97,7 +97,7 @@ class RunStopped(Event, frozen=True):
 
 
 class FaultTouched(Event, frozen=True):
-    """How many messages a fault dropped, held up, doubled or spoiled on this host since its last such event.
+    """How many messages a fault dropped, delayed, duplicated or corrupted on this host since its last such event.
 
     Emitted when the fault is healed; on Ray every second as well, so that a kill hides little.
     """
@@ -107,7 +107,7 @@ class FaultTouched(Event, frozen=True):
 
 
 class MessageRefused(Event, frozen=True):
-    """The node received a message with a wrong checksum: it was spoiled on its way, and was not handled."""
+    """The node received a message with a wrong checksum: it was corrupted on its way, and was not handled."""
 
     sender: NodeId
     kind: str  # the message's type

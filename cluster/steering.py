@@ -13,7 +13,7 @@ import msgspec
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.cluster.director import Director
 
-LEVER, TELL = "lever", "tell"
+LEVER, EMIT = "lever", "tell"
 _ENCODE = msgspec.msgpack.Encoder(order="deterministic").encode
 
 
@@ -22,7 +22,7 @@ class Turn(msgspec.Struct, frozen=True):
 
     time_ns: int
     kind: (
-        str  # of `splitbrain.cluster.engine.turns.KINDS`; LEVER: what a fault does; TELL: an event of the controller's
+        str  # of `splitbrain.cluster.engine.turns.KINDS`; LEVER: what a fault does; EMIT: an event of the controller's
     )
     node: NodeId  # -1: all
     sender: int = -1  # of a message; of a timer the time it was set for

@@ -158,15 +158,15 @@ class Loop(Mailboxes):
             if node is not None:
                 node.impair(impaired)
                 self.regate(node)
-        self.tell_touched(sorted(self.turned_away.items()))
+        self.record_touched(sorted(self.turned_away.items()))
         self.turned_away.clear()
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         """Put exactly these rules on the links, and record what the removed ones did."""
         self.network.apply_rules(rules)
-        self.tell_touched(self.network.settled())
+        self.record_touched(self.network.settled())
 
-    def tell_touched(self, counts: Iterable[tuple[int, int]]) -> None:
+    def record_touched(self, counts: Iterable[tuple[int, int]]) -> None:
         """Record how many messages each fault, by number, has touched since its last `FaultTouched`."""
         for injection, messages in counts:
             self.publish(NOBODY, FaultTouched(injection, messages))
@@ -194,7 +194,7 @@ class Loop(Mailboxes):
                 self.transmit(node.id, *effect)
                 continue
             if self.recorder is not None:
-                self.recorder.told(node.id, effect, now_ns=self.now_ns)
+                self.recorder.emitted(node.id, effect, now_ns=self.now_ns)
             self.publish(node.id, effect)
 
     def hand(self, target: NodeId, message: Message) -> None:
@@ -206,7 +206,7 @@ class Loop(Mailboxes):
         self.sent += 1
         if source == target:
             if self.recorder is not None:
-                self.recorder.told_itself(source, message, now_ns=self.now_ns)
+                self.recorder.sent_itself(source, message, now_ns=self.now_ns)
             self.push(self.now_ns, DELIVER, target, source, message)
             return
         leaves_ns = self.now_ns
@@ -229,7 +229,7 @@ class Loop(Mailboxes):
             self.forward(due_ns, source, target, message)
 
     def _as_passed(self, source: NodeId, target: NodeId, message: Message) -> Message:
-        """The message that its link has just passed: itself, or spoiled."""
+        """The message that its link has just passed: itself, or a corrupted copy."""
         link = self.network.link(source, target)
         draw, link.spoils = link.spoils, None
         return message if draw is None else corrupt(message, draw)

@@ -118,7 +118,7 @@ class Mailboxes(ABC):
 
     # the CPU: each core takes one after another
 
-    def tell_loads(self) -> None:
+    def record_loads(self) -> None:
         """Record the load of the modelled CPUs since the last call: how long a core was busy, on average."""
         for node, most in enumerate(self._queue_max):
             if most:

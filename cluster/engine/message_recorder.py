@@ -157,14 +157,14 @@ class MessageRecorder:
         """Note that a handler sets a timer."""
         self._set_by[node, timer] = self._steps[node].step
 
-    def tells(self, node: DrivenNode, event: Event) -> None:
+    def emits(self, node: DrivenNode, event: Event) -> None:
         """Note that a handler emits the start or the end of an operation."""
         if isinstance(event, ENDS):
             begins = isinstance(event, Invoke | CallBegan)
             seen = OperationSeen(event.process, self._steps[node.id].step, begins)
             self._ends[node.id].append(seen)
 
-    def told(self, node: NodeId, event: Event, *, now_ns: int) -> None:
+    def emitted(self, node: NodeId, event: Event, *, now_ns: int) -> None:
         """Record an operation's start or end when its event leaves the node, at the same time as in the history."""
         if isinstance(event, ENDS) and self._ends[node]:
             self._write(now_ns, node, self._ends[node].pop(0))
@@ -176,7 +176,7 @@ class MessageRecorder:
         about = MessageSent(target, kind, size, tuple(dues_ns), asked.step, asked.asked_ns, _process(message))
         self._write(now_ns, source, about)
 
-    def told_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
+    def sent_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
         """Record a node's message to itself, once the disk has what it waited for."""
         asked = self._take(node, node, message, now_ns)
         self._write(now_ns, node, ToldItself(type(message).__name__, asked.step, asked.asked_ns))
@@ -245,7 +245,7 @@ class WitnessedNode:
 
     def emit(self, event: Event) -> None:
         """See `Node.emit`."""
-        self._recorder.tells(self._node, event)
+        self._recorder.emits(self._node, event)
         self._node.emit(event)
 
     def waited(self, process: int, serial: int, what: str, where: str, since_ns: int) -> None:

@@ -62,7 +62,7 @@ class EventForwarder:
         elif watched is None or kind in watched:
             self._at_once.append(entry)
 
-    def tell(self, now_ns: int) -> int | None:
+    def forward(self, now_ns: int) -> int | None:
         """Send all that was collected if some of it is urgent, or if the rest has waited long enough.
 
         Returns: when the rest must be sent; None if there is none.

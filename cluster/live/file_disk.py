@@ -56,7 +56,7 @@ class FileDisk:
         sync: bool,
         wake: Callable[[], None] = lambda: None,
     ) -> None:
-        """`wake` is called on the disk's thread when `tell` has callbacks to run."""
+        """`wake` is called on the disk's thread when `run_callbacks` has callbacks to run."""
         folder.mkdir(parents=True, exist_ok=True)
         self._log_path, self._mark_path = folder / f"{host}.log", folder / f"{host}.marks"
         self._sync = sync
@@ -65,7 +65,7 @@ class FileDisk:
         self._gathered: list[bytes] = []  # written next
         self._waiting: list[Waiting] = []  # for these to be written and synced
         self._is_urgent = False  # one of those waits for nothing but the sync
-        self._pending = 0  # callbacks that the disk's thread has got, and `tell` has not run
+        self._pending = 0  # callbacks that the disk's thread has got, and `run_callbacks` has not run
         self._took_ns = 0  # the last sync
         self._end = 0  # of the log, with what is gathered
         self._written: queue.SimpleQueue[list[Waiting] | None] = queue.SimpleQueue()
@@ -103,8 +103,8 @@ class FileDisk:
     ) -> int | None:
         """Write records, and sync them if this disk syncs.
 
-        Returns: where they end, if that was done at once; else None, and `tell` calls `done` with it, some time after
-        the next `hand_over`. If it is `urgent`, `hand_over` may call it.
+        Returns: where they end, if that was done at once; else None, and `run_callbacks` calls `done` with it, some
+            time after the next `hand_over`. If it is `urgent`, `hand_over` may call it.
         """
         parts = []
         for record in records:
@@ -138,7 +138,7 @@ class FileDisk:
             self._pending += len(waiting)
             self._written.put(waiting)
 
-    def tell(self) -> None:
+    def run_callbacks(self) -> None:
         """Run the callbacks of records that are durable by now. Raises OSError if the disk failed: it syncs no more."""
         while not self._synced.empty():
             synced = self._synced.get()

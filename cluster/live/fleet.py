@@ -95,7 +95,7 @@ class Fleet:
         On a busy machine they start later, by the time that the hosts take to carry out their first call.
         """
         asked_ns = time.monotonic_ns()
-        self.tell_all("get_ready")
+        self.send_to_all("get_ready")
         after_ns = max(after_ns, time.monotonic_ns() - asked_ns)
         with ThreadPoolExecutor(len(self.slots)) as at_once:
             offsets = list(at_once.map(self._meet, self.slots.values()))
@@ -162,7 +162,7 @@ class Fleet:
         ]
         for name, future in zip(shares, done, strict=True) if wait else ():
             if not self._wait_for(self.slots[name], future, self.patience_s):
-                late = f"host {name} did not do what it was told within {self.patience_s:.0f} s"
+                late = f"host {name} did not answer a call within {self.patience_s:.0f} s"
                 raise FabricError(f"{late}: this machine is too busy, or too small for so many nodes")
 
     def _guarded(self, act: Callable[..., None], slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
@@ -196,7 +196,7 @@ class Fleet:
 
     def prepare_next(self, slot: HostSlot) -> None:
         """Disconnect all other hosts from a killed one, and start its replacement now, since that takes a while."""
-        self.tell_all("disconnect", slot.name)
+        self.send_to_all("disconnect", slot.name)
         self._spares.add(self._disk_of(slot))
 
     def lose(self, slot: HostSlot) -> tuple[NodeId, ...]:
@@ -206,7 +206,7 @@ class Fleet:
         process = self._move_out(slot)
         if process is not None:
             ray.kill(process)  # it may only be out of reach
-        self.tell_all("disconnect", slot.name)
+        self.send_to_all("disconnect", slot.name)
         return gone
 
     def revive(self, slot: HostSlot, nodes: tuple[NodeId, ...], prepare: Callable[[HostSlot], None]) -> None:
@@ -216,14 +216,14 @@ class Fleet:
         with self._lock:
             prepare(slot)
         self._meet(slot)
-        self.tell(slot, "begin", self._origin_of(slot))
-        self.tell(slot, "be_up")
+        self.send_to(slot, "begin", self._origin_of(slot))
+        self.send_to(slot, "be_up")
 
     def start_in(self, slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
         """Start nodes in a host whose process runs."""
         slot.up.update(nodes)
         starts = {node: self._count_start(node) for node in nodes}
-        self.tell(slot, "start_nodes", starts)
+        self.send_to(slot, "start_nodes", starts)
 
     def _move_in(self, slot: HostSlot, process: Any, nodes: tuple[NodeId, ...]) -> None:
         """Make a process a host's next one."""
@@ -270,20 +270,20 @@ class Fleet:
         host_of = {node: slot.name for node, slot in self.slot_of.items()}
         far = [slot for slot in self.slots.values() if slot.actor and slot.settled and slot.settled.clock]
         clocks = {slot.settled.ip: (slot.name, slot.settled.clock) for slot in reversed(far) if slot.settled}
-        self.tell_all("connect", here, host_of, self._observer, dict(clocks.values()))
+        self.send_to_all("connect", here, host_of, self._observer, dict(clocks.values()))
 
     # calls
 
-    def tell_all(self, method: str, *arguments: Any) -> None:
+    def send_to_all(self, method: str, *arguments: Any) -> None:
         """Call a method of every host that is up."""
         self._call(self.slots.values(), lambda slot: slot.call(method, *arguments))
 
-    def tell_hosts_of(self, nodes: Iterable[NodeId], method: str, *arguments: Any) -> None:
+    def send_to_hosts_of(self, nodes: Iterable[NodeId], method: str, *arguments: Any) -> None:
         """Call a method of these nodes' hosts that are up."""
         slots = {self.slot_of[node].name: self.slot_of[node] for node in nodes}.values()
         self._call(slots, lambda slot: slot.call(method, *arguments))
 
-    def tell(self, slot: HostSlot, method: str, *arguments: Any) -> None:
+    def send_to(self, slot: HostSlot, method: str, *arguments: Any) -> None:
         """Call a method of one host."""
         self._call([slot], lambda slot: slot.call(method, *arguments))
 

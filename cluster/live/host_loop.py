@@ -176,7 +176,7 @@ class HostLoop(DurableLoop):
     def _turn(self) -> None:
         if self._woken:
             self._take_commands()
-            self._disk.tell()
+            self._disk.run_callbacks()
         self._receive()
         self._handle_due()
         if self.now_ns >= self._record_traffic_ns:
@@ -187,7 +187,7 @@ class HostLoop(DurableLoop):
                 self._send(host, letters)
         self._letters.clear()
         self._disk.hand_over()
-        self._woken = self._sleep(self.forwarder.tell(self.now_ns))
+        self._woken = self._sleep(self.forwarder.forward(self.now_ns))
 
     def _flush(self) -> None:
         """Write the turn's events to the journal, before any of its messages leaves."""
@@ -283,16 +283,16 @@ class HostLoop(DurableLoop):
         else:
             self.dropped += len(letters)
 
-    def _sleep(self, tell_ns: int | None) -> bool:
-        """Wait until something comes or is due; `tell_ns`: when the forwarder must send.
+    def _sleep(self, forward_ns: int | None) -> bool:
+        """Wait until something comes or is due; `forward_ns`: when the forwarder must send.
 
         Returns: whether another thread may have left a command.
         """
         if self._arrived or not self._running:
             return True
-        due_ns = self.heap[0][0] if self.heap else tell_ns
-        if tell_ns is not None and due_ns is not None and due_ns > tell_ns:
-            due_ns = tell_ns
+        due_ns = self.heap[0][0] if self.heap else forward_ns
+        if forward_ns is not None and due_ns is not None and due_ns > forward_ns:
+            due_ns = forward_ns
         wait_s = None
         if due_ns is not None:
             wait_s = (due_ns + self.origin_ns - time.monotonic_ns()) / 1e9
@@ -316,8 +316,8 @@ class HostLoop(DurableLoop):
 
     def _record_traffic(self) -> None:
         """Record the traffic since the last record: of a killed host it is known up to its last full second."""
-        self.tell_loads()
-        self.tell_touched(self.network.touched())
+        self.record_loads()
+        self.record_touched(self.network.touched())
         for late_ns, entries in self._lags:
             self._lag.add(late_ns, entries)
         self._lags.clear()

@@ -29,7 +29,7 @@ class LiveControl(Control):
         return self._clock()
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
-        self._fleet.tell_all("apply_rules", rules)
+        self._fleet.send_to_all("apply_rules", rules)
 
     def stop_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         self._fleet.in_lanes(nodes, self._stop, wait=True)
@@ -48,16 +48,16 @@ class LiveControl(Control):
         self._fleet.in_lanes(nodes, self._start, wait=False)
 
     def pause_nodes(self, nodes: tuple[NodeId, ...]) -> None:
-        self._fleet.tell_hosts_of(nodes, "pause", nodes)
+        self._fleet.send_to_hosts_of(nodes, "pause", nodes)
 
     def resume_nodes(self, nodes: tuple[NodeId, ...]) -> None:
-        self._fleet.tell_hosts_of(nodes, "resume", nodes)
+        self._fleet.send_to_hosts_of(nodes, "resume", nodes)
 
     def apply_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
-        self._fleet.tell_hosts_of(impairments, "change_impairments", impairments)
+        self._fleet.send_to_hosts_of(impairments, "change_impairments", impairments)
 
     def deliver(self, nodes: tuple[NodeId, ...], message: Message) -> None:
-        self._fleet.tell_hosts_of(nodes, "deliver", nodes, message)
+        self._fleet.send_to_hosts_of(nodes, "deliver", nodes, message)
 
     def _stop(self, slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
         """Drop nodes in their host's loop; if they are the last ones there, kill the host's process."""
@@ -65,7 +65,7 @@ class LiveControl(Control):
             return  # it is gone for good
         if slot.up - set(nodes):
             slot.up.difference_update(nodes)
-            self._fleet.tell(slot, "crash_nodes", nodes)
+            self._fleet.send_to(slot, "crash_nodes", nodes)
             return
         self._fleet.kill(slot)
         for node in nodes:
@@ -74,7 +74,7 @@ class LiveControl(Control):
 
     def _await_start(self, slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
         try:
-            self._fleet.tell(slot, "be_up")
+            self._fleet.send_to(slot, "be_up")
         finally:
             self._starting.difference_update(nodes)
 

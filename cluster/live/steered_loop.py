@@ -17,7 +17,7 @@ from splitbrain.cluster.engine.turns import KINDS, key_of
 from splitbrain.cluster.journal import NOBODY, Steered
 from splitbrain.cluster.live.host_loop import HostLoop
 from splitbrain.cluster.live.patience import patient
-from splitbrain.cluster.steering import LEVER, TELL, Turn, fingerprint
+from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 
 PATIENCE_NS = 5_000_000_000  # for a message or a sync whose turn it is, on an idle machine
 IMPATIENCE_NS = 100_000_000  # once a turn was missed: what follows from it will not come either
@@ -47,7 +47,7 @@ class SteeredLoop(HostLoop):
         mine = frozenset(self.starts)
         first = self.plan.number == 0
         for turn in self.setup.script or ():
-            if turn.node in mine or (turn.node == NOBODY and (turn.kind != TELL or first)):
+            if turn.node in mine or (turn.node == NOBODY and (turn.kind != EMIT or first)):
                 self._turns.append(turn)
         self._total = len(self._turns)
         super()._begin(origin_ns)
@@ -103,7 +103,7 @@ class SteeredLoop(HostLoop):
         Args:
             like: take the first of its kind if the exact one is not there.
         """
-        if turn.kind == TELL:
+        if turn.kind == EMIT:
             self.now_ns = turn.time_ns
             self.publish(NOBODY, turn.what)
             return True
@@ -159,7 +159,7 @@ class SteeredLoop(HostLoop):
     def _who(self, turn: Turn) -> str:
         return self.setup.topology.name(turn.node) if turn.node >= 0 else "all"
 
-    def _sleep(self, tell_ns: int | None) -> bool:
+    def _sleep(self, forward_ns: int | None) -> bool:
         """Wait until something comes, or until the next turn's time."""
         if not self._running:
             return True

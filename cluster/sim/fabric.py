@@ -126,7 +126,7 @@ def run_loop(loop: SimLoop, director: Director, watch: Callable[[Progress], None
     with loop.interrupts:
         try:
             loop.run_until(setup.duration_ns, watch)
-            loop.tell_loads()  # the load of the workload, apart from the drain time
+            loop.record_loads()  # the load of the workload, apart from the drain time
         except KeyboardInterrupt:
             interrupted = True
         finally:
@@ -137,7 +137,7 @@ def run_loop(loop: SimLoop, director: Director, watch: Callable[[Progress], None
                 loop.interrupts.look()
             except KeyboardInterrupt:
                 interrupted = True
-    loop.tell_loads()
+    loop.record_loads()
     loop.record(loop.traffic())
     for driven in loop.nodes.values():
         driven.end()

@@ -13,7 +13,7 @@ from splitbrain.cluster.journal import NOBODY, Journal
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.sim.fabric import SimControl
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.cluster.steering import LEVER, TELL, Turn, fingerprint
+from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 
 
 class ScribeLoop(SimLoop):
@@ -32,7 +32,7 @@ class ScribeLoop(SimLoop):
 
     def record(self, event: Event) -> None:
         """See `SimLoop.record`."""
-        self.script.append(Turn(self.now_ns, TELL, NOBODY, what=event))
+        self.script.append(Turn(self.now_ns, EMIT, NOBODY, what=event))
         super().record(event)
 
 

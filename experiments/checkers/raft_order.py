@@ -28,7 +28,7 @@ class InTurn(ABC):
         self.early: dict[int, list[Observed]] = {}  # by node: a snapshot whose commits are unreported, and later events
 
     @abstractmethod
-    def told(self) -> int:
+    def last_committed(self) -> int:
         """The largest index that a node has reported as committed."""
 
     @abstractmethod
@@ -83,7 +83,7 @@ class InTurn(ABC):
         node, event = observed.node, observed.event
         if node in self.early:
             self.early[node].append(observed)
-        elif isinstance(event, Compacted) and event.index > self.told() and not self.stands(node, event):
+        elif isinstance(event, Compacted) and event.index > self.last_committed() and not self.stands(node, event):
             self.early[node] = [observed]
         else:
             self.hand_on(node, event)
@@ -98,7 +98,7 @@ class InTurn(ABC):
             waiting = self.early[node]
             first = waiting[0].event
             assert isinstance(first, Compacted), "nothing else begins to wait"
-            if first.index <= self.told():
+            if first.index <= self.last_committed():
                 del self.early[node]
                 for one in waiting:
                     self.take(one)

@@ -68,7 +68,7 @@ def _verdict(replay: "Replay") -> Verdict:
     reason = "; ".join(f"{name}: {replay.found[name][0]['what']}" for name in broken)
     elections = replay.elected + len(replay.elections)
     unknown = "" if elections else "nobody was ever elected, so nothing was tested"
-    unknown = unknown or (f"the recording has a hole: {replay.hole}" if replay.hole else "")
+    unknown = unknown or (f"the recording is incomplete: {replay.hole}" if replay.hole else "")
     return Verdict(
         valid=False if broken else "unknown" if unknown else True,
         checked=elections + len(replay.committed),
@@ -220,14 +220,14 @@ class Replay(InTurn):
             before = entry[0]
 
     def cut(self, node: int, length: int) -> bool:
-        """Truncate a node's log to this length. False if it is shorter, which means that the recording has a hole."""
+        """Truncate a node's log to this length. False if it is shorter, which means that events are missing."""
         log = self.logs[node]
         if length > len(log):
             self.hole = self.hole or f"{self.name(node)}'s log skips from {len(log)} to {length}"
             self.unseen.add(node)
             return False
         if node in self.leading and length < len(log):
-            what = f"{self.name(node)} cut its own log from {len(log)} to {length} entries while it led"
+            what = f"{self.name(node)} truncated its log from {len(log)} to {length} entries as the leader"
             self.report("leader append-only", {"index": length, "nodes": [self.name(node)], "what": what})
         log.cut(length)
         self.agreed[node] = min(self.agreed[node], length)
@@ -251,8 +251,8 @@ class Replay(InTurn):
         what = f"at index {index}, term {term}, the logs of {one} and {two} {differs}"
         self.report("log matching", {"index": index, "term": term, "nodes": [one, two], "what": what})
 
-    def told(self) -> int:
-        """See `InTurn.told`."""
+    def last_committed(self) -> int:
+        """See `InTurn.last_committed`."""
         return len(self.committed)
 
     def stands(self, node: int, change: Compacted) -> bool:
@@ -295,7 +295,7 @@ class Replay(InTurn):
         if index > known:
             self.known[node] = index
         else:
-            what = f"{self.name(node)} took its commit index back: it knew {known} to be committed, and now {index}"
+            what = f"{self.name(node)} lowered its commit index from {known} to {index}"
             self.report("commit safety", {"index": index, "nodes": [self.name(node)], "what": what})
         if index > log.shared + len(log.own):
             self.hole = self.hole or f"{self.name(node)} commits up to {index}, but its log ends at {len(log)}"
@@ -342,7 +342,7 @@ class Replay(InTurn):
         if change is None or change.configuration.forced != change.before.forced or not change.before.voters:
             return  # a forced configuration begins a new history, as the first one of a new group does
         if not overlap(change.before, change.configuration):
-            what = f"at index {index} {change.configuration} follows {change.before}: quorums without a common node"
+            what = f"at index {index} {change.configuration} follows {change.before}, but their quorums are disjoint"
             self.report("configurations overlap", {"index": index, "what": what})
 
     def diverge(self, position: int, node: int) -> None:
@@ -387,9 +387,9 @@ def entry_named(entry: EntryName) -> str:
     """An entry as people read it."""
     term, process, serial = entry
     if process == Configuration.process:
-        return f"a change of members of term {term}"
+        return f"a configuration change of term {term}"
     if process < Configuration.process:
-        return f"a command of the group itself, {serial} of term {term}"
+        return f"the group's internal command {serial} of term {term}"
     return f"the empty entry of term {term}" if process < 0 else f"command {process}/{serial} of term {term}"
 
 

@@ -77,7 +77,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         seeds=options["seeds"],
         sets=overrides(Changes(sets=options["sets"])),
         combined=options["combined"],
-        told=progress.tell,
+        told=progress.show,
     )
     progress.about = tipping.about(every_size=every_size)
     confirmed, code, failed = [], OK, {}
@@ -133,7 +133,7 @@ class Progress:
         self.about = 0  # estimated number of runs in all
         self.printed_s = time.monotonic()
 
-    def tell(self, runs: int) -> None:
+    def show(self, runs: int) -> None:
         """Report the number of runs so far."""
         if (now_s := time.monotonic()) - self.printed_s >= TOLD_EVERY_S:
             self.printed_s = now_s

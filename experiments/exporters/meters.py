@@ -1,4 +1,4 @@
-"""Meters: a run's metrics for Prometheus, counted from its events. The same counts serve a scrape and a backfill."""
+"""A run's metrics for Prometheus, counted from its events. The same counts serve a scrape and a backfill."""
 
 from bisect import bisect_left
 from collections import Counter, defaultdict
@@ -37,7 +37,7 @@ class Metric(NamedTuple):
     values: tuple[float, ...]  # of a histogram: cumulative counts by BOUNDS_NS and +Inf, then the sum in s
 
 
-class Meters:
+class PrometheusCollector:
     """Counts one run. Events must come in order of time; `metrics` returns all that has been counted so far."""
 
     watches: tuple[type[Event], ...] = (

@@ -11,7 +11,7 @@ from splitbrain.actors.history import Abandoned, Operation
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, Traffic
 from splitbrain.experiments.exporters.families import BOUND_TEXTS, FAMILIES, Family
-from splitbrain.experiments.exporters.meters import Labels, Meters
+from splitbrain.experiments.exporters.meters import Labels, PrometheusCollector
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.recording import FaultRecord, Recording
 
@@ -55,7 +55,7 @@ def series_of(
         start_ns: the wall time of the run's start, since 1970.
         traffic: the hosts' message counts with their times; without it all messages count at the run's end.
     """
-    meters = Meters(recording.topology, dict(about), recording.models)
+    meters = PrometheusCollector(recording.topology, dict(about), recording.models)
     events = list(_events_of(recording))
     events += [(when_ns, NOBODY, event) for when_ns, event in traffic] or [
         (recording.end_ns, NOBODY, recording.traffic)

@@ -1,4 +1,4 @@
-"""Meters of several services: the requests to each by caller, and their outcomes."""
+"""Prometheus counts of several services: the requests to each by caller, and their outcomes."""
 
 from bisect import bisect_left
 from collections import Counter, defaultdict

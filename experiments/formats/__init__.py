@@ -96,7 +96,7 @@ def read_history(
         failed or FORMATS[name].failed,
         skipped,
         count,
-        notes.told(),
+        notes.sentences(),
         builder.lines,
     )
 

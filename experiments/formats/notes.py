@@ -17,7 +17,7 @@ class Notes:
         """Note fields whose meaning is unknown."""
         self._fields.update(dict.fromkeys(names))
 
-    def told(self) -> tuple[str, ...]:
+    def sentences(self) -> tuple[str, ...]:
         """All sentences."""
         names = ", ".join(list(self._fields)[:10]) + (", ..." if len(self._fields) > 10 else "")
         unknown = (f"fields that are not known were left out: {names}",) if names else ()

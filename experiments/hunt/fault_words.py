@@ -4,6 +4,7 @@ import re
 
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.recording.fault_details import plain_detail
 
 BEGINS = {
     "add_node": "the operator asks {nodes} to join",
@@ -78,6 +79,7 @@ NOUNS = {
     "reorder": "message reordering",
     "corrupt": "message corruption",
     "delay": "message delay",
+    "half_open": "one-way cut",
     "wipe": "disk wipe",
     "force_quorum": "forced quorum",
     "configure": "configuration change",
@@ -108,9 +110,10 @@ def _filled(sentence: str, fault: FaultRecord, topology: Topology) -> str:
     """A sentence of the tables, with the fault's nodes and the verb endings that suit their number."""
     nodes, is_one = topology.names(fault.nodes), len(fault.nodes) == 1
     verbs = {"s": "s", "es": "es", "is": "is"} if is_one else {"s": "", "es": "", "is": "are"}
-    rest = fault.detail.removeprefix(f"{nodes} ")
+    detail = plain_detail(fault.fault, fault.detail)
+    rest = detail.removeprefix(f"{nodes} ")
     return sentence.format(
-        noun=noun_of(fault.fault), nodes=_spaced(nodes), detail=_spaced(fault.detail), rest=_spaced(rest), **verbs
+        noun=noun_of(fault.fault), nodes=_spaced(nodes), detail=_spaced(detail), rest=_spaced(rest), **verbs
     )
 
 

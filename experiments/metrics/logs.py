@@ -1,4 +1,4 @@
-"""Metrics of replicated logs: compactions, snapshots, rotten logs, changes of members."""
+"""Metrics of replicated logs: compactions, snapshots, corrupted logs, membership changes."""
 
 from splitbrain.actors.events.logs import Committed, Compacted, LogRotten, MembersChanged
 from splitbrain.actors.message import Event, NodeId

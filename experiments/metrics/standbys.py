@@ -31,7 +31,7 @@ class Database(NamedTuple):
     """The servers of a service, one of which was promoted, and their events."""
 
     servers: tuple[NodeId, ...]
-    told: list[Observed]
+    events: list[Observed]
 
 
 def databases(sample: Sample) -> Iterator[Database]:
@@ -51,7 +51,7 @@ def lags_ns(database: Database, warm_up_ns: int) -> list[int]:
     primary: NodeId | None = None
     awaited: dict[NodeId, deque[Confirmed]] = {}
     found: list[int] = []
-    for seen in database.told:
+    for seen in database.events:
         event = seen.event
         if isinstance(event, Promoted):
             primary = seen.node
@@ -70,7 +70,7 @@ def losses(database: Database) -> list[Loss]:
     """One for each promotion after the first."""
     confirmed: list[Confirmed] = []
     found: list[Loss] = []
-    for seen in database.told:
+    for seen in database.events:
         event = seen.event
         if isinstance(event, Committed) and event.index > (confirmed[-1].position if confirmed else 0):
             confirmed.append(Confirmed(event.index, seen.time_ns))

@@ -8,8 +8,8 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.metrics import Recovery, recoveries
 from splitbrain.experiments.metrics.outages import Asked, ServedColumns
 from splitbrain.experiments.metrics.recovery import recoveries_of
-from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.recording.fault_hits import Hit, hits
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.report.source import Source
@@ -43,7 +43,7 @@ def bands(rows: list[Told], topology: Topology, end_ns: int) -> list[dict[str, A
         {
             "number": row.fault.number,
             "fault": row.fault.fault,
-            "detail": with_ranges(row.fault.detail),
+            "detail": shown_detail(row.fault),
             "step": row.fault.step,
             "nodes": [topology.name(node) for node in row.fault.nodes],
             "from": row.fault.injected_ns,

@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.node_ranges import with_ranges
+from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report.bands import Told
 from splitbrain.experiments.report.contradictions import Contradiction, Interval
 from splitbrain.experiments.report.source import Ints, Source
@@ -89,7 +89,13 @@ def stops(found: Sequence[Contradiction], told: Sequence[Told], messages: Sent |
     ]
     faults = (row.fault for row in told[:FAULTS])
     wanted += [
-        (f"{one.step or one.fault} at {at(one.injected_ns)}", with_ranges(one.detail), False, one.injected_ns, [])
+        (
+            f"{one.step or one.fault} at {at(one.injected_ns)}",
+            shown_detail(one),
+            False,
+            one.injected_ns,
+            [],
+        )
         for one in faults
     ]
     trip_ns = _trip_ns(messages)

@@ -7,10 +7,10 @@ from typing import Any
 import msgspec
 
 from splitbrain.experiments.decoding import decoded
-from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Step, encode, timeline
 from splitbrain.experiments.plan.actors import workload_of
 from splitbrain.experiments.plan.parameters import parameters_of
+from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report.bands import Told
 from splitbrain.experiments.report.caveats import of_recoveries
 from splitbrain.experiments.report.markup import Child, Markup, h
@@ -67,7 +67,14 @@ def _faults(rows: list[Told]) -> Markup:
         name = [fault.fault, h("span", fault.step, cls="more") if fault.step else None]
         counts = (plain(row.hit.messages), plain(row.hit.operations), plain(row.hit.nodes))
         cells.append(
-            [name, h("span", with_ranges(fault.detail), cls="nodes"), at(fault.injected_ns), lasted, recovered, *counts]
+            [
+                name,
+                h("span", shown_detail(fault), cls="nodes"),
+                at(fault.injected_ns),
+                lasted,
+                recovered,
+                *counts,
+            ]
         )
     head = ["fault", "what it did", "at", "for", "recovery", "messages hit", "unanswered", "nodes down"]
     caption = "Recovery: from the injection until operations went well again and stayed so. "

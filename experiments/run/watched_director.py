@@ -15,8 +15,8 @@ from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.exporters.meters import Meters, Metric
-from splitbrain.experiments.node_ranges import with_ranges
+from splitbrain.experiments.exporters.meters import Metric, PrometheusCollector
+from splitbrain.experiments.recording.fault_details import shown_detail
 
 State = Literal["up", "down", "paused"]
 LinkState = Literal["cut", "lossy", "slow", "troubled"]
@@ -74,7 +74,7 @@ class WatchedDirector(Director):
         """`about`: the labels of the run's metrics, None: no metrics; `workloads`: their names."""
         self._director = director
         self._topology = topology
-        self._meters = None if about is None else Meters(topology, dict(about), workloads)
+        self._meters = None if about is None else PrometheusCollector(topology, dict(about), workloads)
         self._wanted = None if director.watches is None else frozenset(director.watches)
         self._control: Control | None = None
         self._up: dict[NodeId, bool] = {}
@@ -87,7 +87,7 @@ class WatchedDirector(Director):
         """See `splitbrain.cluster.director.Director`."""
         if self._wanted is None:
             return None
-        mine = WATCHED if self._meters is None else (*WATCHED, *Meters.watches)
+        mine = WATCHED if self._meters is None else (*WATCHED, *PrometheusCollector.watches)
         return tuple(dict.fromkeys((*self._wanted, *mine)))
 
     @property
@@ -158,7 +158,7 @@ class WatchedDirector(Director):
             states=states,
             links=self._links(),
             faults=tuple(
-                FaultView(f"{event.fault} {with_ranges(event.detail)}".strip(), injected_ns)
+                FaultView(f"{event.fault} {shown_detail(event)}".strip(), injected_ns)
                 for injected_ns, event in list(self._faults.values())
             ),
             metrics=() if self._meters is None else tuple(self._meters.metrics(now_ns)),

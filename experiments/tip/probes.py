@@ -56,7 +56,7 @@ class Probes:
         told: called after each run, with the number of runs so far.
         """
         self.path = store / FOLDER / f"{experiment}.jsonl"
-        self.told = told
+        self.on_run = told
         self.used = set[str]()  # the names of all requested probes, cached or not
         self.known = _recalled(self.path)
 
@@ -70,7 +70,7 @@ class Probes:
                 raise outcome
             self._keep(in_order[place], outcome)
             self.used.add(in_order[place])
-            self.told(len(self.used))
+            self.on_run(len(self.used))
         self.used.update(names.values())
         return {key: self.known[name] for key, name in names.items()}
 

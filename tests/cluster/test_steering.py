@@ -46,7 +46,7 @@ def test_writing_it_down_changes_nothing_of_the_run(setup):
             loop.run_until(setup.duration_ns, lambda _: None)
             whoever.finish(loop.now_ns)
             loop.run_until(loop.now_ns + setup.drain_ns, lambda _: None)
-            loop.tell_loads()
+            loop.record_loads()
             loop.record(loop.traffic())
         else:
             run_loop(loop, whoever, lambda _: None)

@@ -67,7 +67,7 @@ class ReplicaBase(Raft):
         self.configuration = Configuration(tuple(sorted(members)))
         self.configurations = [(0, self.configuration)]
         self.is_removed = False  # this server is no member any more, by a notice or by the leader's silence
-        self.told = self.range  # the range last reported to the server
+        self.reported = self.range  # the range last reported to the server
 
     def start(self) -> None:
         """See `RaftBase.start`: a replica that has never seen a leader may vote at once, despite stickiness.
@@ -168,11 +168,11 @@ class ReplicaBase(Raft):
         born, machine.born = machine.born, []
         for at, part in born:
             self.server.begin_group(part, self.configuration_at(at), leads=self.role == "leader")
-        before, self.told = self.told, self.range
-        if self.told.version != before.version:
+        before, self.reported = self.reported, self.range
+        if self.reported.version != before.version:
             self.node.emit(RangeChanged(machine.first, machine.end, machine.version))
-        if self.told != before:
-            self.server.learn(self.told)
+        if self.reported != before:
+            self.server.learn(self.reported)
 
     handlers: ClassVar[dict[Any, Any]] = Raft.handlers
     quick: ClassVar = {}

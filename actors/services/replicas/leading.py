@@ -13,7 +13,7 @@ class Standby:
         self.attempt = 0  # how often shipping was restarted
         self.began = position  # the position of the last restart
         self.shipped = position  # up to where entries are on their way
-        self.told = -1  # the confirmed position last sent to it
+        self.confirmed_sent = -1  # the confirmed position last sent to it
         self.saved = 0  # up to where it has the log
         self.knows = 0  # up to where it knows that to be confirmed
         self.seen = (-1, -1)  # `saved` and `knows` at the primary's last check
@@ -22,7 +22,7 @@ class Standby:
         """Restart shipping from a position, because the standby can't continue from the last one."""
         self.attempt += 1
         self.began = self.shipped = position
-        self.told = -1
+        self.confirmed_sent = -1
 
     def ship_again(self) -> None:
         """Ship once more what it has not confirmed. An answer to the first copy counts as well: it may be slow."""

@@ -228,12 +228,12 @@ class LogShipping(Service):
         if self.leading is None:
             return
         for node, standby in self.leading.standbys.items():
-            if standby.shipped < self.log.end or standby.told < self.confirmed:
+            if standby.shipped < self.log.end or standby.confirmed_sent < self.confirmed:
                 after = standby.shipped
                 entries = tuple(self.log.entries[after : after + AT_ONCE])
                 last_term = self.log.term_at(after)
                 self.node.send(node, Shipped(self.term, standby.attempt, after, last_term, entries, self.confirmed))
-                standby.shipped, standby.told = after + len(entries), self.confirmed
+                standby.shipped, standby.confirmed_sent = after + len(entries), self.confirmed
 
     def take_saved(self, node: NodeId, saved: Saved) -> None:
         """Note how much of the log a standby has saved."""
@@ -266,7 +266,7 @@ class LogShipping(Service):
                 if has == standby.seen != (self.log.end, self.confirmed):
                     standby.ship_again()
                 standby.seen = has
-                standby.told = -1  # a restarted standby must learn how far it may apply its log
+                standby.confirmed_sent = -1  # a restarted standby must learn how far it may apply its log
                 self.node.set_timer("ship", 0)
 
     # a standby

@@ -46,7 +46,7 @@ class Counter(Service):
     def start(self) -> None:
         """See `Actor.start`: it goes on from what the store knows, and from its own disk."""
         self.sold: dict[str, int] = {}
-        self.told: dict[str, int] = {}  # product -> the sales that the store has
+        self.stored_sales: dict[str, int] = {}  # product -> the sales that the store has
         self.answers: dict[str, int] = {}  # request -> the item that it got
         self.open = False
         self.spawn(self.work())
@@ -55,8 +55,8 @@ class Counter(Service):
         """Read what was sold, then sell and report to the store."""
         logged = self.node.load().logs.get("sales", [])
         found = await self.ask((("range", all_of(SOLD), None),))
-        self.told = {key.removeprefix(SOLD): count for key, count in found}
-        self.sold = dict(self.told)
+        self.stored_sales = {key.removeprefix(SOLD): count for key, count in found}
+        self.sold = dict(self.stored_sales)
         for product, item, request in logged:
             self.sold[product] = max(item, self.sold.get(product, 0))
             self.answers[request] = item
@@ -78,11 +78,11 @@ class Counter(Service):
     async def reconcile(self) -> None:
         """Write all sales since the last time to the store. Writing them twice has the same effect."""
         for product, sold in list(self.sold.items()):
-            while (first := self.told.get(product, 0)) < sold:
+            while (first := self.stored_sales.get(product, 0)) < sold:
                 last = min(sold, first + MANY)
                 orders = tuple(("w", f"{ORDER}{product}/{item}", item) for item in range(first + 1, last + 1))
                 await self.ask((*orders, ("w", SOLD + product, last)))
-                self.told[product] = last
+                self.stored_sales[product] = last
 
     def on_buy(self, key: str) -> int:
         """Sell one item of a product. Returns: its number."""

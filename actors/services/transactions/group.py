@@ -9,7 +9,7 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.node import Stored
 from splitbrain.actors.request import Command
 from splitbrain.actors.services.replicated import Records
-from splitbrain.actors.services.transactions.records import Answer as Told
+from splitbrain.actors.services.transactions.records import Answer as SavedAnswer
 from splitbrain.actors.services.transactions.records import Checkpoint, Commit, Ended, remember
 from splitbrain.actors.services.transactions.steps import is_plain_read
 from splitbrain.actors.state.machine import Answer
@@ -25,7 +25,7 @@ class Commits(Records):
 
     values: dict[str, Value] = {}
     ended: Ended = msgspec.field(default_factory=Ended)
-    answers: dict[int, Told] = {}  # process -> the answer to its last request that was a whole transaction
+    answers: dict[int, SavedAnswer] = {}  # process -> the answer to its last request that was a whole transaction
 
     def add(self, record: Commit) -> None:
         """See `Records.add`."""
@@ -78,7 +78,7 @@ class Commits(Records):
             if item.key == ENDED:
                 self.ended = Ended(dict.fromkeys(value[1:]), value[0])
             elif item.key == ANSWER:
-                answer = msgspec.json.decode(value, type=Told)
+                answer = msgspec.json.decode(value, type=SavedAnswer)
                 self.answers[answer.process] = answer
             else:
                 self.values[item.key.removeprefix(VALUE)] = value

@@ -94,7 +94,7 @@ def test_a_synced_disk_tells_later_and_keeps_the_order(tmp_path: Path) -> None:
         assert disk.write(0, [save(0, number)[1]], told.put) is None
     disk.hand_over()
     assert synced.wait(PATIENCE_S)
-    disk.tell()
+    disk.run_callbacks()
     ends = [told.get(timeout=PATIENCE_S) for _ in range(5)]
     disk.confirm(0, ends[-1])
     disk.close()
@@ -123,7 +123,7 @@ def test_the_loop_syncs_a_fast_disk_by_itself(tmp_path, monkeypatch, fast_ns, ur
         assert syncing.get(timeout=PATIENCE_S) == thread
     assert len(told) == threads.count("loop")
     disk.close()
-    disk.tell()
+    disk.run_callbacks()
     assert told == _ends((tmp_path / "h.log").read_bytes())
 
 
@@ -138,7 +138,7 @@ def test_a_process_killed_amid_zeros_leaves_its_records_and_no_more(tmp_path: Pa
         killed.write(0, [large], told.put)
     killed.hand_over()
     assert synced.wait(PATIENCE_S)
-    killed.tell()
+    killed.run_callbacks()
     ends = [told.get(timeout=PATIENCE_S) for _ in range(3)]
     killed.confirm(0, ends[-1])
     assert (tmp_path / "h.log").stat().st_size > ends[-1]
@@ -168,7 +168,7 @@ def test_a_disk_that_fails_says_so(tmp_path: Path, device: str, error: int) -> N
     def go_on() -> None:
         disk.hand_over()
         assert synced.wait(PATIENCE_S)
-        disk.tell()
+        disk.run_callbacks()
 
     with pytest.raises(OSError, check=lambda failed: failed.errno == error):
         go_on()

@@ -32,7 +32,7 @@ durable = []
 disk.write(0, [(("save", {"term": 1}),)], durable.append)
 disk.hand_over()
 while not durable:
-    disk.tell()
+    disk.run_callbacks()
 disk.close()
 context = zmq.Context()
 print(listen(context.socket(zmq.PULL), LOOPBACK))

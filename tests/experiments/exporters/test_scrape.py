@@ -19,7 +19,7 @@ from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.exporters.families import FAMILIES
-from splitbrain.experiments.exporters.meters import Meters
+from splitbrain.experiments.exporters.meters import PrometheusCollector
 from splitbrain.experiments.exporters.scrape import Endpoint, lines
 
 ABOUT = {"run": "abc", "experiment": 'quotes " and \\ and\nlines', "fabric": "sim"}
@@ -31,9 +31,9 @@ def fetch(url: str) -> str:
         return text
 
 
-def counted() -> Meters:
+def counted() -> PrometheusCollector:
     run = simulate(raft_setup(Raft, RAFT, servers=3))
-    meters = Meters(run.recording.topology, ABOUT)
+    meters = PrometheusCollector(run.recording.topology, ABOUT)
     for entry in run.entries:
         meters.observe(entry.node, entry.item, entry.time_ns)
     return meters
@@ -54,7 +54,7 @@ def test_every_metric_is_of_a_family_and_names_its_run() -> None:
 
 def test_counters_and_buckets_only_grow() -> None:
     run = simulate(raft_setup(Raft, RAFT, servers=3))
-    meters = Meters(run.recording.topology, ABOUT)
+    meters = PrometheusCollector(run.recording.topology, ABOUT)
     last: dict[object, tuple[float, ...]] = {}
     for number, entry in enumerate(run.entries):
         meters.observe(entry.node, entry.item, entry.time_ns)
@@ -131,7 +131,7 @@ def _url(process: "subprocess.Popen[str]") -> str:
 
 def test_a_node_whose_end_is_heard_of_before_its_start_is_down() -> None:
     """On Ray the driver's word that it killed a process may come first; what the process still says is not heard."""
-    meters = Meters(Topology(("here", "here"), 2), ABOUT)
+    meters = PrometheusCollector(Topology(("here", "here"), 2), ABOUT)
     meters.observe(1, NodeStopped(killed_process=True), 0)
     found = {metric.family: metric.values for metric in meters.metrics(0) if ("node", "n2") in metric.labels}
     assert (found["splitbrain_node_up"], found["splitbrain_node_paused"]) == ((0.0,), (0.0,))
@@ -140,7 +140,7 @@ def test_a_node_whose_end_is_heard_of_before_its_start_is_down() -> None:
 def test_requests_are_counted_by_caller_though_a_workload_has_a_services_name() -> None:
     """And a call ends with the server that made it."""
     topology = Topology.of({"web": ("here",), "db": ("here",)}, [("here", "db")])
-    meters = Meters(topology, ABOUT, ["web"])
+    meters = PrometheusCollector(topology, ABOUT, ["web"])
     for node, event in (
         (2, Invoke(1, "web", "read", "x", None, 0)),
         (0, CallBegan(100, -1, 0, "db", "read", "x", None)),

@@ -155,11 +155,11 @@ class Replay(InTurn):
         """Log matching: one entry at an (index, term), and one term before it. By induction the rest follows."""
         log = self.logs[node]
         if node in self.leading and change.after < len(log):
-            what = f"{self.name(node)} cut its own log from {len(log)} to {change.after} entries while it led"
+            what = f"{self.name(node)} truncated its log from {len(log)} to {change.after} entries as the leader"
             self.found["leader append-only"].append({"index": change.after, "nodes": [self.name(node)], "what": what})
         if change.after > len(log):
             self.holes.append(
-                f"the recording has a hole: {self.name(node)}'s log skips from {len(log)} to {change.after}"
+                f"the recording is incomplete: {self.name(node)}'s log skips from {len(log)} to {change.after}"
             )
             self.unseen.add(node)
             return
@@ -187,8 +187,8 @@ class Replay(InTurn):
         what = f"at index {index}, term {term}, the logs of {one} and {two} {differs}"
         self.found["log matching"].append({"index": index, "term": term, "nodes": [one, two], "what": what})
 
-    def told(self) -> int:
-        """See `InTurn.told`."""
+    def last_committed(self) -> int:
+        """See `InTurn.last_committed`."""
         return len(self.committed)
 
     def stands(self, node: int, change: Compacted) -> bool:
@@ -202,7 +202,7 @@ class Replay(InTurn):
             return
         if change.index > len(self.committed):
             self.holes.append(
-                f"the recording has a hole: {self.name(node)} has a snapshot up to {change.index}, "
+                f"the recording is incomplete: {self.name(node)} has a snapshot up to {change.index}, "
                 f"but what is known to be committed ends at {len(self.committed)}"
             )
             self.unseen.add(node)
@@ -218,14 +218,12 @@ class Replay(InTurn):
         """State machine safety: at each index all nodes commit the same entry."""
         log, known = self.logs[node], self.known[node]
         if commit.index <= known:
-            what = (
-                f"{self.name(node)} took its commit index back: it knew {known} to be committed, and now {commit.index}"
-            )
+            what = f"{self.name(node)} lowered its commit index from {known} to {commit.index}"
             self.found["commit safety"].append({"index": commit.index, "nodes": [self.name(node)], "what": what})
         self.known[node] = max(known, commit.index)
         if commit.index > len(log):
             hole = f"{self.name(node)} commits up to {commit.index}, but its log ends at {len(log)}"
-            self.holes.append(f"the recording has a hole: {hole}")
+            self.holes.append(f"the recording is incomplete: {hole}")
             return
         if not self.is_judged(node):
             if not self.survivors or not self.joins(log, commit.index):
@@ -247,7 +245,7 @@ class Replay(InTurn):
         if change is None or change.configuration.forced != change.before.forced:
             return
         if not overlap(change.before, change.configuration):
-            what = f"at index {index} {change.configuration} follows {change.before}: quorums without a common node"
+            what = f"at index {index} {change.configuration} follows {change.before}, but their quorums are disjoint"
             self.found["configurations overlap"].append({"index": index, "what": what})
 
     def diverge(self, position: int, node: int) -> None:

@@ -1,0 +1,19 @@
+"""Faults' details are shown in plain words; the recorded text stays."""
+
+import inspect
+
+import pytest
+
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.cluster.journal import FaultInjected
+from splitbrain.experiments.recording.fault_details import PLAIN, shown_detail
+
+
+@pytest.mark.parametrize("fault", PLAIN)
+def test_each_replaced_phrase_is_one_that_its_fault_records(fault: str) -> None:
+    assert PLAIN[fault][0] in inspect.getsource(inspect.getmodule(FAULTS[fault]))
+
+
+def test_a_table_shows_plain_words_and_ranges() -> None:
+    fault = FaultInjected(0, "corrupt", 0, (0, 1, 2), "n1,n2,n3 20% spoiled")
+    assert shown_detail(fault) == "n1..n3 20% of messages corrupted"
