@@ -1,9 +1,10 @@
 """Builds a verdict from the anomalies that a checker found."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from splitbrain.actors.history import Operation
+from splitbrain.actors.message import NodeId
 from splitbrain.experiments.checkers.verdict import Verdict
 
 LISTED = 20  # of each kind
@@ -46,6 +47,24 @@ def _more(count: int) -> str:
     return f" (and {count - 1:,} more)" if count > 1 else ""
 
 
-def named(operation: Operation, place: int) -> str:
-    """An operation in a sentence: "read 17 of process 4"."""
-    return f"{operation.function} {place} of process {operation.process}"
+def named(
+    operation: Operation, place: int, name: Callable[[NodeId], str] | None = None, *, what: str = "", when: str = ""
+) -> str:
+    """An operation in a sentence, by the number that a counterexample gives it: "operation 17 (read by process 4)".
+
+    Args:
+        name: of a client's node, if the history has one: "operation 17 (read by c1/4)".
+        what: replaces the function, such as "write of 7".
+        when: its interval, which follows the process.
+    """
+    who = f"process {operation.process}" if name is None else f"{name(operation.node)}/{operation.process}"
+    return f"operation {place} ({what or operation.function} by {who}{f', {when}' if when else ''})"
+
+
+def span(operation: Operation) -> str:
+    """An operation's interval in ms, with enough digits to show different ends."""
+    start, end = operation.invoke_ns, operation.return_ns
+    if end is None:
+        return f"sent at {start / 1e6:.1f} ms, never answered"
+    digits = next((digits for digits in (1, 3) if end - start >= 2 * 10 ** (6 - digits)), 6)
+    return f"{start / 1e6:.{digits}f}-{end / 1e6:.{digits}f} ms"

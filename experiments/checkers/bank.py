@@ -36,12 +36,14 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     for place, one, held in nonempty:
         case = {"operation": place, "balances": [list(pair) for pair in held]}
         if any(amount is None for _, amount in held) or {name for name, _ in held} != accounts:
-            found["missing"].append(case | {"what": f"{named(one, place)} misses an account"})
+            found["missing"].append(case | {"what": f"{named(one, place)} lacks an account"})
         elif _sum(held) != due:
-            found["wrong-total"].append(case | {"what": f"{named(one, place)} adds up to {_sum(held)}, not to {due}"})
+            found["wrong-total"].append(
+                case | {"what": f"{named(one, place)} shows a total of {_sum(held)} instead of {due}"}
+            )
         below = [name for name, amount in held if amount is not None and amount < 0]
         if below and not negative:
-            found["negative"].append(case | {"what": f"{named(one, place)} sees {below[0]!r} below zero"})
+            found["negative"].append(case | {"what": f"{named(one, place)} shows a negative balance for {below[0]!r}"})
     unknown = "" if nonempty else "nobody read the accounts"
     return verdict_of(found, checked=len(nonempty), method="the sum of every read", unknown=unknown, total=due, keys=1)
 

@@ -95,10 +95,10 @@ def carts_kept(history: Sequence[Operation]) -> Verdict:
     if fates is None:
         return verdict_of({}, checked=0, method="the last read of each cart", unknown="nobody read a cart")
     found = {
-        "item-lost": _cases("item {} was added to {}, and is not there", fates.lost),
-        "item-returned": _cases("item {} was taken out of {}, and is there again", fates.returned),
+        "item-lost": _cases("item {} was added to {}, but the last read lacks it", fates.lost),
+        "item-returned": _cases("item {} was removed from {}, but the last read shows it again", fates.returned),
         "item-doubled": _cases("item {} is in {} twice", fates.doubled),
-        "item-phantom": _cases("nobody added item {} to {}", fates.phantom),
+        "item-phantom": _cases("item {} is in {}, but no client added it", fates.phantom),
     }
     return verdict_of(found, checked=fates.certain, method="the last read of each cart")
 

@@ -31,9 +31,9 @@ def caught_up(events: Iterable[Observed], topology: Topology) -> Verdict:
             mine, others = known.get(server, {}), missed.pop(server)
             lacking = [_lacking(mine, theirs) for theirs in others.values()]
             if lacking and min(lacking) > 0:
-                what = f"{topology.name(server)} says that it has caught up, and lacks {min(lacking)} changes at least"
+                what = f"{topology.name(server)} claimed to be caught up but lacked at least {min(lacking)} changes"
                 early.append({"node": server, "what": f"{what}, at {seen.time_ns / 1e9:.3f} s"})
-    unknown = "" if checked else "no server has come back"
+    unknown = "" if checked else "no server recovered from an outage"
     return verdict_of(
         {"back-too-early": early}, checked=checked, method="changes held, server by server", unknown=unknown
     )

@@ -57,7 +57,7 @@ def _overwritten(order: Order, clocks: list[dict[int, int]], history: Sequence[O
 
 
 def _cycle(order: Order, nodes: Any, history: Sequence[Operation]) -> dict[str, Any]:
-    return case_of(order, nodes[:8], history, "each of these comes before the others: ")
+    return case_of(order, nodes[:8], history, "the causal order has a cycle: ")
 
 
 CAUSAL = Checker(

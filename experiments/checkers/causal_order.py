@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.checkers.versions import Accesses, Step, by_session, forked
 
 
@@ -137,8 +138,8 @@ def case_of(order: Order, numbers: Sequence[int], history: Sequence[Operation], 
         value = "the initial value" if step.version[1] is None else repr(step.version[1])
         did = "wrote" if step.writes else "read"
         where = f" in {step.version[0]}" if step.version[0] else ""
-        parts.append(f"process {step.process} {did} {value}{where} ({history[step.place].function} {step.place})")
-    words = words or "newer by what its process had seen, yet not shown: "
+        parts.append(f"{named(history[step.place], step.place)} {did} {value}{where}")
+    words = words or "a read misses a write that causally precedes it: "
     return {"operations": sorted(set(places)), "what": words + ", ".join(parts)}
 
 

@@ -73,7 +73,8 @@ def _differing(reads: Sequence[Read]) -> tuple[Read, Read] | None:
 
 
 def _case(key: str, one: Read, other: Read) -> dict[str, Any]:
-    what = f"{named(one[1], one[0])} ends with {one[1].result!r}, {named(other[1], other[0])} with {other[1].result!r}"
+    what = f"the last reads differ: {named(one[1], one[0])} returned {one[1].result!r}, "
+    what += f"but {named(other[1], other[0])} returned {other[1].result!r}"
     return {"key": key, "operations": [one[0], other[0]], "what": f"{key}: {what}" if key else what}
 
 

@@ -58,7 +58,7 @@ def _of_key(operations: Sequence[tuple[int, Operation]], initial: Any) -> list[d
         most = initial + sums["begun up"].until(one.return_ns) + sums["certain down"].before(one.invoke_ns)
         value = one.result
         if not isinstance(value, int | float) or not least <= value <= most:
-            what = f"{named(one, place)} returned {value!r}, which is not from {least} to {most}"
+            what = f"{named(one, place)} returned {value!r}, but the counter must have been between {least} and {most}"
             wrong.append({"operation": place, "value": value, "least": least, "most": most, "what": what})
     return wrong
 

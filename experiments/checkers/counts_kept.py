@@ -34,7 +34,9 @@ def counts_kept(history: Sequence[Operation]) -> Verdict:
         least, most = _bounds(added[key], read.invoke_ns)
         value: Any = read.result
         if not least <= value <= most:
-            what = f"{named(read, place)} shows {value} in {key}, where {least} to {most} were added"
+            what = (
+                f"{named(read, place)} shows {value} in {key}, but the increments add up to between {least} and {most}"
+            )
             wrong.append({"operation": place, "what": what})
     unknown = "" if last else "nobody read a counter"
     return verdict_of({"wrong-sum": wrong}, checked=len(last), method="the last read of each counter", unknown=unknown)

@@ -27,13 +27,13 @@ def events_told(history: Sequence[Operation]) -> Verdict:
     events: Counter[Any] = Counter(seen.result[1])
     found = {
         "order-lost": _each(
-            "order {} was acknowledged, and is not there", seen.acknowledged, lambda one: not orders[one]
+            "order {} was acknowledged, but the last read lacks it", seen.acknowledged, lambda one: not orders[one]
         ),
-        "event-lost": _each("order {} has no event", orders, lambda one: not events[one]),
+        "event-lost": _each("the event of order {} never took effect", orders, lambda one: not events[one]),
         "event-phantom": _each(
             "there is an event for order {}, which does not exist", events, lambda one: not orders[one]
         ),
-        "event-doubled": _each("the event of order {} had its effect twice", events, lambda one: events[one] > 1),
+        "event-doubled": _each("the event of order {} took effect twice", events, lambda one: events[one] > 1),
     }
     return verdict_of(found, checked=len(orders), method="the last read")
 

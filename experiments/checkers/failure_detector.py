@@ -70,7 +70,7 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     duties = [*_duties(recording, episodes, within_ns)]
     missed = [
         f"{topology.name(duty.node)} crashed at {(duty.begin_ns - within_ns) / 1e9:.3f} s, and "
-        f"{topology.name(duty.observer)} did not take it for dead from {within_ns / 1e9:g} s later on"
+        f"{topology.name(duty.observer)} still or again considered it alive {within_ns / 1e9:g} s or more later"
         for duty in duties
         if not _is_kept(duty, beliefs.get((duty.observer, duty.node), []))
     ]
@@ -158,9 +158,9 @@ def _objection(doubt: Belief, episode: Episode, topology: Topology) -> str | Non
     if has_cause and doubt.end_ns <= episode.end_ns:
         return ""
     observer, node = topology.name(doubt.observer), topology.name(doubt.node)
-    verb = f"took {node} for dead" if doubt.health == "dead" else f"suspected {node}"
+    verb = f"considered {node} dead" if doubt.health == "dead" else f"suspected {node}"
     still, time_ns = ("still ", episode.end_ns) if has_cause else ("", doubt.time_ns)
-    return f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} ran and could reach it"
+    return f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} was up and could reach it"
 
 
 def _has_cause(doubt: Belief, faults: list[FaultRecord], topology: Topology) -> bool | None:

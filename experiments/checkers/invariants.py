@@ -11,14 +11,15 @@ from splitbrain.experiments.recording import Observed, Recording, of_kinds
 
 
 def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool = True) -> Verdict:
-    """No server's state ever violated an invariant of its own code: see `Actor.check` and `Actor.grows`.
+    """After each message and timer, every server's state satisfies the invariants that its protocol asserts.
 
     Some bugs change no answer. For example, resending entries that a follower is known to hold only costs time.
+    A protocol states its invariants in `Actor.check` and `Actor.grows`.
 
     Args:
         looked: whether invariants were checked during the run; only the simulator can.
 
-    Returns: invalid with each node and what did not hold; unknown if they were not checked.
+    Returns: invalid with each node and the invariant that it violated; unknown if they were not checked.
     """
     if not looked:
         return Verdict(
@@ -27,8 +28,8 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
             reason="invariants were not checked: only the simulator can do that, during the run",
         )
     sentences = [
-        f"{topology.name(one.node)}, {one.time_ns / 1e6:.1f} ms{_after(one.event)}: "
-        f"this did not hold: {one.event.invariant}"
+        f'{topology.name(one.node)} violated the invariant "{one.event.invariant}" '
+        f"at {one.time_ns / 1e6:.1f} ms{_after(one.event)}"
         for one in of_kinds(events, InvariantBroken)
         if isinstance(one.event, InvariantBroken)
     ]
@@ -43,7 +44,7 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
 
 def _after(broken: InvariantBroken) -> str:
     """The handler that broke it, if it is known."""
-    return f", after {broken.after}" if broken.after else ""
+    return f", after handling {broken.after}" if broken.after else ""
 
 
 def _while_promised(run: Recording) -> Sequence[Observed]:

@@ -67,8 +67,8 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
     for one in told:
         if known.setdefault(one.version, one[3:]) != one[3:]:
             cents, at_ns = known[one.version]
-            other = cents if cents != one.cents else f"that it dates from {at_ns}, not {one.at_ns}"
-            yield "two-balances", one.case(f", and another answer reports {other}")
+            other = cents if cents != one.cents else f"the timestamp {at_ns} instead of {one.at_ns}"
+            yield "two-balances", one.case(f", but another answer reports {other}")
         if one.cents < 0:
             yield "below-zero", one.case("")
     moves = {one.version: one for one in told if one.operation.function == MOVES}
@@ -79,13 +79,13 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
             if moves[one.version] is not one:
                 yield "doubled", one.case(f", as {named(moves[one.version].operation, moves[one.version].place)} does")
             if before is not None and one.cents != before + value * CENTS:
-                yield "wrong-sum", one.case(f", where {before} were before it and {value * CENTS} were moved")
+                yield "wrong-sum", one.case(f", but the previous balance was {before} and it moved {value * CENTS}")
     yield from too_early(told, moves)
     yield from missed(told, moves)
     unexplained = max(known) - len(moves)
     if unexplained > open_moves:
         account = told[0].operation.key
-        what = f"{unexplained} movements of {account} were not acknowledged, and only {open_moves} may be there"
+        what = f"{account} has {unexplained} unacknowledged movements, but only {open_moves} have an unknown outcome"
         yield "phantom", {"what": what}
 
 
@@ -100,7 +100,7 @@ def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[st
                 earliest = one
         move = moves[version]
         if earliest is not None and (earliest.operation.return_ns or 0) < move.operation.invoke_ns:
-            yield "reordered", earliest.case(f", before {named(move.operation, move.place)} led to version {version}")
+            yield "reordered", earliest.case(f", before {named(move.operation, move.place)} created version {version}")
 
 
 def missed(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -110,7 +110,7 @@ def missed(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, 
             result: Any = one.operation.result
             until_ns, later = result[3], moves.get(one.version + 1)
             if later and later.at_ns <= until_ns and (later.operation.return_ns or 0) < one.operation.invoke_ns:
-                yield "past-missed", one.case(", and the next one had come by the moment that was asked for")
+                yield "past-missed", one.case(", but the next version already existed at the time that it asked about")
 
 
 LEDGER = Checker(

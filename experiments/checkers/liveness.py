@@ -59,7 +59,7 @@ def calm_of(
 
     Args:
         within_ns: the bound that is judged; a leader may take a part of it to notice that a server fell silent.
-        events: the run's; changes of members and rotten logs are read from them.
+        events: the run's; membership changes and corrupted logs are read from them.
         deciders: the servers that vote before any such change; None: all.
     """
     start_ns, faulty, began_ns = 0, set[NodeId](), duration_ns
@@ -85,10 +85,10 @@ def calm_of(
             halves = [half for half in (configuration.voters, configuration.outgoing) if half]
             voters = " and of ".join(map(topology.names, halves))
             who = f"{topology.names(faulty)} {'is' if len(faulty) == 1 else 'are'} faulty"
-            return f"{who} to the end, and the others are not a majority of the voters {voters}"
+            return f"{who} until the end of the run, and the others are not a majority of the voters {voters}"
     blocking = blocking_learners(events, first, healthy, duration_ns=duration_ns)
     if blocking:
-        return f"no server may lead: {topology.names(blocking)} can't by its log, and refuses all others"
+        return f"no leader can be elected: {topology.names(blocking)} is a learner by its log, and refuses all votes"
     return Calm(start_ns, duration_ns, frozenset(faulty))
 
 
@@ -117,8 +117,8 @@ def liveness(
     if isinstance(calm, str):
         return Verdict(valid="unknown", checked=0, reason=calm)
     if calm.end_ns - calm.start_ns < within_ns:
-        lasted = f"the calm lasted {(calm.end_ns - calm.start_ns) / 1e9:.2f} s, less than {within_ns / 1e9:g} s"
-        return Verdict(valid="unknown", checked=0, reason=lasted)
+        lasted = f"the period without faults lasted {(calm.end_ns - calm.start_ns) / 1e9:.2f} s"
+        return Verdict(valid="unknown", checked=0, reason=f"{lasted}, less than {within_ns / 1e9:g} s")
     if in_groups and calm.ailing:
         reason = f"a group may have lost its majority: faults lasted to the end on {topology.names(calm.ailing)}"
         return Verdict(valid="unknown", checked=0, reason=reason)
@@ -130,14 +130,14 @@ def liveness(
     longest_ns, since_ns, asked = max((longest for _, longest in ended), default=(0, calm.start_ns, 0))
     stuck = longest_ns >= within_ns
     if stuck and (limping := limping_leader(events, faults, calm, since_ns)) is not None:
-        reason = f"{topology.name(limping)} led, though many of its messages are lost: enough arrive to keep it"
+        reason = f"{topology.name(limping)} loses many of its messages, but enough arrive for it to stay the leader"
         return Verdict(valid="unknown", checked=answers, reason=reason)
     evidence = {"calm_ms": (calm.end_ns - calm.start_ns) / 1e6, "longest_ms": longest_ns / 1e6, "answers": answers}
     return Verdict(
         valid=False if stuck else True if answers else "unknown",
         checked=answers,
         method="the longest wait for an answer in the calm",
-        reason=_stuck(since_ns, longest_ns, asked, calm, topology) if stuck else "" if answers else "nobody asked",
+        reason=_stuck(since_ns, longest_ns, asked, calm, topology) if stuck else "" if answers else "no requests",
         evidence=evidence,
     )
 
@@ -237,9 +237,9 @@ class Waits:
 def _stuck(since_ns: int, longest_ns: int, asked: int, calm: Calm, topology: Topology) -> str:
     healthy = [node for node in topology.servers if node not in calm.ailing]
     return (
-        f"from {since_ns / 1e6:.1f} ms on no operation was answered for {longest_ns / 1e6:.1f} ms, though "
+        f"no operation was answered for {longest_ns / 1e6:.1f} ms, starting at {since_ns / 1e6:.1f} ms, though "
         f"{topology.names(healthy)} {'was' if len(healthy) == 1 else 'were'} healthy since "
-        f"{calm.start_ns / 1e6:.1f} ms and {asked} operations were open"
+        f"{calm.start_ns / 1e6:.1f} ms and {asked} operations were pending"
     )
 
 
@@ -284,7 +284,7 @@ def stable_leader(
             f"{topology.name(belief.node)} led in term {belief.term}, healthy since {calm.start_ns / 1e6:.1f} ms, "
             f"and was replaced by {topology.name(elected[term])} in term {term} at {belief.end_ns / 1e6:.1f} ms"
         )
-    waited = "" if held else "nobody led in the calm, or it was too short"
+    waited = "" if held else "the period without faults had no leader, or was too short"
     return Verdict(
         valid=False if replaced else True if held else "unknown",
         checked=len(held),

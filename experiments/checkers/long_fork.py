@@ -64,7 +64,7 @@ def _forks(reads: list[tuple[int, Operation, frozenset[Any]]]) -> list[dict[str,
         if not seen <= more:
             mine, theirs = sorted(seen - more, key=repr)[0], sorted(more - seen, key=repr)
             what = f"{named(one, place)} saw {mine!r} but not {theirs[0]!r}"
-            what += f", {named(other, other_place)} the other way round"
+            what += f", while {named(other, other_place)} saw {theirs[0]!r} but not {mine!r}"
             cases.append({"operations": sorted((place, other_place)), "what": what})
     return cases
 

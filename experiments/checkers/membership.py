@@ -33,7 +33,7 @@ def membership(
         return Verdict(valid="unknown", checked=0, reason="no server was ever suspected or declared dead")
     changed_ns = max([changed_ns, *(moment for fault in faults for moment in _moments(fault))])
     wrong = [
-        f"{topology.name(observer)} takes {topology.name(node)} for {belief}"
+        f"{topology.name(observer)} wrongly considers {topology.name(node)} {belief}"
         for observer in sorted(running)
         for node in topology.servers
         if ((belief := beliefs[observer].get(node, "alive")) == "dead") == (node in running)

@@ -47,7 +47,7 @@ def _fallen(reads: Sequence[tuple[int, Operation]]) -> list[dict[str, Any]]:
             done += 1
         before = _larger(highest, own[one.process]) if one.process in own else highest
         if before is not None and rank(one.result) < rank(before[1].result):
-            earlier = f"{named(before[1], before[0])} had {before[1].result!r}"
+            earlier = f"{named(before[1], before[0])} had returned {before[1].result!r}"
             what = f"{named(one, place)} returned {one.result!r} after {earlier}"
             cases.append({"operations": [before[0], place], "what": what})
         own[one.process] = _larger(own.get(one.process), (place, one))

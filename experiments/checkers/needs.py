@@ -34,6 +34,6 @@ def _verdict_of(name: str, run: Recording) -> Verdict:
     may_mb = may_take_mb()
     if needs_mb > may_mb:
         needs = f"{name} holds all operations at once, and {count:,} of them take about {needs_mb:,} MB"
-        reason = f"{needs}; {may_mb:,} MB may be taken, half of what the machine has left. A shorter run needs less"
+        reason = f"{needs}; {may_mb:,} MB are allowed, half of the free memory. A shorter run needs less"
         return Verdict(valid="unknown", checked=0, reason=reason)
     return checker(msgspec.structs.replace(run, history=list(run.history)))

@@ -46,15 +46,15 @@ def _judge(operations: list[tuple[int, Operation]], found: dict[str, list[Any]],
     came = Counter(item for _, _, item in out)
     for item, count in came.items():
         if not tried[item]:
-            found["phantom"].append(_case(item, f"{item!r} came out, but nobody put it in"))
+            found["phantom"].append(_case(item, f"{item!r} was dequeued, but never enqueued"))
         elif count > tried[item]:
-            found["duplicated"].append(_case(item, f"{item!r} came out {count} times, put in {tried[item]} times"))
+            found["duplicated"].append(_case(item, f"{item!r} was dequeued {count} times, but enqueued {tried[item]}"))
     empty_ns = max((one.invoke_ns for _, one in operations if _saw_empty(one)), default=None)
     perhaps_taken = any(one.function in (*DEQUEUES, *DRAINS) and one.outcome == "info" for _, one in operations)
     for place, one in operations:
         if one.function in ENQUEUES and one.outcome == "ok" and not came[one.value]:
             certain = empty_ns is not None and (one.return_ns or 0) < empty_ns and not perhaps_taken
-            what = f"{one.value!r}, put in by {named(one, place)}, never came out"
+            what = f"{one.value!r}, enqueued in {named(one, place)}, never left the queue"
             found["lost" if certain else "left"].append(_case(one.value, what))
     if ordered:
         found["out-of-order"] += _out_of_order(operations, out, tried, came)
@@ -98,8 +98,8 @@ def _out_of_order(
                 best = pairs[later]
         if best is not None and (best[1].return_ns or 0) < dequeue.invoke_ns:
             what = (
-                f"{enqueue.value!r} was put in before {best[0].value!r}, but came out after it "
-                f"({named(dequeue, place)}, {named(best[1], best[2])})"
+                f"{enqueue.value!r} was enqueued before {best[0].value!r}, but dequeued after it: "
+                f"see {named(dequeue, place)} and {named(best[1], best[2])}"
             )
             cases.append(_case(enqueue.value, what))
     return cases[::-1]

@@ -108,10 +108,10 @@ def _wrong(held: dict[NodeId, Held], replicas: int, topology: Topology) -> str:
     for node, event in sorted(held.items()):
         sides[event.fingerprint].append(node)
     if len(sides) > 1:
-        return "replicas differ, " + " | ".join(topology.names(nodes) for nodes in sides.values())
+        return "replicas differ: " + " versus ".join(topology.names(nodes) for nodes in sides.values())
     live = any(event.siblings for event in held.values())
     servers = min(replicas, topology.server_count)
-    return f"only {topology.names(held)} hold it, of {servers} replicas" if live and len(held) < servers else ""
+    return f"only {topology.names(held)} of its {servers} replicas store it" if live and len(held) < servers else ""
 
 
 REPLICAS_AGREE = Checker(

@@ -16,7 +16,7 @@ from heapq import heapify, heappop, heappush
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import VALUES, Checker
 from splitbrain.experiments.checkers.components import components
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -142,7 +142,7 @@ def _judge(history: Sequence[Operation], wanted: Wanted, initial: Any) -> Verdic
         {wanted.name: violations, "never-written": _unwritten(accessed)},
         checked=len(accessed.steps),
         method=METHOD,
-        unknown=why_unknown(accessed, tested, f"no process did anything that {wanted.name} is about"),
+        unknown=why_unknown(accessed, tested, f"no process ran the operations that {wanted.name} constrains"),
         harmless=("never-written",) if wanted.name != "read-your-writes" else (),
         keys=len({step.version[0] for step in accessed.steps}),
     )
@@ -280,18 +280,22 @@ def describe(cycle: Sequence[Edge], history: Sequence[Operation]) -> dict[str, A
         newer = edge.newer[1]
         where = f" in {key}" if key else ""
         if edge.first < 0:
-            parts.append(f"{older!r} stands before {newer!r}{where}")
+            parts.append(f"{older!r} precedes {newer!r}{where}")
             continue
         first, second = history[edge.first], history[edge.second]
         parts.append(
-            f"process {first.process} met {_shown(older)}{where} ({first.function} {edge.first}) and then "
-            f"{_shown(newer)} ({second.function} {edge.second})"
+            f"{named(first, edge.first)} {_verb(first)} {_shown(older)}{where} and then "
+            f"{named(second, edge.second)} {_verb(second)} {_shown(newer)}"
         )
     return {
         "key": cycle[0].older[0],
         "operations": sorted({place for edge in cycle for place in (edge.first, edge.second) if place >= 0}),
         "what": ", but ".join(parts),
     }
+
+
+def _verb(operation: Operation) -> str:
+    return {"write": "wrote", "append": "appended"}.get(operation.function, "saw")
 
 
 def _shown(value: Any) -> str:

@@ -35,10 +35,12 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     lost = [item for item in certain if item not in read]
     unexpected = [item for item in read if item not in attempted]
     found = {
-        "lost": [_case(item, f"{item!r} was added, but read {place} does not have it") for item in lost],
-        "unexpected": [_case(item, f"read {place} has {item!r}, which nobody added") for item in unexpected],
-        "duplicated": [_case(item, f"read {place} has {item!r} {n} times") for item, n in read.items() if n > 1],
-        "recovered": [_case(item, f"{item!r} was added after all") for item in open_ if item in read],
+        "lost": [_case(item, f"{item!r} was added, but the last read (operation {place}) lacks it") for item in lost],
+        "unexpected": [_case(item, f"operation {place} read {item!r}, which nobody added") for item in unexpected],
+        "duplicated": [_case(item, f"operation {place} read {item!r} {n} times") for item, n in read.items() if n > 1],
+        "recovered": [
+            _case(item, f"{item!r} was added, though its add was never answered") for item in open_ if item in read
+        ],
     }
     method = f"the last read ({place})"
     return verdict_of(found, checked=len(adds), method=method, harmless=("recovered",), keys=1)
@@ -65,9 +67,9 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
         for item, count in Counter(items).items():
             seen_ns[item] = min(seen_ns.get(item, 1 << 63), one.return_ns or 0)
             if count > 1:
-                found["duplicated"].append(_case(item, f"read {place} has {item!r} {count} times"))
+                found["duplicated"].append(_case(item, f"operation {place} read {item!r} {count} times"))
             if item not in attempted:
-                found["unexpected"].append(_case(item, f"read {place} has {item!r}, which nobody added"))
+                found["unexpected"].append(_case(item, f"operation {place} read {item!r}, which nobody added"))
     known_ns = _known(adds, seen_ns)
     latencies = _follow(known_ns, reads, found)
     found["recovered"] = [
@@ -76,7 +78,7 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
         if one.outcome == "info" and one.value in seen_ns
     ]
     tested = len(known_ns) > len(found["never-read"])
-    unknown = "" if tested else "no element was read after it was known"
+    unknown = "" if tested else "no read began after an element was added"
     return verdict_of(
         found,
         checked=len(adds),
@@ -126,11 +128,11 @@ def _follow(
         for item in [item for item in missed if item in there]:
             del missed[item]
     for item, (place, _) in sorted(missed.items(), key=lambda pair: repr(pair[0])):
-        found["lost"].append(_case(item, f"{item!r} was known, but read {place} and all after it lack it"))
+        found["lost"].append(_case(item, f"{item!r} was in the set, but operation {place} and all later reads lack it"))
     stale = {item: until_ns - known_ns[item] for item, until_ns in missing.items() if item not in missed}
     for item, age_ns in sorted(stale.items(), key=lambda pair: -pair[1]):
-        found["stale"].append(_case(item, f"{item!r} was missed for {age_ns / 1e6:.3f} ms after it was known"))
-    found["never-read"] = [_case(item, f"no read began after {item!r} was known") for item in reversed(waiting)]
+        found["stale"].append(_case(item, f"{item!r} was missing from reads for {age_ns / 1e6:.3f} ms after its add"))
+    found["never-read"] = [_case(item, f"no read began after {item!r} was added") for item in reversed(waiting)]
     return [age_ns / 1e6 for age_ns in stale.values()]
 
 

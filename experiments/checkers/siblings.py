@@ -22,7 +22,6 @@ Sound: each finding names operations that no store with this guarantee could hav
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any
 
 import msgspec
 
@@ -30,6 +29,7 @@ from splitbrain.actors.events.replicas import Configured
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.cluster.journal import NodeStopped
+from splitbrain.experiments.checkers.anomalies import named, span
 from splitbrain.experiments.checkers.checker import SIBLINGS, Checker
 from splitbrain.experiments.checkers.fates import (
     JUDGED,
@@ -43,8 +43,9 @@ from splitbrain.experiments.checkers.fates import (
 )
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed, of_kinds
+from splitbrain.experiments.recording.long_history import by_key
 
-BACK = "{key}: {value} is back. {writer} deleted it, and {reader} finds it again"
+BACK = "{key}: {value} is back: {writer} deleted it, but {reader} returns it again"
 SETTLE_NS = 1_000_000_000
 """The minimum time from a key's last write to a last read that counts. Without faults no message takes this long."""
 
@@ -61,10 +62,10 @@ def acknowledged_kept(
     """
     judged = judge_siblings(history)
     text = (
-        "{key}: {writer} was told that {value} is stored. At the end {reader} does not find it, and no later write had "
-        "read {value}, so none was allowed to replace it"
+        "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, and no "
+        "later write had read {value}, so none was allowed to replace it"
     )
-    return _last_verdict(judged, _but_forgotten(judged.lost, events), text, name)
+    return _last_verdict(history, judged, _but_forgotten(judged.lost, events), text, name)
 
 
 def _but_forgotten(found: list[Finding], events: Iterable[Observed]) -> list[Finding]:
@@ -90,7 +91,7 @@ def no_resurrection(
 ) -> Verdict:
     """A deleted value does not come back: the last read of its key does not show it."""
     judged = judge_siblings(history, events)
-    return _last_verdict(judged, _but_forgotten(judged.resurrected, events), BACK, name)
+    return _last_verdict(history, judged, _but_forgotten(judged.resurrected, events), BACK, name)
 
 
 def deletes_visible(
@@ -103,7 +104,7 @@ def deletes_visible(
     judged = judge_siblings(history, events)
     if not judged.reads or not judged.deletes:
         return Verdict(valid="unknown", checked=0, reason="no acknowledged delete was followed by a read")
-    return _verdict(judged, judged.undeleted, BACK, name, checked=judged.reads)
+    return _verdict(history, judged, judged.undeleted, BACK, name, checked=judged.reads)
 
 
 def no_false_siblings(
@@ -111,8 +112,8 @@ def no_false_siblings(
 ) -> Verdict:
     """The last read of a key shows no value that a confirmed write had replaced."""
     judged = judge_siblings(history, events)
-    text = "{key}: {writer} replaced {value}, but at the end {reader} still finds it beside the new value"
-    return _last_verdict(judged, _but_forgotten(judged.false_siblings, events), text, name)
+    text = "{key}: {writer} replaced {value}, but the last read, {reader}, still returns it as a sibling"
+    return _last_verdict(history, judged, _but_forgotten(judged.false_siblings, events), text, name)
 
 
 def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
@@ -125,9 +126,10 @@ def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str
     if not judged.reads or not judged.writes:
         return Verdict(valid="unknown", checked=0, reason="no acknowledged write was followed by a read")
     return _verdict(
+        history,
         judged,
         judged.stale,
-        "{key}: {reader} does not find {value}, which {writer} had written before",
+        "{key}: {reader} does not return {value}, although {writer} had written it before",
         name,
         checked=judged.reads,
     )
@@ -163,12 +165,12 @@ def context_sessions(history: Sequence[Operation], name: Callable[[int], str]) -
             seen = dict.fromkeys(shown, operation)
     if not checked:
         return Verdict(valid="unknown", checked=0, reason="no process read a key that it had read or written before")
-    text = "{key}: {reader} does not find {value} any more, which its process knew from {writer}"
+    text = "{key}: {reader} no longer returns {value}, although its process had seen it in {writer}"
     return Verdict(
         valid=not found,
         checked=checked,
         method="what each process knew",
-        reason=_sentence(found[0], text, name) if found else "",
+        reason=_sentences(history, found[:1], text, name)[0] if found else "",
         evidence={"found": len(found)},
     )
 
@@ -178,46 +180,56 @@ def conclusive(judged: Judged, found: list[Finding]) -> list[Finding]:
     return [one for one in found if judged.settled_ns[one.key] >= SETTLE_NS]
 
 
-def _last_verdict(judged: Judged, found: list[Finding], text: str, name: Callable[[int], str]) -> Verdict:
+def _last_verdict(
+    history: Sequence[Operation], judged: Judged, found: list[Finding], text: str, name: Callable[[int], str]
+) -> Verdict:
     """The verdict by last reads; those that came too soon give unknown, not invalid."""
     wrong = conclusive(judged, found)
-    verdict = _verdict(judged, wrong, text, name)
+    verdict = _verdict(history, judged, wrong, text, name)
     if wrong or not found:
         return verdict
     after = f"that read came {judged.settled_ns[found[0].key] / 1e9:.3f} s after the key's last write"
     remedy = f"give the workload a settle time above {SETTLE_NS / 1e9:g} s, in which it only reads"
-    reason = f"{_sentence(found[0], text, name)}. But {after}, too soon to tell: {remedy}"
+    reason = f"{_sentences(history, found[:1], text, name)[0]}. But {after}, too soon to tell: {remedy}"
     return msgspec.structs.replace(verdict, valid="unknown", reason=reason, evidence={"too_soon": len(found)})
 
 
 def _verdict(
-    judged: Judged, found: list[Finding], text: str, name: Callable[[int], str], *, checked: int | None = None
+    history: Sequence[Operation],
+    judged: Judged,
+    found: list[Finding],
+    text: str,
+    name: Callable[[int], str],
+    *,
+    checked: int | None = None,
 ) -> Verdict:
     checked = judged.last_reads if checked is None else checked
     if not checked:
         return Verdict(
             valid="unknown", checked=0, reason="no key was read after its last write; give the workload a settle time"
         )
+    sentences = _sentences(history, found[:5], text, name)
     return Verdict(
         valid=not found,
         checked=checked,
         method="what each write had seen",
-        reason=_sentence(found[0], text, name) if found else "",
-        evidence={
-            "found": len(found),
-            "writes": judged.writes,
-            "first": [_sentence(one, text, name) for one in found[:5]],
-        },
+        reason=sentences[0] if found else "",
+        evidence={"found": len(found), "writes": judged.writes, "first": sentences},
     )
 
 
-def _sentence(finding: Finding, text: str, name: Callable[[int], str]) -> str:
-    def who(operation: Operation) -> str:
-        ended: Any = f"..{operation.return_ns / 1e6:.1f}" if operation.return_ns is not None else ".."
-        what = f"{name(operation.node)}/{operation.process} ({operation.function}"
-        return f"{what}, {operation.invoke_ns / 1e6:.1f}{ended} ms)"
+def _sentences(history: Sequence[Operation], found: list[Finding], text: str, name: Callable[[int], str]) -> list[str]:
+    """A few findings in words. The history supplies the numbers of their operations."""
+    if not found:
+        return []
+    wanted = [operation for one in found for operation in (one.write, one.read)]
+    keys = {one.key for one in found}
+    numbered = [pair for key, placed in by_key(history) if key in keys for pair in placed if pair[1] in wanted]
 
-    return text.format(value=finding.value, key=finding.key, writer=who(finding.write), reader=who(finding.read))
+    def who(operation: Operation) -> str:
+        return next(named(one, place, name, when=span(one)) for place, one in numbered if one == operation)
+
+    return [text.format(value=one.value, key=one.key, writer=who(one.write), reader=who(one.read)) for one in found]
 
 
 CONTEXT_SESSIONS = Checker(

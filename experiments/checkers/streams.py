@@ -46,7 +46,7 @@ def streams(history: Sequence[Operation]) -> Verdict:
         for kind, case in cases:
             found[kind].append({"operation": place, "what": f"{named(one, place)}: {case}"})
     for place, one in taken_for_copies(history):
-        what = f"{named(one, place)}: version {one.result[0]} was another one's event"  # type: ignore[index]
+        what = f"{named(one, place)}: version {one.result[0]} belongs to another append"  # type: ignore[index]
         found["two-events"].append({"operation": place, "what": what})
     read = sum(event is not None for _, event in seen.values())
     unknown = "" if read else "nobody read an event"
@@ -79,7 +79,7 @@ def acknowledged(seen: dict[Any, Any], led_to: set[Any], append: Operation) -> I
         return
     yield from at(seen, (append.key, version), at_ns, None)
     if None not in led_to and version not in led_to:
-        yield "unexpected", f"it led to version {version} of {append.key}, and expected {sorted(led_to)}"
+        yield "unexpected", f"it created version {version} of {append.key}, but its condition allows {sorted(led_to)}"
 
 
 def taken_for_copies(history: Sequence[Operation]) -> Iterator[tuple[int, Operation]]:
@@ -114,7 +114,7 @@ def page(seen: dict[Any, Any], wanted: set[tuple[Any, ...]], read: Operation) ->
             yield "gap", f"it shows version {version} of {stream} in place of {place}"
         yield from at(seen, (stream, version), at_ns, event)
         if (stream, *event) not in wanted:
-            yield "phantom", f"{event} is in {stream}, and nobody appended it"
+            yield "phantom", f"{event} is in {stream}, but no client appended it"
 
 
 def at(seen: dict[Any, Any], place: Any, at_ns: int, event: Any) -> Iterator[tuple[str, str]]:
@@ -122,7 +122,7 @@ def at(seen: dict[Any, Any], place: Any, at_ns: int, event: Any) -> Iterator[tup
     before_ns, known = seen.get(place, (at_ns, None))
     if before_ns != at_ns or (event is not None and known not in (None, event)):
         where = f"position {place}" if isinstance(place, int) else f"version {place[1]} of {place[0]}"
-        yield "two-events", f"{where} holds {event or 'its event'}, and another one for somebody else"
+        yield "two-events", f"{where} holds {event or 'its event'}, but another operation saw a different event there"
     else:
         seen[place] = at_ns, event or known
 

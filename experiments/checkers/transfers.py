@@ -15,7 +15,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 READS, MOVES = ("read",), ("transfer",)
 MOST_OUTCOMES = 100_000  # of the transfers of one customer that were not answered
 UNREAD = "nobody read the accounts"
-TOO_SOON = "every last read came while something was under way; let the run end with seconds that only read (settle)"
+TOO_SOON = "every last read overlaps a transfer; give the workload a settle time, in which it only reads"
 SETTLE_NS = 1_000_000_000
 """The time within which an abandoned transfer ends, once there are no more faults."""
 
@@ -52,7 +52,7 @@ def transfers_whole(history: Sequence[Operation]) -> Verdict:
     """
     refuse_unknown(history, (READS, MOVES), "transfers-whole")
     reads = reads_of(history)
-    partial = [read.finding(", a part of a transfer") for read in reads if read.is_partial]
+    partial = [read.finding(", so it sees only part of a transfer") for read in reads if read.is_partial]
     return verdict_of(
         {"partial-read": partial}, checked=len(reads), method="the total of every read", unknown="" if reads else UNREAD
     )
@@ -77,7 +77,7 @@ def transfers_kept(history: Sequence[Operation]) -> Verdict:
     quiet = {accounts: read for accounts, read in last.items() if not any(_meets(one, read) for one in moves[accounts])}
     possible = {accounts: outcomes(accounts, moves[accounts], read) for accounts, read in quiet.items()}
     unexplained = [
-        read.finding(", which no outcome of the transfers explains")
+        read.finding(", which no combination of whole transfers explains")
         for accounts, read in quiet.items()
         if (known := possible[accounts]) is not None and tuple(read.balances[one] for one in accounts) not in known
     ]

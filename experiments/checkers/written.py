@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Sequence
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
+from splitbrain.experiments.checkers.anomalies import named, span
 from splitbrain.experiments.checkers.checker import SIBLINGS, Checker
 from splitbrain.experiments.checkers.fates import value_of
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -21,16 +22,15 @@ def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> 
     """
     checked, foreign = 0, []
     for _, placed in by_key(history):
-        operations = [operation for _, operation in placed]
-        puts = {value_of(one): one for one in operations if one.function == "put"}
-        for read in operations:
+        puts = {value_of(one): (place, one) for place, one in placed if one.function == "put"}
+        for place, read in placed:
             for value in _shown(read):
                 checked += 1
                 why = _fault(puts.get(value), read, name)
                 if why:
-                    foreign.append((read, value, why))
+                    foreign.append((place, read, value, why))
     if not checked:
-        return Verdict(valid="unknown", checked=0, reason="no get showed a value")
+        return Verdict(valid="unknown", checked=0, reason="no get returned a value")
     sentences = [_sentence(history, *one, name) for one in foreign[:LISTED]]
     return Verdict(
         valid=not foreign,
@@ -41,24 +41,27 @@ def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> 
     )
 
 
-def _fault(put: Operation | None, read: Operation, name: Callable[[int], str]) -> str:
+def _fault(placed: tuple[int, Operation] | None, read: Operation, name: Callable[[int], str]) -> str:
     """Why a read can't show the value of this put; empty if it can."""
-    if put is None:
-        return "nobody put it there"
-    who = f"{name(put.node)}/{put.process}"
+    if placed is None:
+        return "which no put wrote"
+    place, put = placed
+    who = named(put, place, name, when=span(put))
     if put.outcome == "fail":
-        return f"{who} put it there, and was refused ({put.error})"
+        return f"but {who}, which would have written it, failed ({put.error})"
     if read.return_ns is not None and put.invoke_ns > read.return_ns:
-        return f"{who} put it there only later"
+        return f"but {who}, which wrote it, began only later"
     return ""
 
 
-def _sentence(history: Iterable[Operation], read: Operation, value: Value, why: str, name: Callable[[int], str]) -> str:
+def _sentence(
+    history: Iterable[Operation], place: int, read: Operation, value: Value, why: str, name: Callable[[int], str]
+) -> str:
     """A finding in words; if the value was put to another key, which one."""
     homes = (one.key for one in history if one.function == "put" and one.key != read.key and value_of(one) == value)
     home = next(homes, None)
-    reader = f"{name(read.node)}/{read.process} (get, {read.invoke_ns / 1e6:.1f} ms)"
-    return f"{reader} finds {value} in {read.key}: {why if home is None else f'it was put to {home}'}"
+    reader = named(read, place, name, when=span(read))
+    return f"{read.key}: {reader} returned {value}, {why if home is None else f'which was written to key {home}'}"
 
 
 def _shown(read: Operation) -> tuple[Value, ...]:

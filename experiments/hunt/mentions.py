@@ -7,10 +7,14 @@ from splitbrain.actors.history import Operation
 
 INDEX = re.compile(r"\bindex (\d+)")
 KEY = re.compile(r"^(\S+): |\bkey (\S+?)[,;: ]|\b(?:of|to) (\S+?)(?=,| by\b| is\b| any\b)")
-PROCESS = re.compile(r"\bprocess (\d+)|\bc\d+/(\d+) \(")
+PROCESS = re.compile(r"\bprocess (\d+)|\bc\d+/(\d+)\b")
 TERM = re.compile(r"\b(?:leader of|elected in|led in|replaced by \S+ in) term (\d+)")
 COMMAND = re.compile(r"\bcommand (\d+)/(\d+)")
-PLACE = re.compile(r"\b(\d+) of process (\d+)\b(?!, never)")  # a story must not end where a lost value was written
+PLACE = re.compile(r"\boperation (\d+) \([^()]*? by (?:process |[^\s/]+/)(\d+)\b(?!\), never)")
+"""An operation and its process, but not the enqueue of a lost value: a story must not end there."""
+MESSAGE = re.compile(r"\bmessage (\d+)")
+ELECTION = re.compile(r"\belect|\bvot(?:e|es|ed)\b|Vote\(|\bbecame leader\b")
+VOTE_TERM = re.compile(r"Vote\(term=(\d+)")  # of the message whose handler violated an invariant
 TRANSACTION = re.compile(r"\btxn (\d+)")
 SPAN = re.compile(r"\b(\d+\.\d+)(?:-|\.\.)[\d.]* (m?s)\b")  # of an operation, from its invoke on
 
@@ -26,6 +30,8 @@ class Mentions(NamedTuple):
     starts_ns: tuple[tuple[int, int], ...]  # (start of an operation, largest rounding error)
     places: frozenset[tuple[int, int]] = frozenset()  # (an operation's number in the history, its process)
     transactions: frozenset[int] = frozenset()  # their numbers in the history
+    message: int | None = None  # the first one, of a workload that sends messages
+    elections: frozenset[int] | None = None  # their terms; empty if it names none; None if it is not about elections
 
     def names(self, operation: Operation, serial: int, place: int | None = None) -> bool:
         """Whether the reason mentions this operation.
@@ -46,15 +52,18 @@ def mentions(reason: str) -> Mentions:
     """Parse a checker's reason."""
     commands = frozenset((int(process), int(serial)) for process, serial in COMMAND.findall(reason))
     processes = {int(process or other) for process, other in PROCESS.findall(reason)}
+    terms, message = frozenset(map(int, TERM.findall(reason))), MESSAGE.search(reason)
     return Mentions(
         indices=frozenset(map(int, INDEX.findall(reason))),
-        terms=frozenset(map(int, TERM.findall(reason))),
+        terms=terms,
         keys=frozenset(key for found in KEY.findall(reason) for key in found if key),
         processes=frozenset(processes | {process for process, _ in commands}),
         commands=commands,
         starts_ns=tuple(_start(began, 1e6 if unit == "ms" else 1e9) for began, unit in SPAN.findall(reason)),
         places=frozenset((int(place), int(process)) for place, process in PLACE.findall(reason)),
         transactions=frozenset(map(int, TRANSACTION.findall(reason))),
+        message=int(message[1]) if message else None,
+        elections=terms.union(map(int, VOTE_TERM.findall(reason))) if ELECTION.search(reason) else None,
     )
 
 

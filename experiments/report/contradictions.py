@@ -17,8 +17,10 @@ from splitbrain.experiments.report.source import Source
 
 EACH, ALL = 8, 24  # the most shown per checker, and in all
 NEIGHBOURS = 6  # nearby operations on the same key
-BY_PLACE = re.compile(r"\b([a-z][\w-]*) (\d+) of process (\d+)\b")  # "read 17 of process 4"
-BY_TIME = re.compile(r"/(\d+) \(([a-z][\w-]*), (\d+\.\d)\.\.")  # "c1/4 (put, 123.4..130.1 ms)"
+NAMED = re.compile(r"\boperation (\d+) \(([a-z][\w-]*)[^()]*? by (?:process |[^\s/]+/)(\d+)(?:, (\d+\.\d+)-)?")
+"""How checkers name an operation: "operation 17 (put by c1/4, 123.4-130.1 ms)", the time being optional."""
+BY_PLACE = re.compile(r"\b([a-z][\w-]*) (\d+) of process (\d+)\b")  # in older stored runs: "read 17 of process 4"
+BY_TIME = re.compile(r"/(\d+) \(([a-z][\w-]*), (\d+\.\d)\.\.")  # in older stored runs: "c1/4 (put, 123.4..130.1 ms)"
 MS = 1_000_000  # ns
 
 
@@ -94,7 +96,7 @@ def _cases(evidence: Any) -> Iterator[Case]:
     if isinstance(evidence, list | tuple):
         for item in evidence:
             if isinstance(item, str):
-                if BY_TIME.search(item) or BY_PLACE.search(item):
+                if _names_operations(item):
                     yield Case(item)
             else:
                 yield from _cases(item)
@@ -114,11 +116,15 @@ def _cases(evidence: Any) -> Iterator[Case]:
     elif "split" in evidence and isinstance(evidence["split"], Mapping):
         for term, nodes in evidence["split"].items():
             yield Case(two_leaders(int(term), list(map(str, nodes))), term=int(term))
-    elif BY_PLACE.search(words) or BY_TIME.search(words):
+    elif _names_operations(words):
         yield Case(words)
     else:
         for item in evidence.values():
             yield from _cases(item)
+
+
+def _names_operations(words: str) -> bool:
+    return any(form.search(words) for form in (NAMED, BY_PLACE, BY_TIME))
 
 
 def _leaders(source: Source, term: int) -> list[Interval]:
@@ -177,17 +183,20 @@ def _neighbours(source: Source, named: Mapping[int, Operation], stuck: int) -> l
 
 def _places_in(source: Source, words: str) -> Iterator[int]:
     """The indexes of the operations that a sentence names, if they are in the history."""
-    for function, place, process in BY_PLACE.findall(words):
+    named = NAMED.findall(words)
+    by_place = [(function, place, process) for place, function, process, invoked_ms in named if not invoked_ms]
+    by_time = [(process, function, invoked_ms) for _, function, process, invoked_ms in named if invoked_ms]
+    for function, place, process in (*by_place, *BY_PLACE.findall(words)):
         for found, one in source.placed("place = ?", int(place)):
             if one.function == function and one.process == int(process):
                 yield found
-    for process, function, invoked_ms in BY_TIME.findall(words):
+    for process, function, invoked_ms in (*by_time, *BY_TIME.findall(words)):
         near = "process = ? AND function = ? AND abs(invoke_ns - ?) <= ?"
         values = (int(process), function, round(float(invoked_ms) * MS), MS // 20 + 1)
         yield from (place for place, _ in source.placed(near, *values))
 
 
 def _interval(source: Source, place: int, one: Operation, mark: str) -> Interval:
-    text = in_words(one) if mark == "beside" else f"{one.function} {place}: {in_words(one)}"
+    text = in_words(one) if mark == "beside" else f"operation {place} ({one.function}): {in_words(one)}"
     owner = f"{source.recording.topology.name(one.node)} · process {one.process}"
     return Interval(owner, text, one.node, one.invoke_ns, one.return_ns, mark)

@@ -72,4 +72,4 @@ def test_a_text_that_the_terminal_has_no_signs_for_is_shown_by_numbers(tmp_path:
     operation = '{"client": 1, "key": "k\u00e4se", "f": "read", "value": 7, "call": 1, "return": 2}'
     file = write(tmp_path, operation, "history.jsonl")
     said = ended(start("check", file, "--model", "register", store=tmp_path, PYTHONIOENCODING="ascii"))
-    assert (said.code, r"k\xe4se: read 0" in said.out) == (1, True)
+    assert (said.code, r"k\xe4se: operation 0" in said.out) == (1, True)

@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.experiments.checkers.anomalies import named, span
 from splitbrain.experiments.checkers.linearizable.models import UNSEEN, KeyValue, Model, change_of
 from splitbrain.experiments.checkers.linearizable.models.key_value import Absent
 from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed
@@ -22,16 +23,16 @@ class Naming(NamedTuple):
     timed: bool = True  # whether times are ns; else they count events
 
     def short(self, operation: Placed) -> str:
-        """For example: "c2's read 17"."""
+        """The `name` in evidence for programs: "c2's read 17"."""
         owner = "" if self.name is None else f"{self.name(operation.node)}'s "
         return f"{owner}{operation.asked} {operation.place}"
 
-    def long(self, operation: Placed) -> str:
-        """With process and time: "c2's read 17 (process 4, 12.301-12.345 s)"."""
-        return f"{self.short(operation)} (process {operation.process}, {self.when(operation)})"
+    def long(self, operation: Placed, value: str = "") -> str:
+        """In a sentence: "operation 17 (read by c2/4, 301.0-345.0 ms)". `value` follows the function: " of 7"."""
+        return named(operation, operation.place, self.name, what=f"{operation.asked}{value}", when=self.when(operation))
 
     def when(self, operation: Operation) -> str:
-        """The interval in seconds, or in events where the history has no times."""
+        """The interval in ms, or in events where the history has no times."""
         if self.timed:
             return span(operation)
         end = operation.return_ns
@@ -40,15 +41,6 @@ class Naming(NamedTuple):
             if end is None
             else (f"events {operation.invoke_ns}-{end}")
         )
-
-
-def span(operation: Operation) -> str:
-    """The interval, with enough digits to show different ends."""
-    start, end = operation.invoke_ns, operation.return_ns
-    if end is None:
-        return f"from {start / 1e9:.3f} s, never answered"
-    digits = next((digits for digits in (3, 6) if end - start >= 10 ** (10 - digits)), 9)
-    return f"{start / 1e9:.{digits}f}-{end / 1e9:.{digits}f} s"
 
 
 def facts_of(operation: Placed, naming: Naming) -> dict[str, Any]:
@@ -113,7 +105,7 @@ def explain(history: ObjectHistory, stuck: Placed, naming: Naming, model: Model)
         why = why or _never_or_stale(history, stuck, naming, model.reads_at_first)
     if why is None:
         beside = [one for one in window(history, stuck) if one is not stuck]
-        why = "which no order allows" + (f", together with {_list(beside, naming)}" if beside else "")
+        why = "which no sequential order allows" + (f", given {_list(beside, naming)}" if beside else "")
     return f"{opening}, {why}"
 
 
@@ -130,7 +122,7 @@ def answered(operation: Placed) -> str:
         return f"returned {show(operation.result)}"
     if operation.given is None:
         return "was acknowledged"
-    return f"of {show(operation.given)} was acknowledged"
+    return f"was acknowledged with the argument {show(operation.given)}"
 
 
 def found_by(operation: Placed) -> Any:
@@ -175,7 +167,7 @@ def _never_or_stale(history: ObjectHistory, stuck: Placed, naming: Naming, start
         apart = precedes(other, stuck, history)
         if apart and all(_settled(writer, other, history, found, writers) for writer in writers):
             undone = "nothing removed that value" if found is None else f"nothing wrote {show(found)}"
-            return f"but {_noun(other, naming)} had ended before and {undone} after it"
+            return f"but {_noun(other, naming)} had completed before it began, and {undone} afterwards"
     return None
 
 
@@ -198,10 +190,10 @@ def _lost_append(history: ObjectHistory, stuck: Placed, found: Any, naming: Nami
         if not precedes(one, stuck, history):
             continue
         if one.function == "append" and one.outcome == "ok" and one.value not in items:
-            return f"but {_noun(one, naming)} had ended before and {show(one.value)} is not in it"
+            return f"but {_noun(one, naming)} had completed before it began, so {show(one.value)} is missing"
         former = found_by(one)
         if isinstance(former, tuple) and former != items[: len(former)]:
-            return f"but {naming.long(one)} had ended before with {show(former)}, which it does not begin with"
+            return f"but {naming.long(one)} had already returned {show(former)}, which is not a prefix of that"
     appended = {one.value for one in everything if one.function == "append"}
     for item in items:
         if item not in appended:
@@ -210,18 +202,18 @@ def _lost_append(history: ObjectHistory, stuck: Placed, found: Any, naming: Nami
 
 
 def _noun(operation: Placed, naming: Naming) -> str:
-    """The operation with its value: "c1's write 15 of 7 (process 2, ...)"."""
-    words = f"{naming.short(operation)} "
+    """The operation with its value: "operation 15 (write of 7 by c1/2, ...)"."""
+    value = ""
     if operation.outcome == "fail":
-        words += f"that found {show(operation.result)} "
+        value = f" finding {show(operation.result)}"
     elif operation.function == "cas":
         expected, new = change_of(operation)
-        words += f"from {show(expected)} to {show(new)} "
+        value = f" from {show(expected)} to {show(new)}"
     elif operation.function in ASKING:
-        words += f"that returned {show(operation.result)} "
+        value = f" of {show(operation.result)}"
     elif operation.given is not None:
-        words += f"of {show(operation.given)} "
-    return f"{words}(process {operation.process}, {naming.when(operation)})"
+        value = f" of {show(operation.given)}"
+    return naming.long(operation, value)
 
 
 def _list(operations: Iterable[Placed], naming: Naming) -> str:
@@ -229,8 +221,7 @@ def _list(operations: Iterable[Placed], naming: Naming) -> str:
 
 
 def _unknown(operation: Placed, naming: Naming) -> str:
-    of = "" if operation.given is None else f" of {show(operation.given)}"
-    return f"{naming.short(operation)}{of} ({naming.when(operation)})"
+    return naming.long(operation, "" if operation.given is None else f" of {show(operation.given)}")
 
 
 def show(value: Any) -> str:

@@ -76,10 +76,8 @@ def _judge_large(piece: Piece, rules: Model, bound_ns: int, *, limits: Limits, n
     needs_mb, may_mb = piece.count * BYTES_AN_OPERATION // 1_000_000, may_take_mb()
     if needs_mb <= may_mb:
         return _judge_whole(piece, rules, bound_ns, limits=limits, naming=naming)
-    why = (
-        f"its {piece.count:,} operations must be held at once, which takes about {needs_mb:,} MB; {may_mb:,} MB may be"
-    )
-    return Part(piece.count, True, 0, 1, 0, {key.name: f"{why} taken. More keys or a shorter run need less"}, [])
+    why = f"its {piece.count:,} operations must be held at once, which takes about {needs_mb:,} MB; {may_mb:,} MB are"
+    return Part(piece.count, True, 0, 1, 0, {key.name: f"{why} allowed. More keys or a shorter run need less"}, [])
 
 
 def may_hold() -> int:

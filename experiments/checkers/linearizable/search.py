@@ -105,16 +105,16 @@ class Search:
     def run(self, initial: State, limits: Limits) -> Finding:
         """Search from this state, depth first. An explicit stack allows histories of any length."""
         if time.monotonic() > limits.deadline_s:
-            return self.give_up("time was up before it began", timed_out=True)
+            return self.give_up("the time limit passed before its search began", timed_out=True)
         turns = 0
         if self.enter(Frame(0, 0, 0, initial)):
             return Finding(True, self.configurations)
         while self.frames:
             if self.memory.held >= limits.configurations:
-                return self.give_up(f"{self.memory.held:,} configurations were not enough")
+                return self.give_up(f"its search reached the memory limit at {self.memory.held:,} configurations")
             turns += 1
             if turns % LOOK_AT_CLOCK_EVERY == 0 and time.monotonic() > limits.deadline_s:
-                return self.give_up(f"time was up after {self.configurations:,} configurations")._replace(
+                return self.give_up(f"its search timed out after {self.configurations:,} configurations")._replace(
                     timed_out=True
                 )
             frame = self.frames[-1]

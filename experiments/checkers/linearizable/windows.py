@@ -184,7 +184,7 @@ class Windows:
             fresh = takewhile(lambda one: one.place < failed.place, self.read(cut.place))
             read = [*cut.waiting, *islice(fresh, self.most + 1)]
             if len(read) > self.most:
-                why = f"an order was lost more than {self.most:,} operations behind the last moment that left no choice"
+                why = f"the search would have to backtrack over more than {self.most:,} operations"
                 return Judged(Finding(None, self.configurations, why), self.windows)
             window = self.closed(cut, read, failed.place, is_last=failed.is_last)
             search, finding = self.search(cut, window, limits)

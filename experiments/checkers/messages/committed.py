@@ -69,5 +69,5 @@ def _judge(partition: str, commits: Sequence[Commit], listed: Iterable[Listed]) 
         if lowest <= offset <= highest or (one.offset is None and not done):
             continue
         right = f"{lowest} to {highest}" if lowest < highest else highest
-        what = f"the committed offset of partition {partition} is said to be {one.offset}, and was {right}"
+        what = f"the committed offset of partition {partition} was reported as {one.offset}, but it was {right}"
         yield "committed-offset", {"partition": partition, "operation": one.place, "what": what}

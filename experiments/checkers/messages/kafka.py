@@ -124,7 +124,7 @@ def _hop(hop: Hop, history: Sequence[Operation], record: tuple[str, Any]) -> str
     """Why one operation comes before another."""
     one, other = (named(history[place], place) for place in (hop.source, hop.target))
     if hop.kind == REALTIME:
-        return f"{one} had ended when {other} began"
+        return f"{one} had completed before {other} began"
     if hop.kind == PROCESS:
         return f"{one} came before {other}"
     return f"{other} read the {record[1]} that {one} sent to partition {record[0]}"

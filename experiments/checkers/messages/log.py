@@ -86,12 +86,12 @@ def two_values(writes: Sequence[Written], reads: Sequence[Read], seen: dict[int,
     for read in reads:
         for offset, value in read.records:
             if seen.setdefault(offset, value) != value:
-                what = f"offset {offset} of partition {read.partition} holds {seen[offset]}, and then {value}"
+                what = f"offset {offset} of partition {read.partition} held record {seen[offset]}, then record {value}"
                 yield "other-value", {"operation": read.place, "what": what}
     for write in writes:
         for offset, value in placed(write) if write.is_kept else ():
             if seen.get(offset, value) != value:
-                what = f"{told(write, value, offset)}, where {seen[offset]} was read"
+                what = f"{told(write, value, offset)}, but a read returned record {seen[offset]} there"
                 yield "other-value", {"operation": write.place, "what": what}
 
 
@@ -105,8 +105,8 @@ def foreign(writes: Sequence[Written], reads: Sequence[Read], traffic: Traffic) 
         right = committed if read.only_committed else perhaps
         for offset, value in read.records:
             if value not in right:
-                whose = "whose transaction was aborted" if value in perhaps else "which was refused"
-                where = f"{named(read.operation, read.place)} shows {value} at offset {offset}"
+                whose = "whose transaction was aborted" if value in perhaps else "whose write had failed"
+                where = f"{named(read.operation, read.place)} returned record {value} at offset {offset}"
                 why = whose if value in tried else "which nobody wrote there"
                 what = f"{where} of partition {read.partition}, {why}"
                 yield "G1a" if value in tried else "phantom", {"operation": read.place, "what": what}
@@ -126,7 +126,7 @@ def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[An
     for value, offsets in several.items():
         batches = written[value]
         if len(offsets) > max(1, sum(batches.values())):
-            what = f"{value} stands at the offsets {', '.join(map(str, offsets))}"
+            what = f"record {value} is stored at offsets {', '.join(map(str, offsets))}"
             has_numbers = all(len(name) > 1 for name in batches)
             yield ("doubled" if has_numbers else "copied"), {"offsets": offsets, "what": what}
 
@@ -142,8 +142,9 @@ def reordered(writes: Iterable[Written]) -> Iterator[Any]:
                 latest, latest_write = done[place].first or 0, done[place]
             place += 1
         if write.first is not None and write.first < latest and latest_write is not None:
-            what = f"{told(write, write.values[0], write.first)}, behind the earlier {latest_write.values[0]}"
-            yield "reordered", {"operation": write.place, "what": f"{what} at offset {latest}"}
+            what = f"{told(write, write.values[0], write.first)}, but record {latest_write.values[0]}"
+            what += f", acknowledged before that write began, is at the later offset {latest}"
+            yield "reordered", {"operation": write.place, "what": what}
 
 
 MESSAGES = Checker(

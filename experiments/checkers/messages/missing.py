@@ -34,7 +34,7 @@ def missing(
     for offset, value, write in kept:
         if offset in passed and removable is not None and not removable.may_be_gone(write, offset, passed[offset]):
             kind = "skipped" if offset in seen and seen[offset] == value else "lost"
-            what = f"{told(write, value, offset)}, and a read that passed there did not show it"
+            what = f"{told(write, value, offset)}, but a read across that offset did not return it"
             yield kind, {"operation": write.place, "read": passed[offset].place, "what": what}
     unseen = sum(offset not in passed and offset not in seen for offset in offsets)
     if unseen:

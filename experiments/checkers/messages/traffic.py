@@ -99,4 +99,4 @@ def placed(write: Written) -> Iterator[tuple[int, Value]]:
 
 def told(write: Written, value: Value, offset: int) -> str:
     """Describe an acknowledged record."""
-    return f"{value} was acknowledged at offset {offset} of partition {write.partition}"
+    return f"record {value} was acknowledged at offset {offset} of partition {write.partition}"

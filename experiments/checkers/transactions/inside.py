@@ -50,9 +50,9 @@ def problem_with(steps: Sequence[tuple[str, Any, Any]], repeated: Container[tupl
         if early:
             return "future-read", f"read {show(early[0])} in {show(key)} before it appended that"
         if key in known and found != known[key] + own:
-            return "internal", f"read {show(found)} in {show(key)}, and not {show(known[key] + own)}"
+            return "internal", f"read {show(found)} in {show(key)} instead of {show(known[key] + own)}"
         if own and found[-len(own) :] != own:
-            return "internal", f"read {show(found)} in {show(key)}, where it had appended {show(own)}"
+            return "internal", f"read {show(found)} in {show(key)} after it had appended {show(own)}"
         known[key], added[key] = found, ()
     return None
 

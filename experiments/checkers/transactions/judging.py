@@ -31,6 +31,8 @@ from splitbrain.experiments.checkers.verdict import Verdict
 NEVER = (1 << 63) - 1
 Steps = Sequence[tuple[str, Any, Any]]
 
+LITTLE_KNOWN = ("ROLA", "causal-cerone", "prefix", "monotonic-view", "consistent-view")  # names of levels
+
 
 def judge(
     acts: Acts,
@@ -53,7 +55,7 @@ def judge(
         cases[kind] = [*cases.get(kind, ()), *(cycle_case(cycle, acts) for cycle in cycles)]
     for kind, size in found.proven.items():
         if kind not in cases:
-            cases[kind] = [case(f"{size:,} transactions hold such a cycle; the search for a short one ended")]
+            cases[kind] = [case(f"{size:,} transactions contain such a cycle; the search for a short one gave up")]
     broken = broken_by(cases)
     unsure = broken_by(found.unfinished) - broken
     answered = int((acts.history.outcome == OK).sum())
@@ -62,7 +64,7 @@ def judge(
         unknown = f"the search for {', '.join(found.unfinished)} ran out of budget"
     evidence = ladder(acts, cases, broken, unsure, level, steps or acts.of)
     if not unknown and level not in certain(evidence["keeps"]):  # if it is broken, that is what the verdict says
-        unknown = f"what was found does not break {level}, but that forbids more than was looked for"
+        unknown = f"no anomaly found violates {level}, but it also forbids some that are not checked"
     harmless = [kind for kind in cases if level not in broken_by([kind])]
     verdict = verdict_of(
         cases, checked=answered, method=method, unknown=unknown, harmless=harmless, keys=acts.keys, consistency=level
@@ -101,23 +103,29 @@ def ladder(
     """
     kept = strongest([level for level in RUNGS if level not in broken and level not in unsure])
     lost = weakest([level for level in LEVELS if level in broken])
+    satisfied = f"the history satisfies {_listed(kept)}" if kept else ""
     if not lost:
-        return {"keeps": kept, "breaks": lost, "ladder": f"it keeps {' and '.join(kept)}" if kept else ""}
+        return {"keeps": kept, "breaks": lost, "ladder": satisfied}
     shown_levels = certain([level]).intersection(lost) or lost
     breaking = [
         (kind, one) for kind, some in cases.items() if not broken_by([kind]).isdisjoint(shown_levels) for one in some
     ]
     kind, shown = min(breaking, key=lambda pair: len(pair[1]["operations"]) or len(acts.history))
-    words = f"it keeps {' and '.join(kept)}, but not" if kept else "it does not even keep"
+    words = f"{satisfied}, but violates" if kept else "the history violates even"
     shown_as = window(acts, shown["operations"], steps)
     return {
         "keeps": kept,
         "breaks": lost,
-        "ladder": f"{words} {' and '.join(lost)}; {kind}: {shown['what']}",
+        "ladder": f"{words} {_listed(lost)}; {kind}: {shown['what']}",
         "broken_by": {"anomaly": kind, **shown},
         "window": shown_as,
         "picture": text_picture(shown_as),
     }
+
+
+def _listed(levels: Sequence[str]) -> str:
+    """Levels in a sentence. Names that few readers know get their meaning."""
+    return " and ".join(f"{name} ({LEVELS[name].meaning})" if name in LITTLE_KNOWN else name for name in levels)
 
 
 def window(acts: Acts, nodes: Sequence[int], steps: Callable[[int], Steps] | None = None) -> list[dict[str, Any]]:

@@ -49,7 +49,7 @@ def incompatible_orders(lists: Lists) -> Iterator[Case]:
     for read, other in zip(wrong, _one_a_key(lists, whole), strict=True):
         one, two = int(reads.node[read]), int(reads.node[other])
         (_, key, value), (_, _, more) = acts.step(reads.row[read]), acts.step(reads.row[other])
-        yield case(f"txn {one} read {show(value)} in {show(key)}, but txn {two} {show(more)}", one, two)
+        yield case(f"txn {one} read {show(value)} in {show(key)}, but txn {two} read {show(more)}", one, two)
 
 
 def cyclic_versions(lists: Lists) -> Iterator[Case]:
@@ -62,7 +62,8 @@ def cyclic_versions(lists: Lists) -> Iterator[Case]:
     for place in np.flatnonzero(same & (np.diff(appends.version[rows]) < 0))[:MOST].tolist():
         (_, key, one), (_, _, other) = (acts.step(appends.row[row]) for row in rows[place : place + 2])
         node = int(appends.node[rows[place]])
-        yield case(f"txn {node} appended {show(one)} to {show(key)} before {show(other)}, which stands first", node)
+        what = f"txn {node} appended {show(one)} and then {show(other)} to {show(key)}"
+        yield case(f"{what}, but reads show them in the opposite order", node)
 
 
 def _sizes(lists: Lists) -> Ints:
@@ -146,7 +147,8 @@ def dirty_updates(lists: Lists) -> Iterator[Case]:
             node, (_, key, value) = int(acts.node[row]), acts.step(row)
             (element,) = acts.store.values.decode(versions.element[version : version + 1])
             yield case(
-                f"txn {node} appended {show(value)} to {show(key)} behind {show(element)}, whose txn had failed", node
+                f"txn {node} appended {show(value)} to {show(key)} after {show(element)}, which a failed txn wrote",
+                node,
             )
 
 
@@ -171,4 +173,5 @@ def lost_updates(lists: Lists) -> Iterator[Case]:
     for begin in begins[:MOST].tolist():
         one, other = int(reads.node[order[begin]]), int(reads.node[order[begin + 1]])
         _, key, value = acts.step(reads.row[order[begin]])
-        yield case(f"txn {one} and txn {other} both read {show(value or ())} in {show(key)} and appended", one, other)
+        what = f"txn {one} and txn {other} both read {show(value or ())} in {show(key)}"
+        yield case(f"{what} and then appended to it", one, other)

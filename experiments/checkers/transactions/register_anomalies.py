@@ -15,7 +15,7 @@ def intermediate_reads(registers: Registers) -> Iterator[Case]:
     for read in registers.reads:
         if (read.key, read.value) in registers.overwritten:
             _, key, value = registers.acts.step(read.row)
-            what = f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which then wrote again"
+            what = f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which overwrote it"
             yield case(what, read.node, read.writer)
 
 
@@ -39,7 +39,7 @@ def lost_updates(registers: Registers) -> Iterator[Case]:
         if len(reads) > 1:
             one, other = reads[:2]
             _, key, value = registers.acts.step(one.row)
-            what = f"txn {one.node} and txn {other.node} both read {show(value)} in {show(key)} and wrote"
+            what = f"txn {one.node} and txn {other.node} both read {show(value)} in {show(key)} and then wrote to it"
             yield case(what, one.node, other.node)
 
 

@@ -152,7 +152,7 @@ class _Reading:
                 writes[one.key, one.node] = write
             elif one.outcome == OK:
                 if one.key in seen and seen[one.key] != one.value:
-                    self._add("internal", one, f"and not {self._shown(seen[one.key])}")
+                    self._add("internal", one, f"but had itself read or written {self._shown(seen[one.key])}")
                 reads += self._read(one)
             if not one.is_read or one.outcome == OK:
                 seen[one.key] = one.value

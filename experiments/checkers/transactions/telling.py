@@ -37,7 +37,7 @@ def _hop(hop: Hop, acts: Acts) -> str:
     if hop.kind == PROCESS:
         return f"process {acts.history.process[hop.source]} ran {one} before {other}"
     if hop.kind == REALTIME:
-        return f"{one} had ended when {other} began"
+        return f"{one} had completed before {other} began"
     if hop.row < 0:
         return f"{one} came before {other}"
     function, key, value = acts.step(hop.row)
@@ -45,12 +45,12 @@ def _hop(hop: Hop, acts: Acts) -> str:
         last = _last_of(acts.of(hop.source), key, value) if isinstance(value, tuple) else value
         return f"{other} read {show(last)} in {show(key)} from {one}"
     if hop.kind in (RW, FORCED) and function == "r":
-        return f"{one} wrote {show(key)} before {other}, whose {show(value)} txn {acts.node[hop.row]} read later"
+        return f"{one} wrote {show(key)} before {other} did (txn {acts.node[hop.row]} later read its {show(value)})"
     if hop.kind in (RW, FORCED):
-        return f"{one} read {show(key)} without the {show(value)} of {other}"
+        return f"{one} read {show(key)} and missed the {show(value)} that {other} wrote"
     if function == "append":
-        return f"{other} appended {show(value)} to {show(key)} behind what {one} had appended"
-    return f"{other} wrote {show(value)} to {show(key)} over what {one} had written"
+        return f"{other} appended {show(value)} to {show(key)} after what {one} had appended"
+    return f"{other} overwrote {one}'s value of {show(key)} with {show(value)}"
 
 
 def _last_of(steps: Sequence[tuple[str, Any, Any]], key: Any, value: Sequence[Any]) -> Any:

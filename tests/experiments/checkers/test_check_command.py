@@ -48,8 +48,8 @@ def test_the_document_is_the_contract(tmp_path: Path) -> None:
 def test_a_violation_is_explained_in_words_and_as_a_picture(tmp_path: Path) -> None:
     found = answer(tmp_path, WRITE + STALE, "--model", "register")
     assert found["valid"] is False
-    assert "read 1" in found["explanation"]
-    assert "write 0 of 1" in found["explanation"]
+    assert "operation 1 (read" in found["explanation"]
+    assert "operation 0 (write of 1" in found["explanation"]
     (anomaly,) = found["anomalies"]["not-linearizable"]
     assert "|- write 1 -|" in anomaly["picture"]
     assert [one["operation"] for one in anomaly["window"]] == [0, 1]
@@ -72,7 +72,7 @@ def test_an_unwritten_object_holds_nothing_unless_it_is_told_otherwise(tmp_path:
 def test_time_gives_out_with_its_reason(tmp_path: Path) -> None:
     text = WRITE.replace('"a"', '"a"') + WRITE.replace("0,", "6,").replace("5}", "7}") + READ
     found = answer(tmp_path, text, "--model", "register", "--timeout", "0s")
-    assert (found["valid"], "time was up" in found["explanation"]) == ("unknown", True)
+    assert (found["valid"], "time limit" in found["explanation"]) == ("unknown", True)
 
 
 def test_lenient_reading_says_how_much_was_left_out(tmp_path: Path) -> None:
@@ -122,7 +122,7 @@ HOSTILE = """{"client": 1, "key": "\\u001b[31mk\\n", "f": "write", "value": "a\\
 def test_control_characters_and_markup_are_shown_as_text(tmp_path: Path) -> None:
     _, output = run(tmp_path, HOSTILE, "--model", "register", "--svg", str(tmp_path / "a.svg"))
     assert all(mark.isprintable() or mark == "\n" for mark in output)
-    assert "\\x1b[31mk\\n: read 1" in output
+    assert "\\x1b[31mk\\n: operation 1" in output
     drawn = ElementTree.fromstring((tmp_path / "a.svg").read_text())
     assert "read <b>\\x1b[2J\\x00" in [text.text for text in drawn.iter() if text.tag.endswith("text")]
 

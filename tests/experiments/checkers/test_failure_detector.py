@@ -97,7 +97,7 @@ def test_nobody_has_to_notice_a_crash_in_another_service_or_of_the_only_server()
 
 
 def test_the_reason_names_the_time_at_which_a_suspicion_had_to_be_over():
-    assert verdict([PAUSE], [takes(6, 1, 0)]).reason.startswith("n2 still took n1 for dead at 10.000 s")
+    assert verdict([PAUSE], [takes(6, 1, 0)]).reason.startswith("n2 still considered n1 dead at 10.000 s")
 
 
 # whole runs

@@ -79,10 +79,10 @@ def test_limits_and_empty_histories_give_unknown() -> None:
     bounded = linearizable([*history, write(2, 40, 50), read(1, 40, 50)], configurations=1)
     assert (bounded.valid, bounded.reason) == (
         "unknown",
-        "1 of 1 keys were not decided; k1: 1 configurations were not enough",
+        "1 of 1 keys were not decided; k1: its search reached the memory limit at 1 configurations",
     )
     late = linearizable(history, timeout_s=-1)
-    assert (late.valid, "time was up" in late.reason) == ("unknown", True)
+    assert (late.valid, "time limit" in late.reason) == ("unknown", True)
 
 
 def test_unknown_models_and_functions_are_named() -> None:
@@ -97,22 +97,22 @@ def test_unknown_models_and_functions_are_named() -> None:
     [
         (
             [write(5, 0, 10), write(7, 20, 30, process=8), read(5, 40, 50, process=4)],
-            "k1: c1's read 2 (process 4, 0.040-0.050 s) returned 5, but c1's write 1 of 7 (process 8, 0.020-0.030 s) "
-            "had ended before and nothing wrote 5 after it",
+            "k1: operation 2 (read by c1/4, 40.0-50.0 ms) returned 5, but operation 1 (write of 7 by c1/8, "
+            "20.0-30.0 ms) had completed before it began, and nothing wrote 5 afterwards",
         ),
         (
             [write(5, 0, 10), read(9, 40, 50, process=4)],
-            "k1: c1's read 1 (process 4, 0.040-0.050 s) returned 9, but no operation that had begun by then wrote 9",
+            "k1: operation 1 (read by c1/4, 40.0-50.0 ms) returned 9, but no operation that had begun by then wrote 9",
         ),
         (
             [write(5, 0, 10), cas(1, 9, 20, 30, found=5), read(9, 40, 50, process=4)],
-            "k1: c1's read 2 (process 4, 0.040-0.050 s) returned 9, but c1's cas 1 (process 51, 0.020-0.030 s), "
+            "k1: operation 2 (read by c1/4, 40.0-50.0 ms) returned 9, but operation 1 (cas by c1/51, 20.0-30.0 ms), "
             "which would have written it, failed",
         ),
         (
             [op("append", 5, 0, 10, process=3), read(None, 40, 50, process=4)],
-            "k1: c1's read 1 (process 4, 0.040-0.050 s) returned nothing, but c1's append 0 of 5 "
-            "(process 3, 0.000-0.010 s) had ended before and 5 is not in it",
+            "k1: operation 1 (read by c1/4, 40.0-50.0 ms) returned nothing, but operation 0 (append of 5 by c1/3, "
+            "0.0-10.0 ms) had completed before it began, so 5 is missing",
         ),
         (
             [
@@ -121,9 +121,9 @@ def test_unknown_models_and_functions_are_named() -> None:
                 read(1, 20, 30, process=3),
                 read(2, 20, 30, process=4),
             ],
-            "k1: c1's read 3 (process 4, 0.020-0.030 s) returned 2, which no order allows, together with c1's write 0 "
-            "of 1 (process 1, 0.000-0.010 s), c1's write 1 of 2 (process 2, 0.000-0.010 s), c1's read 2 that returned "
-            "1 (process 3, 0.020-0.030 s)",
+            "k1: operation 3 (read by c1/4, 20.0-30.0 ms) returned 2, which no sequential order allows, given "
+            "operation 0 (write of 1 by c1/1, 0.0-10.0 ms), operation 1 (write of 2 by c1/2, 0.0-10.0 ms), "
+            "operation 2 (read of 1 by c1/3, 20.0-30.0 ms)",
         ),
     ],
 )
@@ -141,9 +141,9 @@ def test_the_stuck_operation_ends_the_shortest_failing_prefix() -> None:
 
 
 def test_an_interval_has_the_digits_that_tell_its_ends_apart() -> None:
-    assert span(write(1, 12_301, 12_345)) == "12.301-12.345 s"
-    assert span(write(1, 12_301, 12_302)) == "12.301000-12.302000 s"
-    assert span(write(1, 12_301, None)) == "from 12.301 s, never answered"
+    assert span(write(1, 12_301, 12_345)) == "12301.0-12345.0 ms"
+    assert span(msgspec.structs.replace(write(1, 1, 2), return_ns=1_020_000)) == "1.000-1.020 ms"
+    assert span(write(1, 12_301, None)) == "sent at 12301.0 ms, never answered"
 
 
 @pytest.mark.parametrize("clients", [5, 20, 40])
@@ -168,7 +168,7 @@ def test_one_stale_read_among_many_operations_is_found(seed: int) -> None:
     verdict = linearizable(history)
     assert verdict.valid is False
     assert verdict.evidence["anomalies"][0]["operation"]["operation"] == number
-    assert f"read {number} (" in verdict.reason
+    assert f"operation {number} (read by" in verdict.reason
 
 
 def test_a_long_history_needs_no_deep_stack() -> None:

@@ -134,8 +134,7 @@ def test_a_leader_outside_the_core_may_be_replaced_and_so_may_one_soon_after_the
 def test_what_a_node_broke_is_told_with_the_node_and_the_time() -> None:
     verdict = invariants([Observed(SECOND, 2, InvariantBroken("a term only grows"))], FIVE)
     assert verdict.valid is False
-    assert "n3, 1000.0 ms" in verdict.reason
-    assert "a term only grows" in verdict.reason
+    assert verdict.reason == 'n3 violated the invariant "a term only grows" at 1000.0 ms'
 
 
 def test_where_nobody_looked_nothing_is_known() -> None:
@@ -153,7 +152,7 @@ def test_an_operator_that_keeps_only_who_does_not_answer_gets_what_was_asked_for
     bounds = {**BOUNDS, "deciders": (0, 1, 2)}
     history, ails = [read(at_s, at_s + 0.5, "info") for at_s in (4.0, 5.0, 6.0)], [fault(1, 10, 2)]
     kept = liveness(history, ails, events=[members(2, 7, 2, outgoing=(0, 1, 2))], **bounds)
-    unable = "n3 is faulty to the end, and the others are not a majority of the voters n3 and of n1,n2,n3"
+    unable = "n3 is faulty until the end of the run, and the others are not a majority of the voters n3 and of n1,n2,n3"
     assert (kept.valid, kept.reason) == ("unknown", unable)
     assert liveness(history, ails, events=[members(2, 7, 0, 1, outgoing=(0, 1, 2))], **bounds).valid is False
 
@@ -203,7 +202,8 @@ def test_a_learner_with_the_best_log_keeps_all_others_from_leading() -> None:
     events = [*(Observed(SECOND, 1, event) for event in change), Observed(2 * SECOND, 3, LogChanged(0, ((2, -1, 0),)))]
     bounds = {**BOUNDS, "topology": Topology(("us",) * 4, 4), "deciders": (0, 1, 2)}
     found = liveness(history, ails, events=events, **bounds)
-    assert (found.valid, found.reason) == ("unknown", "no server may lead: n4 can't by its log, and refuses all others")
+    assert found.valid == "unknown"
+    assert found.reason == "no leader can be elected: n4 is a learner by its log, and refuses all votes"
     assert liveness(history, ails, events=events[:2], **bounds).valid is False
     third = Observed(2 * SECOND, 2, LogChanged(0, ((2, -1, 0),)))
     assert liveness(history, ails, events=[*events, third], **bounds).valid is False

@@ -263,7 +263,7 @@ def test_a_hole_in_the_recording_makes_no_accusation():
     for hole in (log(0, (1, 2), after=1), commits(0, 3, 1)):
         verdict = judged(leads(0, 1), hole)
         assert verdict.valid == "unknown"
-        assert "hole" in verdict.reason
+        assert "incomplete" in verdict.reason
 
 
 ELECTIONS = st.lists(st.tuples(st.integers(0, 2), st.integers(1, 4)), max_size=8)

@@ -224,7 +224,9 @@ def test_sessions_names_every_guarantee_that_is_broken() -> None:
     verdict = all_sessions(history)
     assert verdict.valid is False
     assert "read-your-writes" in verdict.evidence["anomalies"]
-    assert "process 1 met 1 in k (write 0) and then the initial value (read 1)" in verdict.reason
+    assert (
+        "(write by process 1) wrote 1 in k and then operation 1 (read by process 1) saw the initial" in verdict.reason
+    )
 
 
 def test_a_value_written_twice_makes_a_verdict_unknown() -> None:

@@ -136,8 +136,8 @@ def test_a_history_is_judged_as_it_is(check, history: Sequence[Operation], valid
 
 def test_a_verdict_names_the_operations() -> None:
     assert acknowledged_kept(LOST, TOPOLOGY.name).reason == (
-        "k1: c1/0 (put, 0.0..1000.0 ms) was told that 1 is stored. At the end c1/4 (get, 4000.0..5000.0 ms) does not "
-        "find it, and no later write had read 1, so none was allowed to replace it"
+        "k1: operation 0 (put by c1/0, 0.0-1000.0 ms) wrote 1 and was acknowledged. The last read, operation 2 (get by "
+        "c1/4, 4000.0-5000.0 ms), does not return it, and no later write had read 1, so none was allowed to replace it"
     )
 
 

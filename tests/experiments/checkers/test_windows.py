@@ -123,7 +123,7 @@ def test_what_lies_before_the_last_cut_without_a_choice_is_not_needed_to_explain
         verdict = linearizable_run(stored)
     assert verdict.valid is False
     assert verdict.evidence["anomalies"][0]["operation"]["operation"] == number
-    assert "had ended before and nothing wrote" in verdict.reason
+    assert "had completed before it began, and nothing wrote" in verdict.reason
 
 
 def test_an_undecidable_key_says_what_it_needs(monkeypatch):

@@ -58,11 +58,15 @@ def test_each_value_that_a_get_shows_was_put_to_its_key(history: list[Operation]
 @pytest.mark.parametrize(
     ("history", "why"),
     [
-        ([put(0, 1, key="k2"), get(2, 1)], "3/2 (get, 2000.0 ms) finds 1 in k1: it was put to k2"),
-        ([get(2, 1)], "3/2 (get, 2000.0 ms) finds 1 in k1: nobody put it there"),
+        (
+            [put(0, 1, key="k2"), get(2, 1)],
+            "k1: operation 1 (get by 3/2, 2000.0-3000.0 ms) returned 1, which was written to key k2",
+        ),
+        ([get(2, 1)], "k1: operation 0 (get by 3/2, 2000.0-3000.0 ms) returned 1, which no put wrote"),
         (
             [put(0, 1, outcome="fail"), get(2, 1)],
-            "3/2 (get, 2000.0 ms) finds 1 in k1: 3/0 put it there, and was refused (unavailable)",
+            "k1: operation 1 (get by 3/2, 2000.0-3000.0 ms) returned 1, but operation 0 (put by 3/0, 0.0-1000.0 ms), "
+            "which would have written it, failed (unavailable)",
         ),
     ],
 )

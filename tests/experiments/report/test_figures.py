@@ -190,6 +190,7 @@ def test_operations_of_a_process_stand_side_by_side_though_one_follows_at_once()
         ({"anomalies": {"stale": [{"operation": 4, "what": "read 4"}]}}, {4}),
         ({"anomalies": {"monotonic-reads": {"cycle": [{"operations": [1, 7], "what": "..."}]}}}, {1, 7}),
         ({"anomalies": {"lost": [{"element": 3, "what": "3, put in by read 3 of process 3, never came out"}]}}, {3}),
+        ({"anomalies": {"lost": [{"what": "3, enqueued in operation 3 (read by process 3), never left"}]}}, {3}),
     ],
 )
 def test_operations_are_found_in_every_shape_of_evidence(evidence, places_named, tmp_path):
