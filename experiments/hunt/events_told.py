@@ -48,7 +48,7 @@ class Teller:
         self._holding: dict[NodeId, dict[str, int]] = defaultdict(dict)  # node -> key -> version
         self._members: dict[NodeId, set[tuple[int, Configuration]]] = defaultdict(set)  # already shown
 
-    def tell(self, one: Observed) -> tuple[int, str] | None:
+    def describe(self, one: Observed) -> tuple[int, str] | None:
         """An event's priority and description; None if the story leaves it out."""
         who, event = who_is(one.node, self._name), one.event
         match event:
@@ -145,7 +145,9 @@ class Teller:
             return NAMED if term in self._named.terms else FIRST, f"{candidate} becomes leader of term {term}{chosen}"
         if self._leads.pop(node, None) is not None:
             return SECOND, f"{self.standing(node)} steps down and becomes {event.role} in term {term}"
-        return (LAST, f"{who} becomes candidate in term {term}") if event.role == "candidate" else None
+        if event.role != "candidate":
+            return None
+        return election_weight(term, self._named), f"{who} becomes candidate in term {term}"
 
     def _compacted(self, node: NodeId, who: str, event: Compacted) -> tuple[int, str] | None:
         self._committed[node] = max(self._committed[node], event.index)
@@ -201,6 +203,13 @@ class Teller:
             f"{entry_named(entry)} at index {index}" if entry else f"index {index}" for index, entry in new
         )
         return NAMED if is_news else SECOND, f"{who}, in term {event.term}, commits {what}"
+
+
+def election_weight(term: int, named: Mentions) -> int:
+    """The priority of a term's candidates and votes."""
+    if named.elections is None:
+        return LAST
+    return FIRST if term in named.elections else LAST if named.elections else SECOND
 
 
 def _count(entries: int) -> str:

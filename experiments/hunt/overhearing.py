@@ -64,6 +64,15 @@ def answer_to(operation: Operation, heard: Sequence[Overheard]) -> Overheard | N
     return next(answers, None)
 
 
+def votes(heard: Sequence[Overheard]) -> dict[tuple[NodeId, NodeId, int], int]:
+    """(voter, candidate, term) -> when the voter first sent that Raft vote. Votes that never arrived are missing."""
+    sent_ns: dict[tuple[NodeId, NodeId, int], int] = {}
+    for one in sorted(heard, key=lambda one: one.left_ns):
+        if isinstance(one.message, Vote) and one.message.granted:
+            sent_ns.setdefault((one.sender, one.receiver, one.message.term), one.left_ns)
+    return sent_ns
+
+
 def voters(candidate: NodeId, term: int, before_ns: int, heard: Sequence[Overheard]) -> list[NodeId]:
     """The servers that had granted a Raft candidate their vote in a term, except itself."""
     granted = {

@@ -11,12 +11,15 @@ from typing import Literal, NamedTuple
 from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
-from splitbrain.experiments.hunt.events_told import FIRST, LAST, NAMED, SECOND, Teller
+from splitbrain.experiments.checkers.transfers import changes_of
+from splitbrain.experiments.hunt.events_told import FIRST, LAST, NAMED, SECOND, Teller, election_weight
 from splitbrain.experiments.hunt.fault_words import beginning, ending
 from splitbrain.experiments.hunt.mentions import Mentions, mentions
-from splitbrain.experiments.hunt.overhearing import Overheard, answer_to, overhear
+from splitbrain.experiments.hunt.overhearing import Overheard, answer_to, overhear, votes
+from splitbrain.experiments.hunt.subjects import Trace, trace_of
 from splitbrain.experiments.hunt.trial import run_in_memory
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Observed, Recording
 from splitbrain.experiments.run import runner
 
@@ -28,6 +31,7 @@ STEPS = {"r": "read", "w": "write"}
 NOTATION = {
     r"^>": "The checker's message refers to the lines that are marked with >.",
     r"\bc\d+/\d+\b": "c1/4 means process 4 of client c1. A process sends one operation at a time.",
+    r": [\w-]+\.\w+\(": "a1: b.f(...) means that server a1 calls the function f of the service b.",
     r"\bversion \d+": "Versions are numbered for this list only: the same number means the same content.",
     r"\bcommand \d+/\d+": "command 4/2 means the second operation of client process 4.",
 }
@@ -40,7 +44,7 @@ class Line(NamedTuple):
     time_ns: int
     weight: int
     text: str
-    kind: Literal["fault", "event", "operation", "end"] = "event"
+    kind: Literal["fault", "event", "operation", "end", "trace"] = "event"  # trace: see `subjects`
 
     @property
     def is_named(self) -> bool:
@@ -90,19 +94,25 @@ def everything(recording: Recording, reason: str, heard: Sequence[Overheard]) ->
     Args:
         heard: the run's messages, which show the servers that answered and voted.
     """
-    lines = (*_faults(recording), *_happened(recording, mentions(reason), heard))
+    named = mentions(reason)
+    trace = trace_of(recording, named, heard)
+    steps = (Line(one.time_ns, NAMED if one.is_named else FIRST, one.text, "trace") for one in trace.steps)
+    lines = (*_faults(recording), *_votes(recording, named, heard), *steps, *_happened(recording, named, heard, trace))
     return sorted(lines, key=lambda line: line.time_ns)
 
 
 def shortened(lines: list[Line], most: int = MOST) -> list[Line]:
     """The important lines up to the last one that the reason names; if these are few, less important ones too.
 
-    If there are still too many, named lines and faults have priority, then the latest of the others. A reason that
-    names nothing is about something that did not happen. Then the earliest lines and the final state are kept.
+    If there are still too many, named lines and traces have priority, then faults, then the latest of the others. A
+    reason that names nothing is about something that did not happen. Then the earliest lines and the final state are
+    kept. A story with a trace needs none of the least important lines.
     """
     named_ns = [line.time_ns for line in lines if line.is_named]
     end_ns = max(named_ns or [line.time_ns for line in lines if line.kind == "end"])
     lines = [line for line in lines if line.time_ns <= end_ns and not (named_ns and line.kind == "end")]
+    if any(line.kind == "trace" for line in lines):
+        lines = [line for line in lines if line.weight < LAST]
     for weight in (LAST, SECOND):
         kept = [line for line in lines if line.weight <= weight]
         if (FEW if weight == SECOND else 0) <= len(kept) <= most:
@@ -110,9 +120,22 @@ def shortened(lines: list[Line], most: int = MOST) -> list[Line]:
     late = -1 if named_ns else 1
     ranked = sorted(
         lines,
-        key=lambda line: (not line.is_named and line.kind not in ("fault", "end"), line.weight, late * line.time_ns),
+        key=lambda line: (_rank(line), line.weight, late * line.time_ns),
     )
     return sorted(ranked[:most], key=lines.index)
+
+
+def _rank(line: Line) -> int:
+    """Which lines stay if there are too many, from 0."""
+    return 0 if line.is_named or line.kind == "trace" else 1 if line.kind in ("fault", "end") else 2
+
+
+def _votes(recording: Recording, named: Mentions, heard: Sequence[Overheard]) -> Iterator[Line]:
+    """The votes of the elections that the reason is about."""
+    name = recording.topology.name
+    for (voter, candidate, term), sent_ns in votes(heard).items():
+        if (weight := election_weight(term, named)) < LAST:
+            yield Line(sent_ns, weight, f"{name(voter)} votes for {name(candidate)} in term {term}")
 
 
 def _faults(recording: Recording) -> Iterator[Line]:
@@ -132,11 +155,11 @@ def _faults(recording: Recording) -> Iterator[Line]:
         yield Line(min(filter(None, to_the_end)), FIRST, "the workload ends, and all remaining faults end", "fault")
 
 
-def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard]) -> Iterator[Line]:
+def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard], trace: Trace) -> Iterator[Line]:
     """Events and operations in time order. An answer is shown with its server's state at that time."""
     teller = Teller(recording.topology.name, named, heard)
     implied = _implied_by_faults(recording)
-    asked = sorted(_asked(recording, named, heard), key=lambda one: one.time_ns)
+    asked = sorted(_asked(recording, named, heard, trace), key=lambda one: one.time_ns)
     both: Iterable[Observed | Asked] = merge(recording.events, asked, key=attrgetter("time_ns"))
     found: dict[str, object] = {}  # key -> last value read
     end_ns: int | None = recording.duration_ns
@@ -150,9 +173,10 @@ def _happened(recording: Recording, named: Mentions, heard: Sequence[Overheard])
                 is_news = found.get(operation.key, ...) != operation.result
                 found[operation.key] = operation.result
                 weight = weight if is_news or weight == NAMED else LAST
-            yield Line(one.time_ns, weight, _operation(one, recording, teller), "operation")
+            text = _operation(one, recording, teller, named)
+            yield Line(one.time_ns, weight, text, "trace" if one.place in trace.related else "operation")
             continue
-        described = teller.tell(one)
+        described = teller.describe(one)
         if described is None or (type(one.event), one.time_ns, one.node) in implied:
             continue
         weight, text = described
@@ -203,17 +227,18 @@ class Asked(NamedTuple):
     answer: Overheard | None
 
 
-def _asked(recording: Recording, named: Mentions, heard: Sequence[Overheard]) -> Iterator[Asked]:
+def _asked(recording: Recording, named: Mentions, heard: Sequence[Overheard], trace: Trace) -> Iterator[Asked]:
     serials: Counter[int] = Counter()
     for place, one in enumerate(recording.history):
         serials[one.process] += 1
-        weight = NAMED if named.names(one, serials[one.process], place) else SECOND if one.key in named.keys else LAST
+        is_named = place in trace.named or named.names(one, serials[one.process], place)
+        weight = NAMED if is_named else FIRST if place in trace.related else SECOND if one.key in named.keys else LAST
         answer = answer_to(one, heard)
         time_ns = answer.left_ns if answer else one.invoke_ns if one.return_ns is None else one.return_ns
         yield Asked(time_ns, weight, place, one, answer)
 
 
-def _operation(asked: Asked, recording: Recording, teller: Teller) -> str:
+def _operation(asked: Asked, recording: Recording, teller: Teller, named: Mentions) -> str:
     """An operation in words: "c1/6: read(k1) returns 5 (operation 35, sent at 977.9 ms), answered by n1"."""
     one = asked.operation
     call = f"{recording.topology.name(one.node)}/{one.process}: {_call(one)}"
@@ -223,7 +248,7 @@ def _operation(asked: Asked, recording: Recording, teller: Teller) -> str:
         why = meaning.meaning if meaning else "no answer"
         return f"{call} is sent, outcome unknown: {why} ({number})"
     server = f", {ANSWERED_BY} {teller.standing(asked.answer.sender)}" if asked.answer else ""
-    return f"{call} {_outcome(one)} ({number}, sent at {one.invoke_ns / 1e6:.1f} ms){server}"
+    return f"{call} {_outcome(one, named.message)} ({number}, sent at {one.invoke_ns / 1e6:.1f} ms){server}"
 
 
 def _call(one: Operation) -> str:
@@ -237,6 +262,8 @@ def _call(one: Operation) -> str:
     if one.function == "txn" and isinstance(one.value, tuple):
         steps = one.result if one.outcome == "ok" and isinstance(one.result, tuple) else one.value
         return f"txn({'; '.join(_step(step, has_result=steps is one.result) for step in steps)})"
+    if one.function == "transfer" and isinstance(one.value, tuple):
+        return f"transfer({', '.join(f'{account} {amount:+}' for account, amount in changes_of(one).items())})"
     arguments = (one.key, "" if one.value is None else _value(one.value))
     return f"{one.function}({', '.join(filter(None, arguments))})"
 
@@ -250,7 +277,12 @@ def _step(step: object, *, has_result: bool) -> str:
     return what if value is None and not has_result else f"{what} = {_value(value)}"
 
 
-def _outcome(one: Operation) -> str:
+def _outcome(one: Operation, message: int | None) -> str:
+    """An operation's outcome. Of a read of all messages only the one that the reason names is shown."""
+    if message is not None and one.function in READS and isinstance(one.result, tuple):
+        times = {0: "without message {}", 1: "with message {} once", 2: "with message {} twice"}
+        shown = times.get(count := one.result.count(message), f"with message {{}} {count} times")
+        return f"returns {counted(len(one.result), 'message')}, {shown.format(message)}"
     if one.outcome == "fail":
         return f"fails ({one.error})"
     return f"returns {_value(one.result)}" if one.function in READS else "succeeds"

@@ -10,6 +10,7 @@ from support.command import SMALL
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.members import Place
+from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.hunt.events_told import NAMED, PLACES
 from splitbrain.experiments.hunt.overhearing import Overheard, answer_to, overhear, voters
 from splitbrain.experiments.hunt.story import MOST, Line, everything, legend, shortened
@@ -35,7 +36,7 @@ def story(recording: Recording, reason: str, heard: Sequence[Overheard] = ()) ->
 
 
 def test_it_is_in_order_and_short_whatever_is_asked(recording):
-    for reason in ("", "leader completeness: at index 3 n1 lost it", "k1: c1's read 5 (process 0, 0.5-0.6 s)"):
+    for reason in ("", "leader completeness: at index 3 n1 lost it", "k1: operation 5 (read by c1/0, 5.0-6.0 ms)"):
         lines = story(recording, reason)
         assert [line.time_ns for line in lines] == sorted(line.time_ns for line in lines)
         assert 3 <= len(lines) <= MOST
@@ -120,10 +121,10 @@ def recording_of(text: str) -> Recording:
 
 def test_an_operation_that_the_reason_names_by_its_number_is_marked(recording):
     one = recording.history[20]
-    lines = story(recording, f"{one.function} 20 of process {one.process} is wrong")
+    lines = story(recording, f"{named(one, 20)} is wrong")
     (line,) = [line for line in lines if line.is_named]
     assert "(operation 20" in line.text
-    lost = story(recording, f"5, put in by {one.function} 20 of process {one.process}, never came out")
+    lost = story(recording, f"5, enqueued in {named(one, 20)}, never left the queue")
     assert lost[-1].kind == "end"
 
 
