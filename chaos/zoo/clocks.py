@@ -19,7 +19,7 @@ class WithoutCounter(HybridClock):
 
 
 class ForgetsCounter(Registers):
-    """Stamps a write with the latest time alone: while a clock is behind, all writes there have the same one."""
+    """Uses a hybrid clock without its counter: while a clock is behind, writes share a timestamp."""
 
     hybrid_type = WithoutCounter
 
@@ -33,7 +33,7 @@ class Credulous(HybridClock):
 
 
 class BelievesFarAhead(Registers):
-    """Accepts any stamp: a write by a clock that was an hour ahead beats all other writes within that hour."""
+    """Accepts any timestamp: a write from a clock an hour ahead wins for that hour."""
 
     hybrid_type = Credulous
 
@@ -49,7 +49,7 @@ class MeanError(IntervalClock):
 
 
 class WaitsForMean(Registers):
-    """Waits for the mean error of clocks instead of the bound: the next write may be stamped by a worse clock."""
+    """Commit-waits for the mean clock error instead of its bound: timestamps may be out of order."""
 
     interval_type = MeanError
 
@@ -63,7 +63,7 @@ class StepsBackClock(SyncedClock):
 
 
 class StepsBack(Registers):
-    """Steps a clock back that was ahead: its earlier stamps are later than its new ones."""
+    """Sets a fast clock back: its new timestamps are lower than its earlier ones."""
 
     synced_type = StepsBackClock
 

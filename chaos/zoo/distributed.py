@@ -24,7 +24,7 @@ class DecisionForgotten(TwoPhaseCommit):
 
 
 class SilenceIsYes(TwoPhaseCommit):
-    """Counts a participant that does not answer as one that has promised."""
+    """Counts a participant that does not answer as prepared."""
 
     async def promises(self, transaction: str, places: dict[str, Changes]) -> dict[str, int]:
         """See `TwoPhaseCommit.promises`."""
@@ -42,14 +42,14 @@ class SilenceIsYes(TwoPhaseCommit):
 
 
 class LockReleasedEarly(Accounts):
-    """Locks no accounts after it has promised, so that other transactions use them."""
+    """Releases its locks once it has prepared, so other transactions use the accounts."""
 
     def lock(self, name: str, changes: Changes) -> None:
         """See `Accounts.lock`."""
 
 
 class PromiseInMemory(Accounts):
-    """Keeps a promise in memory only: after a crash it mistakes the commit for one that it has carried out."""
+    """Does not persist that it has prepared: after a crash it takes the commit for a duplicate."""
 
     def vow(self, name: str, promise: tuple[str, Changes]) -> None:
         """See `Accounts.vow`."""
@@ -75,7 +75,7 @@ class UndoneTwice(Accounts):
 
 
 class UndoneThenDone(Accounts):
-    """Forgets a step that was undone before it was done: when it comes late, it is carried out."""
+    """Forgets an undo that arrived before its step: the late step is still carried out."""
 
     def on_undo(self, key: str, value: tuple[str, int]) -> None:
         """See `Accounts.on_undo`."""
@@ -93,7 +93,7 @@ class PivotForgotten(Saga):
 
 
 class UnansweredKept(Saga):
-    """Undoes only the steps that were certainly done: a step without an answer may have been done, too."""
+    """Compensates only acknowledged steps, though an unanswered one may have been done too."""
 
     async def take_back(self, name: Name, steps: Sequence[tuple[int, Change]]) -> None:
         """See `Saga.take_back`."""
@@ -110,7 +110,7 @@ class MarkedFirst(Outbox):
 
 
 class KeyInMemory(Inbox):
-    """Keeps the keys of events in memory only, beside their effects."""
+    """Keeps its deduplication keys in memory only: after a crash an event takes effect again."""
 
     def start(self) -> None:
         """See `Inbox.start`."""

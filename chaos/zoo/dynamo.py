@@ -16,7 +16,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class OverlapWithoutOne(Dynamo):
-    """Takes R + W = N for overlap: a quorum is half of the replicas, not more (stale reads; shows with an even N)."""
+    """Uses quorums with R + W = N instead of R + W > N: they need not overlap (stale reads; shows with an even N)."""
 
     def write_needs(self, partition: int, level: Level | str | None) -> Requirements:
         """See `Writes.write_needs`; this one rounds the wrong way."""
@@ -33,7 +33,7 @@ def halved(needs: Requirements) -> Requirements:
 
 
 class VectorByServer(Dynamo):
-    """Counts writes by server without a dot of their own (a sibling is lost without a trace)."""
+    """Uses one version counter for each server, without dots (a sibling is lost without a trace)."""
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)

@@ -19,7 +19,7 @@ FOR_EVER_NS = 1 << 62
 
 
 class HelperForgets(Dynamo):
-    """Drops a probe for another node at the end of its own period (a node that answers is suspected)."""
+    """Drops an indirect probe at the end of its own protocol period (a node that answers is suspected)."""
 
     def forget_relays(self) -> None:
         """See `Swim.forget_relays`; this one goes by its own period."""
@@ -27,7 +27,7 @@ class HelperForgets(Dynamo):
 
 
 class OutageIsInterval(Dynamo):
-    """Takes an outage for an interval between heartbeats (the next crash is noticed late)."""
+    """Counts a node's downtime as an ordinary interval between heartbeats (the next crash is noticed late)."""
 
     def start_detector(self) -> None:
         """See `PhiDetector.start_detector`."""
@@ -73,7 +73,7 @@ class DeadByHearsay(Dynamo):
 
 
 class SeatFallsBack(Dynamo):
-    """Gives a seat back to the node that lost it, dead or not (the ring is stuck, and operators are ignored)."""
+    """Returns a replaced node's ring position to it, even if it is dead (the ring is stuck, operators are ignored)."""
 
     def vacate(self, seat: int) -> None:
         """See `RingView.vacate`."""
@@ -96,7 +96,7 @@ class WaitsForTheDead(Dynamo):
 
 
 class ChangeByItsGoal(Dynamo):
-    """Knows a change only by the members that it leads to (it waits for a gainer that has ended its own change)."""
+    """Identifies a ring change only by its resulting members (it waits for a node whose own change has ended)."""
 
     def present_change(self) -> int:
         """See `RingChanges.present_change`; this one leaves out the present ring."""
@@ -135,7 +135,7 @@ class ForgetsStepBack(Dynamo):
 
 
 class WaitsForNoGainer(Dynamo):
-    """Ends a dead node's leave only at a gainer's report (it never ends if no node gains anything)."""
+    """Completes a dead node's removal only when a node reports that it has fetched keys (never, if none gets any)."""
 
     def on_change(self) -> None:
         """See `RingChanges.on_change`; without gainers this one looks only once."""
@@ -162,14 +162,14 @@ class LateBatchCounts(Dynamo):
 
 
 class TrustsOldRing(Dynamo):
-    """Acts by the ring that it knew before it was away (a removed node brings back deleted values)."""
+    """After a pause or crash, uses its outdated view of the ring (a removed node brings back deleted values)."""
 
     def ask_for_ring(self) -> None:
         """See `RingView.ask_for_ring`."""
 
 
 class AnswersByOldRing(Dynamo):
-    """Goes on with comparisons from before it was away (a removed node brings back deleted values)."""
+    """Continues anti-entropy exchanges that began before its pause (a removed node brings back deleted values)."""
 
     def say(self, peer: NodeId, message: Message, keys: int = 0) -> None:
         """See `AntiEntropy.say`; this one does not ask first whether its ring is still the present one."""
@@ -177,7 +177,7 @@ class AnswersByOldRing(Dynamo):
 
 
 class HintWaitsInMail(Dynamo):
-    """Treats a hint as new that waited in its inbox during a pause (deleted values come back)."""
+    """Treats a hint as fresh although it waited in the inbox during a pause (deleted values come back)."""
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
         """See `HintedHandoff.on_write_replica`; this one accepts every hint."""
@@ -185,7 +185,7 @@ class HintWaitsInMail(Dynamo):
 
 
 class HintAgesWithFirst(Dynamo):
-    """Lets a hint expire by the first write that it held (a newer one that took its place is lost with it)."""
+    """Expires a hint by the age of the first write that it held (a newer one that took its place is lost with it)."""
 
     def joined(self, held: Hint, fresh: Hint) -> Hint:
         """See `HintedHandoff.joined`."""

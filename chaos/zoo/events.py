@@ -113,7 +113,7 @@ class PositionLate(Balances):
 
 
 class UpcastBackwards(Balances):
-    """Carries out the steps of the chain in the wrong order."""
+    """Applies the upcasters of old events in the wrong order."""
 
     forms = Upcasters(*reversed(FORMS.steps))
 

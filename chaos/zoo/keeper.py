@@ -39,7 +39,7 @@ class ElectsAnybody(Keeper):
 
 
 class MarksForgotten(Keeper):
-    """Does not resume writing transactions' end marks after a restart: readers never get beyond them."""
+    """Does not resume writing transactions' end markers after a restart: readers get stuck."""
 
     def under(self, kind: str) -> list[tuple[str, Any]]:
         """See `RowsService.under`."""
@@ -47,7 +47,7 @@ class MarksForgotten(Keeper):
 
 
 class AwaitsLastMarks(Keeper):
-    """Lets a producer begin anew once its last transaction has its marks: an earlier one is committed along with it."""
+    """Restarts a producer once its last transaction's markers are written, ignoring earlier ones."""
 
     async def mark(self, identity: int, life: int, committed: bool, partitions: tuple[str, ...], before: Any) -> None:
         """See `Producers.mark`."""
@@ -55,7 +55,7 @@ class AwaitsLastMarks(Keeper):
 
 
 class CommitsUnfenced(Keeper):
-    """Lets a consumer commit for partitions that others read by now: records that both passed on are duplicated."""
+    """Lets a consumer commit offsets of partitions that it has lost: records are duplicated."""
 
     def offsets(self, name: str, member: str, commits: Any) -> dict[str, Value]:
         """See `Members.offsets`."""

@@ -38,7 +38,7 @@ class TrustsLowMarkLeading(Leading):
 
 
 class TrustsLowMark(Broker):
-    """Counts a follower as in sync at a new leader's high mark, which may be below what is committed."""
+    """Counts a follower as in sync at a new leader's high watermark, which may lag the commit."""
 
     leading_type = TrustsLowMarkLeading
 
@@ -57,13 +57,13 @@ class CountsProposedLeading(Leading):
 
 
 class CountsProposed(Broker):
-    """Stops waiting for a follower once it has proposed to: until the keeper agrees, that one may become leader."""
+    """Stops waiting for a follower before the keeper has taken it out of the in-sync replicas."""
 
     leading_type = CountsProposedLeading
 
 
 class CutsToHighMark(Broker):
-    """Cuts its log to its own high mark when it follows a new leader, whose mark may be no higher."""
+    """Truncates its log to its own high watermark when it follows a new leader."""
 
     def change_role(self, number: int, lead: Lead) -> None:
         """See `Broker.change_role`."""
@@ -75,7 +75,7 @@ class CutsToHighMark(Broker):
 
 
 class TakesLateAnswers(Broker):
-    """Matches an answer by the end of its log alone: a late copy may refer to another log that ended there."""
+    """Matches a fetch response by its offset alone: a late copy may belong to another log."""
 
     def is_answer(self, leader: NodeId, fetched: Fetched, partition: Partition) -> bool:
         """See `Broker.is_answer`."""
@@ -147,13 +147,13 @@ class RemovesEarlyCleaner(Cleaner):
 
 
 class RemovesEarly(Broker):
-    """Removes records after a tenth of their time: consumers that come back in time miss them."""
+    """Removes records after a tenth of their retention time: consumers miss them."""
 
     cleaner_type = RemovesEarlyCleaner
 
 
 class TellsEarly(Broker):
-    """Reports as a new leader its own high mark as a partition's end: a reader that begins there gets old records."""
+    """As a new leader, reports its stale high watermark as the partition's end offset."""
 
     async def reached(self, leading: Leading, end: int) -> None:
         """See `Broker.reached`."""
@@ -198,7 +198,7 @@ class RevivesDeletedPartition(Partition):
 
 
 class RevivesDeleted(Broker):
-    """Lets a follower go on that has missed a deletion: once it leads, the deleted value is there again."""
+    """Keeps the log of a follower that missed a tombstone: once it leads, the value is back."""
 
     partition_type = RevivesDeletedPartition
 

@@ -116,7 +116,7 @@ class StrangerStandsReplica(Replica):
 
 
 class StrangerStands(MultiRaft):
-    """A replica that knows no members yet stands for election, and needs no other vote (leader completeness)."""
+    """A replica that knows no members yet starts an election and wins it alone (leader completeness)."""
 
     replica_type = StrangerStandsReplica
 
@@ -156,7 +156,7 @@ class NewGroupVotesAnew(MultiRaft):
 
 
 class NumberComesAgain(MultiRaft):
-    """Numbers new groups by a counter on disk, which a crash may roll back after others know (state machine safety)."""
+    """Numbers new groups by an unsynced counter: after a crash a number is used twice (state machine safety)."""
 
     def parted(self, stored: Stored) -> dict[int, Stored]:
         """See `MultiRaft.parted`."""
@@ -172,7 +172,7 @@ class NumberComesAgain(MultiRaft):
 
 
 class SplitHidesRot(MultiRaft):
-    """Begins a group anew whose whole log has rotten, and forgets what it had acknowledged (leader completeness)."""
+    """Recreates a group whose whole log is corrupted, and forgets what it acknowledged (leader completeness)."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
         """See `MultiRaft.begin_group`."""
@@ -183,7 +183,7 @@ class SplitHidesRot(MultiRaft):
 
 
 class OneSnapshotForAll(MultiRaft):
-    """Each group's snapshot replaces those of the others, whose logs are cut already (durability)."""
+    """Each group's snapshot overwrites those of the others, whose logs are compacted (durability)."""
 
     def save_snapshot(self, group: int, state: Snapshot, *, log: str, drop: int) -> None:
         """See `MultiRaft.save_snapshot`."""

@@ -18,7 +18,7 @@ from splitbrain.chaos.zoo.multi_raft import SPLITBRAIN
 
 
 class LeavesOthersInError(MultiRaft):
-    """Sends no correction to a server that asks the wrong group: a closed one offers its range for ever (liveness)."""
+    """Does not correct a server that asks the wrong group: a merge is retried for ever (liveness)."""
 
     def set_right(self, asker: NodeId, group: int, place: int) -> Range:
         """See `Router.set_right`."""
@@ -26,7 +26,7 @@ class LeavesOthersInError(MultiRaft):
 
 
 class KeepsAllCopies(MultiRaft):
-    """Looks for a leader for each copy of a command, and each may be doubled on its way: a flood (availability)."""
+    """Forwards every duplicate of a command in search of a leader: messages flood (availability)."""
 
     def route_later(self, client: NodeId, command: Command) -> None:
         """See `Router.route_later`."""
@@ -45,7 +45,7 @@ class SleepsOnOfferReplica(Replica):
 
 
 class SleepsOnOffer(MultiRaft):
-    """A closed group falls asleep before another has taken it over: no group answers for its keys (liveness)."""
+    """A group that is closed for a merge goes idle too early: no group serves its keys (liveness)."""
 
     replica_type = SleepsOnOfferReplica
 
@@ -60,7 +60,7 @@ class LeaderAloneDismissesReplica(Replica):
 
 
 class LeaderAloneDismisses(MultiRaft):
-    """Only a leader notifies a replica that missed its removal, but that never asks a newer leader (liveness)."""
+    """Only a leader notifies a removed replica, which never contacts the new leader (liveness)."""
 
     replica_type = LeaderAloneDismissesReplica
 
@@ -74,7 +74,7 @@ class LateDismissalCountsReplica(Replica):
 
 
 class LateDismissalCounts(MultiRaft):
-    """Obeys a late notice of removal after it has rejoined: it never stands, and its group may need it (liveness)."""
+    """Obeys a late notice of removal after it has rejoined: it never runs for leader (liveness)."""
 
     replica_type = LateDismissalCountsReplica
 
@@ -119,7 +119,7 @@ class RemembersLostOfferReplica(Replica):
 
 
 class RemembersLostOffer(MultiRaft):
-    """Waits for an offer that it had put into its log, where a later leader has overwritten it (liveness)."""
+    """Waits for a merge entry in its log that a later leader has overwritten (liveness)."""
 
     replica_type = RemembersLostOfferReplica
 
@@ -152,7 +152,7 @@ class MissesItselfNeighbours(Neighbours):
 
 
 class MissesItself(MultiRaft):
-    """Counts itself as lost once it sends itself no more messages, and gives its groups away (availability)."""
+    """Counts itself as dead when it hears nothing from itself, and gives its groups away (availability)."""
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
@@ -168,7 +168,7 @@ class SleeperForgetsLeaderReplica(Replica):
 
 
 class SleeperForgetsLeader(MultiRaft):
-    """A follower that was asleep votes for any candidate: each server that returns takes the lead (availability)."""
+    """A follower of an idle group votes for any candidate: each restart unseats the leader (availability)."""
 
     replica_type = SleeperForgetsLeaderReplica
 
@@ -182,7 +182,7 @@ class SleepersDoNotCountReplica(Replica):
 
 
 class SleepersDoNotCount(MultiRaft):
-    """A leader counts its sleeping followers as silent, and steps down (availability)."""
+    """A leader counts the followers of its idle group as unreachable, and steps down (availability)."""
 
     replica_type = SleepersDoNotCountReplica
 

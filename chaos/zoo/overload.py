@@ -39,7 +39,7 @@ class HalfOpenForAll(Breaker):
 
 
 class BreakerOpensWide(Web):
-    """Lets all calls through after a breaker's rest, instead of one: a recovering service is overloaded again."""
+    """Lets all calls through a half-open breaker instead of one: the service is overloaded again."""
 
     cures = {**CURES, "breaker": lambda _: HalfOpenForAll()}
 

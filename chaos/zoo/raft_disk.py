@@ -22,7 +22,7 @@ class CountsOwnUnsaved(Raft):
 
 
 class VotesWithRottenLog(Raft):
-    """Treats a log that a wrong checksum cut short as complete, and votes by it (leader completeness)."""
+    """Votes by a log that was truncated at a corrupted entry, as if it were complete (leader completeness)."""
 
     def lacks_promises(self) -> bool:
         """See `Elections.lacks_promises`; this one ignores bit rot."""
@@ -30,7 +30,7 @@ class VotesWithRottenLog(Raft):
 
 
 class TakesOverWithRottenLog(Raft):
-    """Stands when its leader asks, though bit rot took entries that it had acknowledged (leader completeness)."""
+    """Accepts a leadership transfer though corruption destroyed entries that it acknowledged (leader completeness)."""
 
     def on_timeout_now(self, _: NodeId, request: TimeoutNow) -> None:
         """See `Transfer.on_timeout_now`; this one does not look at its log."""

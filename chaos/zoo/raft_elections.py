@@ -34,7 +34,7 @@ class CountsStaleVotes(Raft):
 
 
 class LeaderGrantsPreVotes(Raft):
-    """Zoo 12. A leader forgets that it leads: a heartbeat no shorter than the time-out unseats it (availability)."""
+    """Zoo 12. A leader grants pre-votes: with slow heartbeats a follower unseats it (availability)."""
 
     def hears_leader(self) -> bool:
         """See `Elections.hears_leader`; this one goes only by messages from a leader, which a leader never gets."""
@@ -43,7 +43,7 @@ class LeaderGrantsPreVotes(Raft):
 
 
 class SameTermUnseatsLeader(Raft):
-    """Hears a leader, but votes in a term that it knows already: a lease read is stale (linearizability)."""
+    """Grants a vote in its current term despite a leader's lease: a lease read is stale (linearizability)."""
 
     def on_request_vote(self, candidate: NodeId, request: RequestVote) -> None:
         """See `Elections.on_request_vote`; this one looks for its leader only if the request begins a term."""
@@ -61,7 +61,7 @@ class HalfIsMajority(Raft):
 
 
 class NoCheckQuorum(Raft):
-    """Zoo 19. Votes stick, but a leader without any answers goes on: a livelock under a one-way cut (availability)."""
+    """Zoo 19. A leader that hears no majority does not step down, and its followers refuse to vote (availability)."""
 
     def on_quorum(self) -> None:
         """See `Elections.on_quorum`; this one does not ask."""

@@ -104,7 +104,7 @@ class LeavesJointToOthers(Raft):
 
 
 class WitnessTooSoon(Raft):
-    """Sends commands without payload to a server that doesn't know yet that it is a witness (liveness)."""
+    """Sends entries without payload to a server that doesn't know yet that it is a witness (liveness)."""
 
     def for_witness(self, peer: NodeId, entries: tuple[Entry, ...], first: int) -> tuple[Entry, ...]:
         """See `Replication.for_witness`; this one strips them all."""
@@ -123,7 +123,7 @@ class ForcedQuorumReturns(Raft):
 
 
 class ForcedTermComesAgain(Raft):
-    """Goes on in the next term that it knows of, in which a lost server may have led (election safety)."""
+    """After a forced quorum uses the next term, in which a lost server may have led (election safety)."""
 
     def next_era(self, command: int = -1) -> int:
         """See `Membership.next_era`; this one takes the next term."""
@@ -252,7 +252,7 @@ class RemembersRefusal(Raft):
     """Ignores a command for good that was refused while it was removed, even as a leader (operators are obeyed)."""
 
     def refuse_for_removed(self, sender: NodeId, asked: CommandOpen) -> None:
-        """See `Commands.refuse_for_removed`; this one tells the removed server that the command has ended."""
+        """See `Commands.refuse_for_removed`; this one notifies the removed server that the command has ended."""
         super().refuse_for_removed(sender, asked)
         self.node.send(sender, CommandEnded(asked.request.command))
 

@@ -58,7 +58,7 @@ class AnswersBeforeRestored(Raft):
 
 
 class ForgetsWhatRotted(Raft):
-    """Treats the log that bit rot left as all that it had applied: values go back in time (monotonic reads)."""
+    """Serves stale reads from a log that corruption has shortened: values go back in time (monotonic reads)."""
 
     def start(self) -> None:
         """See `RaftBase.start`; this one asks the log alone."""
@@ -67,7 +67,7 @@ class ForgetsWhatRotted(Raft):
 
 
 class WaitsForWhoLeft(Raft):
-    """Leaves reads to the next answer, though no server is left to answer: they wait for ever (liveness)."""
+    """Keeps reads waiting for a heartbeat answer, though no other server is left (liveness)."""
 
     def use(self, configuration: Configuration) -> None:
         """See `Membership.use`; this one does not ask again."""

@@ -34,7 +34,7 @@ class CommitsOldTerm(Raft):
 
 
 class CommitGoesBack(Raft):
-    """Zoo 5. A late message takes the commit index back (commit safety). Source: SandTable's collection."""
+    """Zoo 5. A late AppendEntries lowers the commit index (commit safety). Source: SandTable's collection."""
 
     def commit_up_to(self, index: int) -> None:
         """See `Replication.commit_up_to`; this one believes the last message."""
@@ -44,7 +44,7 @@ class CommitGoesBack(Raft):
 
 
 class MatchGoesBack(Raft):
-    """Zoo 6. A late answer takes a follower's match back (waste; with a commit that follows it, commit safety)."""
+    """Zoo 6. A late answer lowers a follower's match index (waste; with a commit that follows it, commit safety)."""
 
     def on_appended(self, peer: NodeId, reply: Appended) -> None:
         """See `Replication.on_appended`; this one believes the last answer."""
@@ -55,7 +55,7 @@ class MatchGoesBack(Raft):
 
 
 class TruncatesOnLength(Raft):
-    """Zoo 7. Cuts its log where a message ends, conflict or not: a late message loses entries (completeness)."""
+    """Zoo 7. Truncates its log after each AppendEntries, even without a conflict (completeness)."""
 
     def take_entries(self, request: AppendEntries) -> None:
         """See `Replication.take_entries`; this one makes its log as long as the leader's was."""
@@ -75,7 +75,7 @@ class CommitStopsAtOldTerm(Raft):
 
 
 class NextNotAboveMatch(Raft):
-    """Zoo 13. Goes back to entries that a follower is known to hold: they are sent again (waste under loss)."""
+    """Zoo 13. Lowers a follower's next index to its match index or below: entries are sent again (waste under loss)."""
 
     def on_rejected(self, peer: NodeId, reply: Rejected) -> None:
         """See `Replication.on_rejected`; this one forgets what it knew."""

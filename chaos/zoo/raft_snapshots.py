@@ -22,7 +22,7 @@ class BlindAppendAfterSnapshot(Raft):
 
 
 class EmptyAppendForSnapshot(Raft):
-    """Zoo 10. Sends an empty message where a snapshot is due, and takes its commit for its own log (commit safety)."""
+    """Zoo 10. Sends an empty AppendEntries where a snapshot is due, and trusts its commit index (commit safety)."""
 
     def send_snapshot(self, peer: NodeId, follower: Progress) -> None:
         """See `Snapshots.send_snapshot`; this one has nothing to send."""

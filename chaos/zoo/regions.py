@@ -42,7 +42,7 @@ class RemoveForgetsAdds(Carts):
 
 
 class EventsCountedAnew(Carts):
-    """Forgets in a crash how many events it has made: others mistake its next adds for old ones."""
+    """Loses its event counter in a crash: others mistake its next adds for old ones."""
 
     def start(self) -> None:
         """See `Replica.start`."""
@@ -63,7 +63,7 @@ class BackTooEarly(Carts):
 
 
 class CountsAnew(TypedReplica):
-    """Counts from zero after a crash, under its old name: others keep the higher count that they know for it."""
+    """Restarts its counter from zero after a crash, under its old id: new increments are lost."""
 
     def start(self) -> None:
         """See `Replica.start`."""

@@ -8,7 +8,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class RoundsShared(Bully):
-    """Continues after a restart from the last round that it knew (it may have missed the leader of the next one)."""
+    """After a restart continues from the last term that it knew (it may have missed the leader of the next one)."""
 
     def new_series(self, known: int) -> int:
         """See `Bully.new_series`; this one counts on."""
@@ -16,7 +16,7 @@ class RoundsShared(Bully):
 
 
 class RoundsForgotten(RoundsShared):
-    """Counts rounds from 0 again (after a power cut a round has a second leader)."""
+    """Counts terms from 0 again after a restart (after a power cut a term has a second leader)."""
 
     def enter_round(self, election: int) -> None:
         """See `Bully.enter_round`."""
@@ -24,7 +24,7 @@ class RoundsForgotten(RoundsShared):
 
 
 class VersionsReused(Gossip):
-    """Counts on from what it has heard since its start (a later rumour has the version of an earlier one)."""
+    """Restarts its version numbers from what it has heard since a crash (two rumours get the same version)."""
 
     def begin(self, value: Value) -> None:
         """See `Gossip.begin`."""

@@ -54,7 +54,7 @@ class ReadsTooSoon(LogShipping):
 
 
 class TakesBackOneByOne(LogShipping):
-    """Goes back by only one entry for each rejection by a standby: that may take longer than all writes."""
+    """Backs up one entry per rejection to find a standby's matching log, which is too slow."""
 
     def take_lacking(self, node: NodeId, lacking: Lacking) -> None:
         """See `LogShipping.take_lacking`."""

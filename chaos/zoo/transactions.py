@@ -83,7 +83,7 @@ class UncommittedRead(Transactions):
 
 
 class UndoLost(Transactions):
-    """Leaves what an aborted transaction has written (atomicity)."""
+    """Does not roll back the writes of an aborted transaction (atomicity)."""
 
     def end(self, transaction: Transaction, commit: int | None, why: str = "") -> None:
         """See `Transactions.end`."""
@@ -122,7 +122,7 @@ class SharedForUpdate(Transactions):
         return await self.read(transaction, key, value)
 
 
-class _ToldAtOnce(LeadersNode):
+class _AnswersAtOnce(LeadersNode):
     """The node of the next mutant's leader."""
 
     def send(self, to: NodeId, message: Message) -> None:
@@ -130,16 +130,16 @@ class _ToldAtOnce(LeadersNode):
         self.node.send(to, message)
 
 
-class _ToldAtOnceReplica(Replica):
+class _AnswersAtOnceReplica(Replica):
     """A server of the next mutant."""
 
-    node_type = _ToldAtOnce
+    node_type = _AnswersAtOnce
 
 
 class ToldAtOnce(Transactions):
     """With several servers: answers before a majority has the commit, so that it may be lost (durability)."""
 
-    replica_type = _ToldAtOnceReplica
+    replica_type = _AnswersAtOnceReplica
 
 
 class _TooSoonReplica(Replica):

@@ -45,13 +45,13 @@ class OpensTwiceProducer(Producer):
 
 
 class OpensTwice(Worker):
-    """Begins a producer life for each partition that it first writes to: each aborts what the one before has sent."""
+    """Starts a new producer epoch for each partition: each aborts what the previous one sent."""
 
     producer_type = OpensTwiceProducer
 
 
 class LeftoversJoin(Worker):
-    """Writes what was left of an aborted transaction with the next one, though others pass it on as well."""
+    """Writes an aborted transaction's unsent records in the next one: they are duplicated."""
 
     producer_type = LeftoversJoinProducer
 
