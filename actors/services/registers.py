@@ -39,7 +39,7 @@ class RegistersSettings(ServiceSettings, frozen=True):
     stamps: Literal["wall", "hybrid", "interval"] = "hybrid"  # the clock for stamps; interval includes commit wait
     follow: str | None = None  # a service of time servers that set the clocks; without it they are the nodes' own
     drift_ppm: int = 200  # with follow: how much too fast or slow a clock may run
-    most_off_ns: DurationNs = 10 * MS  # with interval, but without follow: how wrong a clock may be
+    most_off_ns: DurationNs = 10 * MS  # with interval: how wrong a clock may be, if it follows no time server
     most_ahead_ns: DurationNs = 500 * MS  # with hybrid: a stamp that is further ahead is rejected
     mutant: MutantName | None = None
 

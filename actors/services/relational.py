@@ -30,7 +30,7 @@ class RelationalSettings(ServiceSettings, frozen=True):
     rows_in_memory: int = 10_000  # rows that fit in memory; fewer if a fault takes memory away
     read_ns: DurationNs = 12 * MS  # to read a row from the disk: a seek, and half a turn of a hard disk
     left_open_ns: DurationNs = 500 * MS  # how long a forgotten transaction keeps its lock
-    slow_query_ns: DurationNs = 50 * MS  # queries that take longer are logged
+    slow_query_ns: DurationNs = 50 * MS  # time above which a query is logged
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

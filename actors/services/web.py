@@ -34,7 +34,7 @@ class WebSettings(ProtectedSettings, frozen=True):
     cure: Literal["none", "local-lock", "shared-lock", "lease", "early", "stale"] = (
         "none"  # how the servers avoid asking the database all at once
     )
-    beta: float = 1.0  # of `early`: with more, values are refilled earlier
+    beta: float = 1.0  # the factor of `early`; a larger one refills values earlier
     look_again_ns: DurationNs = 20 * MS  # how often to poll for a value that another server refills
     mutant: MutantName | None = None
 

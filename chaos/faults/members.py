@@ -16,7 +16,7 @@ class Members(OperatorStep, kw_only=True, frozen=True):
 
     voters: Target
     learners: Target | None = None
-    joint: bool = False  # by joint consensus even where one voter changes
+    joint: bool = False  # whether to use joint consensus even where one voter changes
     witnesses: Target | None = None  # those of the voters that store no payload
     leave: bool = True  # false: a joint configuration stays until `leave_joint`
 

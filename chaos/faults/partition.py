@@ -27,7 +27,7 @@ class Partition(Fault, frozen=True):
     between: TargetPair | None = None
     ring: Literal["majorities"] | None = None
     bridge: Target | None = None
-    direction: Literal["both", "in", "out"] = "both"  # seen from the first side: out drops what it sends
+    direction: Literal["both", "in", "out"] = "both"  # the direction as the first side sees it; out drops what it sends
     clients: bool = False
 
     def problems(self) -> list[tuple[str, str]]:

@@ -33,6 +33,9 @@ def explain(term: str) -> Answer:
     if not found and "." in term:  # a path, as --set takes it
         found = glossary.find(term.rpartition(".")[2])
     if not found:
+        found = next(filter(None, map(glossary.find, glossary.other_numbers(term))), [])
+        term = found[0].name if found else term
+    if not found:
         advice = did_you_mean(term, glossary.names())
         if not advice.startswith("did you mean"):  # the first few of a thousand names are no help
             advice = "`splitbrain list terms` and `splitbrain list keys` show the words that are explained"

@@ -1,6 +1,7 @@
 """The keys that an experiment file may have, and what each is for, from the models that read the file."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, get_args
 
 import msgspec
@@ -9,14 +10,14 @@ from splitbrain.actors.settings import Settings, file_key
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Phase, Retry
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.reference.glossary import settings_rows
+from splitbrain.experiments.reference.glossary import SettingRow, settings_rows
+from splitbrain.experiments.reference.key_sentences import listed, sentences
+from splitbrain.experiments.reference.key_tables import field_row
 from splitbrain.experiments.spec.file_model import FileModel, fields_of
 from splitbrain.experiments.spec.models import ClaimFile, HuntFile, ServiceFile, cluster_model, file_model
 from splitbrain.experiments.spec.schedule import chaos_model, step_model
 from splitbrain.experiments.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.workloads import WORKLOADS
-
-PLACES = 6  # the most places listed in a key's explanation
 
 KEYS_OF: Mapping[str, Callable[[], type[FileModel]]] = {
     "the file": file_model,
@@ -51,21 +52,43 @@ def _settings() -> dict[str, type[Settings]]:
     return {**systems, **WORKLOADS, "retry": Retry, "phases": Phase, **FAULTS}
 
 
-def file_keys() -> dict[str, list[str]]:
-    """Key -> its purposes, one per meaning, each with the places where the key is allowed."""
-    found: dict[str, dict[str, list[str]]] = {name: {why: ["the file"]} for name, why in BESIDE_THE_MODEL.items()}
+def _meanings() -> dict[str, list[dict[str, SettingRow]]]:
+    """Key -> for each of its purposes, the places where it has that purpose, with its row there."""
+    found: dict[str, dict[str, dict[str, SettingRow]]] = defaultdict(lambda: defaultdict(dict))
+    for place, row in _rows():
+        if row.purpose:
+            found[row.key][row.purpose][place] = row
+    return {name: list(purposes.values()) for name, purposes in found.items()}
+
+
+def _rows() -> Iterator[tuple[str, SettingRow]]:
+    """(place, row) of every key."""
+    for name, purpose in BESIDE_THE_MODEL.items():
+        yield "the file", SettingRow(name, "a path" if name == "extends" else "a mapping", "none", purpose)
     for place, model in KEYS_OF.items():
         for field in fields_of(model()).values():
             if field.name not in FAULTS:  # each is a term of its own
-                found.setdefault(field.name, {}).setdefault(field.key.description or "", []).append(place)
+                yield place, field_row(field)
     for name, kind in _settings().items():
         for row in settings_rows(kind):
-            found.setdefault(row.key, {}).setdefault(row.purpose or row.what, []).append(name)
-    purposes = {
-        name: [f"{purpose} ({_some(places)})" for purpose, places in meanings.items() if purpose]
-        for name, meanings in found.items()
+            yield name, row._replace(purpose=row.purpose or row.what)
+
+
+def file_keys() -> dict[str, list[str]]:
+    """Key -> its purposes, one per meaning, each with the places where the key is allowed."""
+    return {name: list(map(_line, meanings)) for name, meanings in _meanings().items()}
+
+
+def explanations() -> dict[str, tuple[str, str]]:
+    """Key -> a line for lists, and a text with two sentences for each of its meanings."""
+    return {
+        name: (_line(meanings[0]), "\n\n".join(sentences(name, rows) for rows in meanings))
+        for name, meanings in _meanings().items()
     }
-    return {name: lines for name, lines in purposes.items() if lines}
+
+
+def _line(rows: Mapping[str, SettingRow]) -> str:
+    return f"{next(iter(rows.values())).purpose} ({listed(list(rows))})"
 
 
 def nested_settings() -> dict[str, type[Settings] | type[FileModel]]:
@@ -91,9 +114,3 @@ def _classes_in(annotation: Any) -> Iterator[type[Settings] | type[FileModel]]:
         yield annotation
     for inner in get_args(annotation):
         yield from _classes_in(inner)
-
-
-def _some(places: Sequence[str]) -> str:
-    """The places where a key is allowed; only the first few if there are many."""
-    more = f" and {len(places) - PLACES} more" if len(places) > PLACES else ""
-    return f"{', '.join(places[:PLACES])}{more}"

@@ -188,13 +188,13 @@ def terms(only: Names = None) -> Iterator[Term]:
 
 def keys(only: Names = None) -> Iterator[Term]:
     """The keys of an experiment file, each with its own settings if it has any."""
-    from splitbrain.experiments.reference.file_keys import file_keys, key_names, nested_settings
+    from splitbrain.experiments.reference.file_keys import explanations, key_names, nested_settings
     from splitbrain.experiments.reference.key_tables import model_rows
 
-    meanings = file_keys() if _among(key_names(), only) else {}
+    meanings = explanations() if _among(key_names(), only) else {}
     nested = nested_settings() if meanings else {}
     for name in _among(meanings, only):
-        term, kind = Term("key", name, meanings[name][0], "\n\n".join(meanings[name])), nested.get(name)
+        term, kind = Term("key", name, *meanings[name]), nested.get(name)
         if kind is None:
             yield term
         elif issubclass(kind, Settings):
@@ -245,6 +245,15 @@ def find(name: str) -> list[Term]:
     if not found or not wanted.isdisjoint(KEYS_TOO):
         found += keys(wanted)
     return found or list(mutants(wanted))
+
+
+def other_numbers(name: str) -> list[str]:
+    """The possible singulars and plurals of a word, the likeliest first."""
+    if name.endswith("ies"):
+        return [f"{name[:-3]}y", name[:-1]]
+    if name.endswith("s"):
+        return [name[:-1], name.removesuffix("es") if name.endswith("es") else f"{name}es"]
+    return [f"{name}s", f"{name[:-1]}ies" if name.endswith("y") else f"{name}es"]
 
 
 def named(text: str) -> str:

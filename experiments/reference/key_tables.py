@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 from splitbrain.experiments.reference.glossary import SettingRow
-from splitbrain.experiments.spec.file_model import FileModel, Key, fields_of
+from splitbrain.experiments.spec.file_model import Field, FileModel, Key, fields_of
 from splitbrain.experiments.spec.kinds import Text
 from splitbrain.experiments.spec.messages import WANTED
 from splitbrain.experiments.spec.schedule import MORE_STEP_KEYS, STEP_KEYS, step_model
@@ -16,10 +16,14 @@ def model_rows(model: type[FileModel]) -> Iterator[SettingRow]:
     is_step = model is step_model()
     for attribute, field in fields_of(model).items():
         if not is_step or attribute in STEP_KEYS:
-            purpose = field.key.description or ""
-            yield SettingRow(field.name, allowed_values(field.annotation), default_of(field.key), purpose)
+            yield field_row(field)
     if is_step:
         yield from (SettingRow(name, what, "none", purpose) for name, (what, _, purpose) in MORE_STEP_KEYS.items())
+
+
+def field_row(field: Field) -> SettingRow:
+    """The row of one key of a model."""
+    return SettingRow(field.name, allowed_values(field.annotation), default_of(field.key), field.key.description or "")
 
 
 def allowed_values(annotation: Any) -> str:
@@ -35,7 +39,7 @@ def allowed_values(annotation: Any) -> str:
         return WANTED[get_origin(annotation)]
     if isinstance(annotation, type) and issubclass(annotation, FileModel):
         return "a mapping"
-    return WANTED[annotation]
+    return "a name or a mapping" if annotation is Any else WANTED[annotation]
 
 
 def default_of(key: Key) -> str:

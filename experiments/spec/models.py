@@ -84,7 +84,7 @@ class ClusterFile(FileModel):
         default=None, description="how long messages travel, see below; else lan, or aws-2025 with regions"
     )
     inside_region: Duration | None = key(default=None, description="round trip inside each region; else the profile's")
-    disk_throughput: Bandwidth | None = key(default=None, description="adds time to a sync for the bytes it writes")
+    disk_throughput: Bandwidth | None = key(default=None, description="bytes a second that a sync writes")
     cpu: CpuFile | None = key(default=None, description="CPU time to handle a message; by default none")
     capacity: CapacityFile | None = key(
         default=None,
@@ -137,11 +137,11 @@ PLACED = tuple(fields_of(ServiceFile))
 class ClaimFile(FileModel):
     """A claim from a text, to be compared with the measurement."""
 
-    id: str = key(pattern=NAME, description="such as C19")
+    id: str = key(pattern=NAME, description="the claim's number, such as C19")
     says: str = key(description="the text's statement, in short")
     metric: str = key(default="", description="what measures it, with labels; variant.metric where there are variants")
     figure: Figure | None = key(default=None, description="the text's figure, with its unit")
-    shown_by: str = key(default="", description="instead of both: the line of `expect` that says the same")
+    shown_by: str = key(default="", description="the line of `expect` that says the same, instead of both")
     within: Share = key(
         default=0.1,
         description="how far the measured median may be off, as a share of the figure",
@@ -198,14 +198,14 @@ class HuntFile(FileModel):
         description="adversaries, such as topple + reorganise; each run has one of these lines and no other faults",
     )
     sometimes: list[str] = key(
-        default=[], description="such as elections >= 2: lines that must hold in some run, or the hunt names them"
+        default=[], description="lines such as elections >= 2 that must hold in some run, or the hunt names them"
     )
 
 
 class ExperimentFile(FileModel):
     """The keys of a file; `file_model` adds those that depend on the tables."""
 
-    name: str = key(pattern=NAME, description="letters, digits, dots, dashes")
+    name: str = key(pattern=NAME, description="the experiment's name: letters, digits, dots, dashes")
     description: str = key(default="", description="what the experiment shows, in a sentence")
     cluster: ClusterFile = key(description="where the nodes are, and the network between them")
     system: Any = key(default=None, description="what runs on the servers: a name and its settings")
@@ -216,7 +216,7 @@ class ExperimentFile(FileModel):
     duration: Duration = key(description="how long the run lasts")
     warm_up: Duration = key(
         default=0,
-        description="operations meant to start earlier are left out of metrics",
+        description="the first part of the run, which metrics leave out",
         written="0s",
     )
     seed: Seeds = key(
@@ -224,10 +224,10 @@ class ExperimentFile(FileModel):
         description="the first run's seed, or a list with one for each run",
         written=1,
     )
-    repeat: int = key(default=1, ge=1, le=MAX_REPEATS, description="runs, with seeds that count up")
+    repeat: int = key(default=1, ge=1, le=MAX_REPEATS, description="the number of runs; their seeds count up")
     chaos: Any = key(default=[], description="what is broken, and when: steps, a named mix, or both and more")
     check: list[Any] = key(default=[], description="checkers that must find the run valid")
-    expect: list[str] = key(default=[], description="such as: availability >= 95%")
+    expect: list[str] = key(default=[], description="what must hold, such as availability >= 95%")
     crash_points: Literal["all"] | None = key(
         default=None, description="all: run it again for each disk write, crash there, and judge each of these runs"
     )

@@ -58,6 +58,6 @@ class SizeFile(FileModel):
     )
     given: dict[str, Written] = key(default={}, max_length=MAX_SUMS, description="the figures that the sums begin with")
     sums: dict[str, Annotated[SumFile, _SUM]] = key(
-        max_length=MAX_SUMS, description="name: formula; or a mapping, see below"
+        max_length=MAX_SUMS, description="named formulas or mappings, see below"
     )
     run: dict[str, Written] = key(default={}, description="the given figures' values in the scaled-down run")

@@ -16,7 +16,7 @@ class Carts(SettlingWorkload, frozen=True):
     functions: ClassVar = ("add", "remove", "read")
     model: ClassVar = "carts"
 
-    keys: int = 20  # carts; fewer carts give more conflicts
+    keys: int = 20  # number of carts; fewer give more conflicts
     removes: Share = 0.1  # of the operations
     reads: Share = 0.4  # of the operations
 

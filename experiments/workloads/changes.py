@@ -21,7 +21,7 @@ class Changes(SettlingWorkload, frozen=True):
     model: ClassVar = "changes"
 
     type: TypeName = "add-wins-set"  # the type of the keys, as set in the service
-    keys: int = 4  # fewer keys give more conflicts
+    keys: int = 4  # number of keys; fewer give more conflicts
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """See `Workload.call`."""

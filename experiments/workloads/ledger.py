@@ -18,10 +18,10 @@ class Ledger(Workload, frozen=True):
     functions: ClassVar = ("move", "balance", "past", "look")
     model: ClassVar = "ledger"
 
-    accounts: int = 20  # fewer accounts give more conflicts
+    accounts: int = 20  # number of accounts; fewer give more conflicts
     most: int = 50  # largest amount of a move
     deposits: Share = 0.5  # of the moves
-    ago_ns: DurationNs = 2 * SECOND  # `past` asks for a moment up to this long ago
+    ago_ns: DurationNs = 2 * SECOND  # how far back `past` may ask
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"move": 0.8, "balance": 0.2})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:

@@ -15,7 +15,7 @@ class Messages(SettlingWorkload, frozen=True):
     functions: ClassVar = ("send", "read")
     model: ClassVar = "messages"
 
-    keys: int = 50  # messages with the same key keep their order
+    keys: int = 50  # number of keys; messages with the same key keep their order
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """See `Workload.call`."""

@@ -19,7 +19,7 @@ class _Drawn(TransactionWorkload, frozen=True):
     known_before: ClassVar = True
 
     keys: int = 8  # in use at a time
-    writes_per_key: int = 100  # roughly, until a new key replaces it
+    writes_per_key: int = 100  # roughly how many writes a key gets until a new one replaces it
     longest: int = 4  # most steps of a transaction
     writes: Share = 0.5  # of the steps
 

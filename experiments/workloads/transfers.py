@@ -19,7 +19,7 @@ class Transfers(SettlingWorkload, frozen=True):
     functions: ClassVar = ("transfer", "read")
     model: ClassVar = "transfers"
 
-    customers: int = 100  # fewer customers give more conflicts
+    customers: int = 100  # number of customers; fewer give more conflicts
     places: tuple[str, ...] = ("east", "west")  # the services where each has an account
     most: int = 40  # largest amount that one account pays at once
     reads: Share = 0.5  # of the operations

@@ -13,19 +13,19 @@ class RaftSettings(Settings, frozen=True):
     """Raft's time-outs and optional parts. An election time-out should be well above the round trip to most nodes."""
 
     election_timeout_ns: DurationRangeNs = (150 * MS, 300 * MS)  # the paper's (§9.3); drawn anew each time
-    heartbeat_ns: DurationNs | None = None  # None: a third of the smallest election time-out
+    heartbeat_ns: DurationNs | None = None  # time between heartbeats; else a third of the least election time-out
     pre_vote: bool = False  # ask whether an election could be won before beginning one
     check_quorum: bool = False  # a leader that hears no quorum for an election time-out steps down
     preferred: Target | None = None  # nodes or regions whose servers should lead: the others wait one time-out more
 
     reads: Reads = "log"  # how a read is answered
-    clock_drift: Share = 0.01  # lease: the most that a clock may run too fast or too slow
-    staleness_ns: DurationNs | None = None  # stale: no older than this; if unsure, a follower asks the leader
+    clock_drift: Share = 0.01  # with a lease: the most that a clock may run too fast or too slow
+    staleness_ns: DurationNs | None = None  # with stale reads: their largest age; if unsure, a follower asks the leader
 
     batch: int = 128  # most entries in one message
     in_flight: int = 1024  # most messages with entries on their way to a follower
     in_flight_kb: int | None = None  # the same in kB
-    uncommitted_kb: int | None = None  # with more uncommitted than this, the leader answers that it is busy
+    uncommitted_kb: int | None = None  # the uncommitted size above which the leader answers that it is busy
     parallel_write: bool = False  # the leader sends entries while it writes them itself
     forward: bool = False  # a follower forwards commands to the leader, instead of naming the leader to the client
 
@@ -39,7 +39,7 @@ class RaftSettings(Settings, frozen=True):
     witnesses: int = 0  # number of witnesses: the last voters
     promote_lag: int = 32  # a new voter counts once it lacks at most this many entries
 
-    upgrade: bool = False  # servers speak version 1 of the messages until they are restarted
+    upgrade: bool = False  # whether servers speak version 1 of the messages until they are restarted
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

@@ -32,7 +32,7 @@ class OutboxSettings(RowsSettings, frozen=True):
 
     to: str = "inbox"  # the service that gets the events
     publish: Literal["polling", "log", "after", "before"] = "polling"  # how they get there
-    poll_ns: DurationNs = 100 * MS  # of the polling relay
+    poll_ns: DurationNs = 100 * MS  # how often the polling relay polls
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

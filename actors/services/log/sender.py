@@ -15,7 +15,7 @@ class SenderSettings(ServiceSettings, frozen=True):
 
     log: str = "log"  # the service that they write to
     acks: Literal["none", "leader", "all"] = "all"  # which replicas must have a record before the reply
-    idempotent: bool = True  # with acks: all, whether brokers detect duplicate batches
+    idempotent: bool = True  # whether brokers detect duplicate batches; needs acks: all
     patience_ns: DurationNs = 5 * SECOND  # how long a batch is retried
     effects: str = "inbox"  # the service that `read` asks
 

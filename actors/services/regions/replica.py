@@ -36,7 +36,7 @@ class News(Message, frozen=True):
 class ReplicaSettings(ServiceSettings, frozen=True):
     """The settings of every such replica."""
 
-    sends: Literal["changes", "states"] = "changes"  # sent to other servers: a key's delta, or its whole state
+    sends: Literal["changes", "states"] = "changes"  # what other servers get: a key's delta, or its whole state
     waits_for: int = 0  # other servers that must have a change before it is acknowledged; 0: none
     push_every_ns: DurationNs = 0  # how long changes are collected before they leave; 0: none waits
     ask_every_ns: DurationNs = 1 * SECOND  # how often a server asks the others for what it lacks

@@ -9,7 +9,7 @@ class TransactionSettings(ReplicatedSettings, frozen=True):
     """`level` holds for transactions that name none when they begin."""
 
     level: Level = "serializable"  # of isolation; serializable levels hold only if all transactions have the same one
-    idle_ns: DurationNs = SECOND  # after this time without a request a transaction is aborted
+    idle_ns: DurationNs = SECOND  # time without a request after which a transaction is aborted
     checkpoint_every: int = 10_000  # commits after which a checkpoint replaces the log
     mutant: MutantName | None = None
 
