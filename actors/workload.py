@@ -37,8 +37,8 @@ class Phase(Settings, frozen=True):
 class Retry(Settings, frozen=True):
     """When a client sends an operation again before it gives up. The command keeps its number: it is applied once."""
 
-    attempts: int = 1  # in total; 1: no retry
-    after_ns: DurationNs = 500 * MS  # without an answer
+    attempts: int = 1  # the attempts in total; 1: no retry
+    after_ns: DurationNs = 500 * MS  # how long to wait for an answer before the next attempt
     backoff: float = 2.0  # each wait is this many times the one before
     jitter: Share = 0.0  # each wait is longer by a random part of itself, up to this share
     budget: Share | None = None  # retries earned per successful operation, plus 10 at first; none: no limit
@@ -66,7 +66,7 @@ class Workload(Settings, frozen=True):
     clients: int = 10  # processes in total, spread over the regions in turn
     rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
     timeout_ns: DurationNs = 2 * SECOND
-    retry_pause_ns: DurationNs = 50 * MS  # before the next attempt when no leader is known
+    retry_pause_ns: DurationNs = 50 * MS  # the wait before the next attempt when no leader is known
     read_at: Literal["leader", "near"] = "leader"  # the receiver of reads; near: a server of the client's region
     retry: Retry = Retry()
     phases: tuple[Phase, ...] = ()  # rates over time, in place of rate; the last one stays

@@ -40,7 +40,7 @@ class Heard(Event, frozen=True):
 class GossipSettings(Settings, frozen=True):
     """The settings of gossip."""
 
-    interval_ns: DurationNs = 100 * MS  # between two rounds of a node
+    interval_ns: DurationNs = 100 * MS  # the time between two rounds of a node
     style: Literal["push", "pull", "push-pull"] = "push-pull"
     mutant: MutantName | None = None
 

@@ -25,10 +25,10 @@ class RelationalSettings(ServiceSettings, frozen=True):
 
     cores: int = 4  # queries that it works on at once
     query_ns: DurationNs = 1 * MS  # CPU time of a query with an index: to parse it, plan it and join a few rows
-    rows: int = 100_000  # in the table; a query without an index scans them all
+    rows: int = 100_000  # the rows in the table; a query without an index scans them all
     row_ns: DurationNs = 200  # CPU time to look at a row without an index: five million rows a second and core
     rows_in_memory: int = 10_000  # rows that fit in memory; fewer if a fault takes memory away
-    read_ns: DurationNs = 12 * MS  # to read a row from the disk: a seek, and half a turn of a hard disk
+    read_ns: DurationNs = 12 * MS  # the time to read a row: a seek, and half a turn of a hard disk
     left_open_ns: DurationNs = 500 * MS  # how long a forgotten transaction keeps its lock
     slow_query_ns: DurationNs = 50 * MS  # time above which a query is logged
 

@@ -8,7 +8,7 @@ from splitbrain.actors.settings import Size
 class SiteSettings(WebSettings, frozen=True):
     """The settings of the servers that make pages."""
 
-    page_bytes: Size = 10_000  # of each page, and of each file
+    page_bytes: Size = 10_000  # the size of each page, and of each file
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

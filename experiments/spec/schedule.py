@@ -72,7 +72,7 @@ STEP_KEYS: dict[str, Any] = {
     "until": (UNTIL, key(default=None, description="heal it at this time of the run, or when this becomes true")),
     "max_affected": (AFFECTED, key(default=None, description="servers that may be down at once; else a minority")),
     "fault": (TEXT, key(default=None, description="a fault of your own: path/to/file.py:ClassName")),
-    "with_": (dict[str, Any] | None, key(default=None, alias="with", description="its settings")),
+    "with_": (dict[str, Any] | None, key(default=None, alias="with", description="the settings of your fault")),
 }
 
 

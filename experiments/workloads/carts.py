@@ -17,8 +17,8 @@ class Carts(SettlingWorkload, frozen=True):
     model: ClassVar = "carts"
 
     keys: int = 20  # number of carts; fewer give more conflicts
-    removes: Share = 0.1  # of the operations
-    reads: Share = 0.4  # of the operations
+    removes: Share = 0.1  # the share of the operations that remove an item
+    reads: Share = 0.4  # the share of the operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """See `Workload.call`."""

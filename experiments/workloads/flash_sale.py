@@ -22,7 +22,7 @@ class FlashSale(TransactionWorkload, frozen=True):
 
     model: ClassVar = "flash-sale"
 
-    products: int = 1  # on sale
+    products: int = 1  # how many products are on sale
     stock: int = 50  # items of each product
     take: Literal["read-write", "for-update", "conditional"] = "read-write"  # how a buyer changes the counter
 

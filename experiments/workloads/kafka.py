@@ -15,9 +15,9 @@ class Kafka(Workload, frozen=True):
     functions: ClassVar = ("txn",)
     model: ClassVar = "kafka"
 
-    partitions: int = 6  # that it sends to; the log must have as many
+    partitions: int = 6  # the partitions that it sends to; the log must have as many
     longest: int = 4  # most steps of a transaction
-    sends: Share = 0.5  # of the steps; the others poll
+    sends: Share = 0.5  # the share of the steps that send; the others poll
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """See `Workload.call`."""

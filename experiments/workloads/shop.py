@@ -29,8 +29,8 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
     model: ClassVar = "flash-sale"
 
     method: Method  # the method that these clients call
-    customers: int = 20  # with an account each
-    products: int = 10  # with a counter each
+    customers: int = 20  # how many customers there are, each with an account
+    products: int = 10  # how many products there are, each with a counter
 
     def plan(self, draws: random.Random) -> Value:
         """See `TransactionWorkload.plan`: (customer, product, price)."""

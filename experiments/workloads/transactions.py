@@ -18,10 +18,10 @@ class _Drawn(TransactionWorkload, frozen=True):
 
     known_before: ClassVar = True
 
-    keys: int = 8  # in use at a time
+    keys: int = 8  # how many keys are in use at a time
     writes_per_key: int = 100  # roughly how many writes a key gets until a new one replaces it
     longest: int = 4  # most steps of a transaction
-    writes: Share = 0.5  # of the steps
+    writes: Share = 0.5  # the share of the steps that write
 
     def plan(self, draws: random.Random) -> Value:
         """See `TransactionWorkload.plan`: (f, which of the keys in use) of each step."""
@@ -79,7 +79,7 @@ class Predicate(_Drawn, frozen=True):
     model: ClassVar = "predicate"
 
     writes_per_key: int = 4
-    ranges: Share = 0.3  # of the steps that read
+    ranges: Share = 0.3  # the share of the reads that ask for a range
     for_update: bool = False  # a key is locked when it is read to be written (`select for update`)
 
     def drawn_step(self, draws: random.Random) -> tuple[str, int]:

@@ -22,7 +22,7 @@ class Transfers(SettlingWorkload, frozen=True):
     customers: int = 100  # number of customers; fewer give more conflicts
     places: tuple[str, ...] = ("east", "west")  # the services where each has an account
     most: int = 40  # largest amount that one account pays at once
-    reads: Share = 0.5  # of the operations
+    reads: Share = 0.5  # the share of the operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """See `Workload.call`."""

@@ -38,7 +38,7 @@ class ContextWorkload(SettlingWorkload, frozen=True):
 
     model: ClassVar[str] = "siblings"
 
-    r: int | Named | None = None  # overrides the system's
+    r: int | Named | None = None  # the answers that a read needs; without it, as many as the system says
     w: int | Named | None = None
     once: bool = False  # whether each put is by a client of its own, which reads the key, writes it, and never returns
 

@@ -18,7 +18,7 @@ class DynamoSettings(SwimSettings, frozen=True):
     w: int | Named = "quorum"
     conflicts: Literal["lww", "hybrid", "vv-client", "vv-pruned", "vv-server", "dvv", "dvvset"] = "dvv"
     quorum: Literal["strict", "sloppy"] = "sloppy"  # sloppy: a stand-in's answer counts for the owner that is down
-    timeout_ns: DurationNs = SECOND  # of a coordinator, for its replicas
+    timeout_ns: DurationNs = SECOND  # how long a coordinator waits for its replicas
     storage: Literal["disk", "memory"] = "disk"  # memory: a crash loses the replica, as a lost disk does
 
     relay: bool = False  # each other region gets a write once, and a replica there passes it on to the others
@@ -35,8 +35,9 @@ class DynamoSettings(SwimSettings, frozen=True):
     anti_entropy_every_ns: DurationNs = SECOND
     batch: int = 64  # keys in a message of background work; the next batch follows the answer to the last
 
+    # "grace" waits for `tombstone_grace_ns`; "confirmed" also until all replicas hold the tombstone
     tombstones: Literal["keep", "grace", "confirmed"] = "confirmed"  # when a deleted key is forgotten
-    tombstone_grace_ns: DurationNs = 240 * HOUR  # time before that; confirmed: all replicas must hold it, too
+    tombstone_grace_ns: DurationNs = 240 * HOUR  # how long a tombstone is kept at least
     siblings_warn: int = 25
     siblings_most: int = 100  # a write that would leave more siblings is refused
 
@@ -45,7 +46,7 @@ class DynamoSettings(SwimSettings, frozen=True):
     partitions: int = 64
     tokens: int = 16
     spread: Spread = "racks"
-    racks: int = 1  # in each region; servers are spread over them in turn
+    racks: int = 1  # the racks in each region; servers are spread over them in turn
     partitioner: Partitioner = "ring"
 
     spares: int = 0  # number of servers outside the ring at the start: the last ones
@@ -54,7 +55,7 @@ class DynamoSettings(SwimSettings, frozen=True):
     replaces: int = 0  # the first spare takes the seat of this server (1 is n1) instead of its own; 0: none
     leavers: int = 0  # number of servers that leave the ring: the first ones
     leave_after_ns: DurationNs = 0
-    ring_delay_ns: DurationNs = 2 * SECOND  # until all nodes have heard of a change; keys move only after that
+    ring_delay_ns: DurationNs = 2 * SECOND  # how long news of a change gets to spread before keys move
     transfer_bytes_s: int = 0  # limit for a node that fetches the keys it gains; 0: none
 
     clock_error_ns: DurationNs = 0  # largest error of servers' wall clocks, drawn for each

@@ -45,10 +45,10 @@ class PingRequest(Message, frozen=True):
 class SwimSettings(Settings, frozen=True):
     """The failure detector's periods and limits."""
 
-    probe_every_ns: DurationNs = SECOND  # the protocol period
-    probe_timeout_ns: DurationNs = 300 * MS  # without a direct answer by then, helpers are asked
-    indirect: int = 3  # number of helpers
-    suspicion_periods: int = 3  # times log2 n: how long a suspect has to deny
+    probe_every_ns: DurationNs = SECOND  # how often each server probes another: SWIM's protocol period
+    probe_timeout_ns: DurationNs = 300 * MS  # how long a probe waits before other servers are asked to probe
+    indirect: int = 3  # how many other servers are asked to probe one that does not answer
+    suspicion_periods: int = 3  # a suspect is declared dead after this many periods times log2(servers)
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

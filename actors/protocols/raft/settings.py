@@ -12,7 +12,7 @@ LATEST_VERSION = 2
 class RaftSettings(Settings, frozen=True):
     """Raft's time-outs and optional parts. An election time-out should be well above the round trip to most nodes."""
 
-    election_timeout_ns: DurationRangeNs = (150 * MS, 300 * MS)  # the paper's (§9.3); drawn anew each time
+    election_timeout_ns: DurationRangeNs = (150 * MS, 300 * MS)  # how long a follower waits for a leader (§9.3)
     heartbeat_ns: DurationNs | None = None  # time between heartbeats; else a third of the least election time-out
     pre_vote: bool = False  # ask whether an election could be won before beginning one
     check_quorum: bool = False  # a leader that hears no quorum for an election time-out steps down
@@ -24,7 +24,7 @@ class RaftSettings(Settings, frozen=True):
 
     batch: int = 128  # most entries in one message
     in_flight: int = 1024  # most messages with entries on their way to a follower
-    in_flight_kb: int | None = None  # the same in kB
+    in_flight_kb: int | None = None  # the most kB of entries on their way to a follower
     uncommitted_kb: int | None = None  # the uncommitted size above which the leader answers that it is busy
     parallel_write: bool = False  # the leader sends entries while it writes them itself
     forward: bool = False  # a follower forwards commands to the leader, instead of naming the leader to the client

@@ -31,7 +31,7 @@ class OutboxSettings(RowsSettings, frozen=True):
     """The settings of an outbox."""
 
     to: str = "inbox"  # the service that gets the events
-    publish: Literal["polling", "log", "after", "before"] = "polling"  # how they get there
+    publish: Literal["polling", "log", "after", "before"] = "polling"  # how events get to their receiver
     poll_ns: DurationNs = 100 * MS  # how often the polling relay polls
 
     def problems(self) -> list[tuple[str, str]]:

@@ -23,7 +23,7 @@ class BalancesSettings(ServiceSettings, frozen=True):
 
     store: str = "events"  # the service whose events it shows
     row_ns: DurationNs = 0  # CPU time for each row that some events change
-    look_ns: DurationNs = 0  # CPU time of an answer
+    look_ns: DurationNs = 0  # CPU time to answer a read
     cores: int = 16  # answers and changes that it works on at once
     mutant: MutantName | None = None
 

@@ -36,7 +36,7 @@ __all__ = ["Broker", "BrokerSettings", "Fetch", "Fetched", "Saved"]
 class BrokerSettings(ServiceSettings, frozen=True):
     """The settings of a broker."""
 
-    partitions: int = 6  # of the log
+    partitions: int = 6  # the number of the log's partitions
     replicas: int = 3  # brokers that hold each partition
     min_in_sync: int = 2  # in-sync replicas that a write with acks: all needs
     lag_ns: DurationNs = 1 * SECOND  # a follower that lags for this long is out of sync

@@ -25,7 +25,7 @@ class LogClientSettings(ServiceSettings, frozen=True):
 
     log: str = "log"  # the service that they read and write
     group: GroupSettings = GroupSettings()  # the times of their group
-    wait_ns: DurationNs = 20 * MS  # for records, at each poll
+    wait_ns: DurationNs = 20 * MS  # how long each poll waits for records
     patience_ns: DurationNs = 1 * SECOND  # how long a batch is retried
 
     def problems(self) -> list[tuple[str, str]]:

@@ -21,8 +21,8 @@ class DirectorySettings(ServiceSettings, frozen=True):
     """The settings of a directory."""
 
     of: str = "store"  # the service whose regions it knows
-    lifetime_ns: DurationNs = 5 * SECOND  # of an answer
-    check_every_ns: DurationNs = 1 * SECOND  # from one health check of a region to the next
+    lifetime_ns: DurationNs = 5 * SECOND  # how long an answer may be kept
+    check_every_ns: DurationNs = 1 * SECOND  # the time between two health checks of a region
     check_timeout_ns: DurationNs = 500 * MS  # how long it waits for an answer
     failures: int = 3  # checks in a row that must fail before a region is down
 

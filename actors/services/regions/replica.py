@@ -40,8 +40,8 @@ class ReplicaSettings(ServiceSettings, frozen=True):
     waits_for: int = 0  # other servers that must have a change before it is acknowledged; 0: none
     push_every_ns: DurationNs = 0  # how long changes are collected before they leave; 0: none waits
     ask_every_ns: DurationNs = 1 * SECOND  # how often a server asks the others for what it lacks
-    batch: int = 500  # changes in an answer to that
-    clock: Literal["hybrid", "wall"] = "hybrid"  # that gives writes their stamps
+    batch: int = 500  # the most changes in an answer to a server that asks for what it lacks
+    clock: Literal["hybrid", "wall"] = "hybrid"  # the clock that gives writes their stamps
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

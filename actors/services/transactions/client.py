@@ -32,7 +32,7 @@ class TransactionWorkload(Workload, frozen=True):
 
     functions: ClassVar = ("txn",)
 
-    level: Level | None = None  # of isolation; without it the store's own
+    level: Level | None = None  # the isolation level; without it the store's own
     tries: int = 10  # the most tries of a transaction that the store aborts, the first included
     try_again_ns: DurationNs = 5 * MS  # the mean pause before the second try; it grows linearly with each further one
     roll_back: Share = 0.0  # transactions that their client aborts after the last step

@@ -8,7 +8,7 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
 class TransactionSettings(ReplicatedSettings, frozen=True):
     """`level` holds for transactions that name none when they begin."""
 
-    level: Level = "serializable"  # of isolation; serializable levels hold only if all transactions have the same one
+    level: Level = "serializable"  # the isolation level; serializable ones hold only if all transactions use the same
     idle_ns: DurationNs = SECOND  # time without a request after which a transaction is aborted
     checkpoint_every: int = 10_000  # commits after which a checkpoint replaces the log
     mutant: MutantName | None = None

@@ -18,14 +18,19 @@ def test_each_meaning_of_each_key_has_its_purpose_place_values_and_default() -> 
 @pytest.mark.parametrize(
     ("name", "words"),
     [
-        ("lifetime", "`lifetime` specifies the lifetime of an answer. It belongs to directory and takes a time"),
-        ("at", "Use `at` to inject it once"),
-        ("storage", "With `storage: memory`, a crash loses"),
+        ("lifetime", "`lifetime`: how long an answer may be kept. It belongs to directory and takes a time"),
+        ("read_repair", "takes none, background or blocking; the default is background."),
         ("in_flight", "takes a whole number; the default is 1024."),
     ],
 )
-def test_a_fragment_becomes_a_sentence(name: str, words: str) -> None:
+def test_a_key_is_explained_by_its_model(name: str, words: str) -> None:
     assert words in explanations()[name][1]
+
+
+def test_no_purpose_needs_the_name_of_its_key_to_be_read() -> None:
+    """Such as "of the log", behind `partitions`."""
+    texts = "\n".join(text for _, text in explanations().values())
+    assert re.findall(r"(?m)^`\w+`: (?:between|before|for|from|in|of(?! `)|that|to|until) .*", texts) == []
 
 
 @pytest.mark.parametrize(("asked", "found"), [("sibling", "siblings"), ("digests", "digest"), ("crashes", "crash")])
