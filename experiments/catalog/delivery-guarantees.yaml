@@ -9,8 +9,8 @@ services:
   keeper: {nodes: 3, keeper: {transaction: 500ms}}
   consumer: {nodes: 3, worker: {work: 20ms, timeout: 500ms, at_once: 20, commit_every: 50ms, group: {faster: 100}}}
   inbox: {inbox: {knows_copies: false}}
-workload: {messages: {clients: 100, phases: [{for: 12s, rate: 100/s}, {for: 3s, rate: 5/s}], timeout: 5s, settle: 3s}}
-duration: 15s
+workload: {messages: {clients: 100, phases: [{for: 12s, rate: 100/s}, {for: 6s, rate: 5/s}], timeout: 5s, settle: 6s}}
+duration: 18s # the crashes can leave a consumer some seconds of work
 chaos:
   - {at: 2s, repeat: 8, sequence: [{crash: {nodes: random of consumer}, for: 300ms}, {wait: 700ms}]}
   - {at: 5s, crash: {nodes: random of log}, for: 2s}
