@@ -49,7 +49,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     until_ns: int | None = None  # heal it at this time of the run
     until: str | None = None  # heal it when this condition becomes true
     probability: Share = msgspec.field(default_factory=lambda: 1.0)  # the chance that it happens, drawn each time
-    repeat: Annotated[int, Meta(ge=1, le=100_000)] = 1  # how often in a row, each time
+    repeat: Annotated[int, Meta(ge=1, le=100_000)] = 1  # how often the step is carried out in a row
     max_affected: int | None = None  # servers that may be down together with those that this step hits
     allow_empty: bool = False  # whether it may have no target, or not be carried out; else that is an error
     sequence: tuple["Step", ...] = ()

@@ -24,8 +24,8 @@ class Configure(Fault, kw_only=True, frozen=True):
     stays: ClassVar = True
 
     nodes: Target
-    setting: str  # its name, as the file has it
-    to: int  # its value from then on
+    setting: str  # the name of the setting that changes, as the file has it
+    to: int  # the setting's value from then on
     down_ns: DurationNs = 200 * MS
     pause_ns: DurationNs = 500 * MS
 

@@ -93,7 +93,7 @@ class TestOtherRules:
     def test_it_fails_if_nothing_is_said(self, tmp_path: Path) -> None:
         said = lose_a_raylet(tmp_path / "run", "fail", "together")
         assert "host n3 ended though no fault had killed it" in said["failure"]
-        assert said["ended_after_s"] < 90, "the run would have taken longer"
+        assert said["is_cut_short"]
 
     def test_it_restarts_elsewhere_on_its_disk(self, tmp_path: Path) -> None:
         """The disk folder lies on this machine, which the other raylets can reach too."""

@@ -8,7 +8,6 @@ import json
 import os
 import sys
 import threading
-import time
 from pathlib import Path
 from typing import Any
 
@@ -75,11 +74,11 @@ def main() -> None:
     with more_time():
         cluster = Cluster(initialize_head=True, head_node_args={"num_cpus": 1, "resources": {"region_us-east-1": 9}})
         raylets = {region: cluster.add_node(num_cpus=1, resources={f"region_{region}": 9}) for region in REGIONS[1:]}
-    doomed, killed_s = raylets[KILLED], list[float]()
+    doomed, killed = raylets[KILLED], threading.Event()
 
     def watch(_: Progress) -> None:
-        if not killed_s and is_under_way(what, folder):
-            killed_s.append(time.monotonic())
+        if not killed.is_set() and is_under_way(what, folder):
+            killed.set()
             threading.Thread(target=cluster.remove_node, args=(doomed,), kwargs={"allow_graceful": False}).start()
 
     what = setup(host_loss)
@@ -90,7 +89,6 @@ def main() -> None:
         said["notes"] = result.notes
     except FabricError as error:
         said["failure"] = str(error)
-    said["ended_after_s"] = time.monotonic() - killed_s[0]
     entries = entries_of(what, folder)
     stops = [entry for entry in entries if isinstance(entry.item, NodeStopped)]
     said["stopped"] = [entry.node for entry in stops]
@@ -103,6 +101,7 @@ def main() -> None:
         clock.host: clock.bound_ns for clock in (entry.item for entry in entries) if isinstance(clock, HostClock)
     }
     said["last_ns"] = [max((e.time_ns for e in entries if e.node == node), default=0) for node in range(4)]
+    said["is_cut_short"] = max(said["last_ns"]) < what.duration_ns
     said["journals"] = sorted(path.name for path in (folder / "journal").iterdir())
     replayed = FlightLoop(what)
     replayed.run(merged(flights_of(folder)), None)
