@@ -3,6 +3,7 @@
 # inbox detects duplicates by their keys.
 name: outbox
 description: Events of orders with an outbox, by two relays, and with a plain call before or after the order is written.
+cluster: {density: 2} # on Ray both share a process: a new one would start too slowly for these restarts
 services:
   orders: {outbox: {to: events, publish: polling, timeout: 50ms}}
   events: {inbox: {}}
