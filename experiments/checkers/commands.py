@@ -14,6 +14,7 @@ from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 from splitbrain.chaos.cluster_fault import ASK_EVERY_NS, ASKS
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.places import done_but_not_kept
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording, of_kinds
 
@@ -43,7 +44,8 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
 
     A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
     servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
-    before the named servers have become the voters.
+    before the named servers have become the voters. A server of a ring that reports as done the last command that names
+    it does not end in the opposite place.
 
     Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
@@ -52,7 +54,8 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if tells_of_commands(recording) else 0
     if not given:
         return Verdict(valid="unknown", checked=0, reason="no command was given whose outcome a server would report")
-    if (untrue := next(chain(_revived(recording), _done_but_not_forced(recording)), None)) is not None:
+    reports = chain(_revived(recording), _done_but_not_forced(recording), _not_kept(recording, within_ns))
+    if (untrue := next(reports, None)) is not None:
         return Verdict(valid=False, checked=given, reason=untrue)
     recording = _without_the_removed(recording)
     ignored = [one for one in undone_commands(recording) if one.ignored]
@@ -114,6 +117,13 @@ def _done_but_not_forced(recording: Recording) -> Iterator[str]:
                         f"force_quorum at {at_ns / 1e9:.3g} s was reported as done by {server} "
                         f"at {seen.time_ns / 1e9:.3g} s, but {names} had not become the voters"
                     )
+
+
+def _not_kept(recording: Recording, within_ns: int) -> Iterator[str]:
+    """Descriptions of the done commands that a server has moved against, and not returned to within the bound."""
+    until_ns = recording.end_ns - within_ns
+    if _calm_since_ns(recording) <= until_ns and not any(one.fault in FORGETTING for one in recording.faults):
+        yield from done_but_not_kept(recording, until_ns)
 
 
 def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterator[Undone]:

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from splitbrain.actors.events.logs import MembersChanged, QuorumForced
+from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.state.configuration import Configuration
@@ -121,3 +122,37 @@ def test_a_server_that_takes_its_own_members_for_the_committed_ones_is_accused()
     ]
     assert "had not become the voters" in " ".join(accusations(steps, range(4), mutant="done-if-forced-here"))
     assert not accusations(steps, range(4))
+
+
+def given(number: int, step: str, takes_back: int = -1) -> Told:
+    return (1 + number, -1, CommandGiven(number, step, "in words", takes_back))
+
+
+ADD, REMOVE, REPLACE = (given(0, step) for step in ("add_node", "remove_node", "replace_node"))
+DONE, LEFT, NORMAL = (10, 0, CommandDone(0)), (20, 0, PlaceChanged("left")), (30, 0, PlaceChanged("normal"))
+
+
+@pytest.mark.parametrize(
+    ("told", "is_accused"),
+    [
+        ([ADD, DONE, LEFT], True),
+        ([REMOVE, DONE, NORMAL], True),
+        ([REPLACE, DONE, NORMAL], True),
+        ([REPLACE, (10, 1, CommandDone(0)), (20, 1, PlaceChanged("left"))], True),
+        ([REMOVE, given(1, "remove_node", takes_back=0), (10, 0, CommandDone(1)), LEFT], True),
+        ([ADD, DONE], False),  # a run without the event
+        ([REMOVE, DONE, LEFT], False),
+        ([REPLACE, DONE, LEFT], False),
+        ([ADD, DONE, LEFT, NORMAL], False),
+        ([ADD, DONE, LEFT, (40, 0, CommandDone(0))], False),  # a crash swallowed the event of its return
+        ([ADD, DONE, LEFT, (40, 0, CommandRefused(0, "no"))], False),
+        ([ADD, DONE, (9500, 0, PlaceChanged("left"))], False),  # it may still return
+        ([ADD, DONE, LEFT, (50, 2, NodeStopped())], False),  # its return may wait for that server
+        ([ADD, given(1, "remove_node"), DONE, LEFT, (20, 0, CommandDone(1))], False),
+        ([REPLACE, given(1, "remove_node"), (10, 1, CommandDone(0)), (20, 1, PlaceChanged("left")),
+          (20, 0, CommandDone(1))], False),
+    ],
+)  # fmt: skip
+def test_a_server_keeps_the_place_that_it_reported_as_done(told: list[Told], is_accused: bool) -> None:
+    faults = [fault("add_node", (0,)), fault("remove_node", (0,)), fault("replace_node", (0, 1))]
+    assert (commands(recording(told, faults), within_ns=10**9).valid is False) is is_accused
