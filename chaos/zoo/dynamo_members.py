@@ -126,7 +126,22 @@ class OldNewsDropsKeys(Dynamo):
             self.begin_anew()
 
 
-class ForgetsStepBack(Dynamo):
+class DoneForGood(Dynamo):
+    """Does not repeat a done command when an earlier one moves the node later (a member that is to stay goes)."""
+
+    def reopen_if_undone(self) -> None:
+        """See `RingCommands.reopen_if_undone`."""
+
+
+class AsksTheRemoved(Dynamo):
+    """Waits for a dead node's keys while it is removed, if the other owners are fewer than a read quorum (for ever)."""
+
+    def is_given_up(self, node: NodeId) -> bool:
+        """See `RingChanges.is_given_up`."""
+        return False
+
+
+class ForgetsStepBack(DoneForGood):
     """Does not save that a change was taken back (after a restart an old rumour begins it again)."""
 
     def has_ever_moved(self, record: Rumour) -> bool:
@@ -144,7 +159,7 @@ class WaitsForNoGainer(Dynamo):
             self.node.cancel_timer("fetch_again")
 
 
-class ReplacedAnyway(Dynamo):
+class ReplacedAnyway(DoneForGood):
     """Goes on replacing a member that a later command keeps (the command is reported as done, and the member goes)."""
 
     def heirs(self, node: NodeId) -> list[NodeId]:
@@ -213,6 +228,8 @@ MEMBERS: dict[str, type[Actor]] = {
     "forgets-step-back": ForgetsStepBack,
     "waits-for-no-gainer": WaitsForNoGainer,
     "replaced-anyway": ReplacedAnyway,
+    "done-for-good": DoneForGood,
+    "asks-the-removed": AsksTheRemoved,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -235,9 +252,11 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "answers-by-old-ring": Fact("deletes are final", "this store, until it was noticed"),
     "hint-ages-with-first": Fact("replicas converge", "this store, until it was noticed"),
     "hint-waits-in-mail": Fact("deletes are final", "this store, until it was noticed"),
-    "reports-before-fetching": Fact("acknowledged writes are kept", "this store, until it was noticed", hunted=False),
-    "old-news-drops-keys": Fact("acknowledged writes are kept", "this store, until it was noticed", hunted=False),
-    "forgets-step-back": Fact("operators are obeyed", "this store, until it was noticed", hunted=False),
-    "waits-for-no-gainer": Fact("operators are obeyed", "this store, until it was noticed", hunted=False),
-    "replaced-anyway": Fact("operators are obeyed", "this store, until it was noticed", hunted=False),
+    "reports-before-fetching": Fact("acknowledged writes are kept", "this store, until it was noticed"),
+    "old-news-drops-keys": Fact("acknowledged writes are kept", "this store, until it was noticed"),
+    "forgets-step-back": Fact("operators are obeyed", "this store, until it was noticed"),
+    "waits-for-no-gainer": Fact("operators are obeyed", "this store, until it was noticed"),
+    "replaced-anyway": Fact("operators are obeyed", "this store, until it was noticed"),
+    "done-for-good": Fact("operators are obeyed", "this store, until a hunt found it"),
+    "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
 }

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 from support.dynamo.alone import preference, server
-from support.dynamo.ring_stories import STORIES, add, crash, members, remove, tell, undone
+from support.dynamo.ring_stories import STORIES, Line, add, crash, members, remove, replace, tell, undone
 from support.dynamo.storms import complaints, fast, run_dynamo
 from support.fabrics.scenario import simulate, small_setup
 from support.fabrics.scenario import tell as say
@@ -37,6 +37,7 @@ from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.remove_node import RemoveNode
 from splitbrain.chaos.zoo import MUTANTS, dynamo_members
 from splitbrain.cluster.fabric import ActorSpec
+from splitbrain.experiments.checkers.commands import commands
 from splitbrain.experiments.checkers.membership import detections
 from splitbrain.experiments.recording import Observed, of_kinds
 from splitbrain.experiments.workloads.siblings import Siblings
@@ -233,6 +234,25 @@ def test_a_node_that_dies_while_it_leaves_is_removed_though_no_key_moves(kind: t
     """Each of the three servers has all keys. The dead one is started again only after the last second."""
     run = tell(remove(2000, "n3"), crash(2400, "n3"), servers=3, spares=0, kind=kind, seconds=10)
     assert any(one.time_ns < 9 * SECOND for one in of_kinds(run.recording.events, CommandDone)) is ends
+
+
+@pytest.mark.parametrize(("kind", "ends"), [(Dynamo, True), (ZOO["asks-the-removed"], False)])
+@pytest.mark.parametrize("before", [(), (add(2000, "n5"),)])
+def test_a_dead_owner_of_two_is_removed(kind: type[Actor], ends: bool, before: tuple[Line, ...]) -> None:
+    """The other owner is less than a read quorum. A join that needs the dead one's keys goes on too."""
+    run = tell(crash(1000, "n2"), *before, remove(4000, "n2"), kind=kind, seconds=12, n=2)
+    done = {one.event.command for one in of_kinds(run.recording.events, CommandDone) if one.time_ns < 11 * SECOND}
+    assert (len(done) == len(before) + 1) is ends
+    assert complaints(run, ("writes-kept",)) == []
+
+
+@pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["done-for-good"], False)])
+def test_a_member_that_is_to_stay_comes_back_if_its_successor_hears_too_late(kind: type[Actor], stays: bool) -> None:
+    """n2 has not heard of n5's join when it reports that it stays; n5 is down then, and done before the next copy."""
+    steps = replace(2000, "n2", "n5"), crash(2010, "n5", lasts=20), add(2020, "n2")
+    run = tell(*steps, kind=kind, seconds=8, ring_delay_ns=100 * MS)
+    assert ("n2" in members(run)) is stays
+    assert commands(run.recording, within_ns=2 * SECOND).valid is stays
 
 
 @pytest.mark.parametrize(

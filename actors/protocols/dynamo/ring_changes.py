@@ -204,7 +204,8 @@ class RingChanges(Tombstones):
     def sources(self, partition: int) -> list[NodeId]:
         """The owner that loses a partition to this node; if it is down, the others, if they can answer a read.
 
-        Only then is no write of a quorum missed. If too few of them are up, the source is still the losing owner.
+        Only then is no write of a quorum missed. If too few of them are up, the source is still the losing owner,
+        unless all that are down are given up: then those that remain will do, as in Cassandra's `removenode`.
         """
         before, after = self.ring.owners(partition), self.next_ring.owners(partition)
         losers = [node for node in before if node not in after]
@@ -213,7 +214,14 @@ class RingChanges(Tombstones):
         if place < len(losers) and self.is_up(losers[place]):
             return [losers[place]]
         up = [node for node in before if self.is_up(node)]
-        return up if met(self.read_needs(before, None), up) else list(losers[place : place + 1] or before[:1])
+        all_remain = bool(up) and all(node in up or self.is_given_up(node) for node in before)
+        if all_remain or met(self.read_needs(before, None), up):
+            return up
+        return list(losers[place : place + 1] or before[:1])
+
+    def is_given_up(self, node: NodeId) -> bool:
+        """Whether a member is dead, and the present change removes or replaces it."""
+        return self.record_of(node).health == DEAD and all(member.node != node for member in self.next_ring.members)
 
     def on_fetch_again(self) -> None:
         """Ask for the next batch, or report that all is here. Repeat it after a while: messages get lost."""

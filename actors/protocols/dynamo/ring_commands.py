@@ -4,6 +4,8 @@ All servers get each command, perhaps more than once, and keep it on disk until 
 begins its part as soon as no other node changes its place. Of two commands for one node the later one counts. A dead
 node can't leave by itself: the first live server announces it, as `nodetool removenode` does in Cassandra. Dead members
 go first, and several of them at once: while they are members, other changes may wait for them to fetch their share.
+
+A node may report a command as done before it hears that an earlier one has moved it. Then it carries it out again.
 """
 
 from typing import ClassVar
@@ -13,7 +15,7 @@ import msgspec
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
-from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, JOINING, LEAVING, LEFT, NORMAL, OUT
+from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, JOINING, LEAVING, LEFT, NORMAL, OUT, Rumour
 from splitbrain.actors.protocols.dynamo.ring import seat_of
 from splitbrain.actors.protocols.dynamo.ring_changes import RingChanges
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
@@ -77,6 +79,23 @@ class RingCommands(RingChanges):
 
     def remember_commands(self) -> None:
         self.node.save(**{COMMANDS: Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals))})
+
+    def record_changed(self, former: Rumour, rumour: Rumour) -> None:
+        """The last command for this node must still hold after a change of its place."""
+        super().record_changed(former, rumour)
+        if rumour.node == self.node.id and former.place != rumour.place:
+            self.reopen_if_undone()
+
+    def reopen_if_undone(self) -> None:
+        """Open the last command for this node again if it was done, and the node has moved the other way since."""
+        me = self.node.id
+        number = max((number for number, change in self.commands.items() if me in names_of(change)), default=-1)
+        if number not in self.ended or any(refusal.command == number for refusal in self.refusals):
+            return
+        if (self.record_of(me).place in (JOINING, NORMAL)) != (me in self.commands[number].coming):
+            self.ended.remove(number)
+            self.remember_commands()
+            self.node.set_timer("commands", 0)
 
     def go_on(self) -> None:
         """Take the next possible step of each open command."""
@@ -147,6 +166,10 @@ class RingCommands(RingChanges):
                     found[node] = successor
         return found
 
+    def is_given_up(self, node: NodeId) -> bool:
+        """See `RingChanges.is_given_up`; so is a dead member whose removal waits for the present change."""
+        return super().is_given_up(node) or node in self.dead_to_go()
+
     def is_dead_member(self, node: NodeId) -> bool:
         record = self.record_of(node)
         return (record.health, record.place) == (DEAD, NORMAL)
@@ -159,6 +182,8 @@ class RingCommands(RingChanges):
         """Begin this node's part, or that of a dead node, if possible now. Returns the reason if it never is."""
         if self.settings.detector == "none":
             return "with detector: none no server hears of a change of the ring"
+        if (last := next((node for node in change.leaving if self.is_last_owner(node, change)), None)) is not None:
+            return f"{name(last)} is dead, and no other server has some of its keys"
         me, successors, reason = self.node.id, successors_in(change), None
         if me in change.coming:
             reason = self.come(next((node for node in successors if successors[node] == me), None))
@@ -170,6 +195,13 @@ class RingCommands(RingChanges):
             for node in change.leaving:
                 self.let_go(node, replaced=node in successors)
         return reason
+
+    def is_last_owner(self, node: NodeId, change: ChangeMembers) -> bool:
+        """Whether a dead member has a partition whose owners are all dead and to go, so that none could send it."""
+        if not self.is_dead_member(node) or self.heirs(node):
+            return False
+        gone = {*filter(self.is_dead_member, change.leaving), *filter(self.is_dead_leaver, self.changers())}
+        return any(gone.issuperset(self.ring.owners(partition)) for partition in self.ring.owned_by(node))
 
     def let_go(self, node: NodeId, *, replaced: bool) -> None:
         """If a node is dead, announce that it leaves: the others fetch its partitions from each other."""

@@ -42,6 +42,13 @@ def test_two_dead_nodes_hold_up_neither_each_other_nor_the_living(
     assert members(run).keys() == members_then
 
 
+@pytest.mark.parametrize("step", [remove(4000, "n2"), replace(4000, "n2", "n5")])
+def test_the_only_owner_of_keys_is_not_removed_while_it_is_dead(step: Line) -> None:
+    run = tell(crash(1000, "n2"), step, n=1, seconds=8)
+    (said,) = undone(run)
+    assert said.endswith("was refused: n2 is dead, and no other server has some of its keys")
+
+
 def test_a_command_is_done_only_when_it_holds() -> None:
     """n5 fetches its keys first, which it may not begin before all have heard of it."""
     run = tell(*STORIES["a node is asked to join while it is down"].steps)
