@@ -53,16 +53,40 @@ variants:
     chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
     check: [{commands: {within: 2s}}]
     hunt: {vary: {cluster.nodes: [5, 6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3]}}
-  ring-with-dead: # a change waits for a member that is dead, until that is removed; or two changes begin at once
+  ring-with-dead: # a change waits for a dead member, is taken back, or its server dies; or two changes begin at once
     system.dynamo.ring_delay: 100ms
     system.dynamo.spares: 1
-    chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
+    chaos:
+      - {random: {between: 1s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
     check: [{commands: {within: 5s}}]
     duration: 8s
     hunt:
       calm: 6s
-      themes: [remove_dead, cross_changes]
-      vary: {cluster.nodes: [6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [3], workload.siblings.rate: [10/s]}
+      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving]
+      vary:
+        cluster.nodes: [6, 7]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [2, 3, 3, 6] # with 6 every member has all keys, and none moves when one leaves
+        workload.siblings.rate: [10/s]
+  moves: # each key has one replica: a change that ends before its keys have moved loses them
+    system.dynamo: {ring_delay: 600ms, spares: 1, anti_entropy: none, probe_every: 50ms, probe_timeout: 20ms}
+    duration: 8s
+    chaos:
+      mixes: []
+      steps:
+        - {random: {between: 1s, heal: 1s}, remove_node: {nodes: random}}
+        - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+    check: [writes-kept, writes-visible]
+    hunt:
+      themes: [resettle, take_back_unheard]
+      vary:
+        cluster.nodes: [5, 6]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [1]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.keys: [24, 40]
+        workload.siblings.rate: [20/s]
   newcomer: # each key has one replica, in memory: a key that is skipped while it moves is lost
     system.dynamo: {storage: memory, spares: 1, anti_entropy: none, timeout: 2s, detector: phi, probe_every: 50ms, ring_delay: 60ms}
     chaos:

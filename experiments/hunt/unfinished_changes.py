@@ -1,0 +1,79 @@
+"""Adversaries that do not let a change of members finish: the operator takes it back, or its server dies."""
+
+from collections.abc import Iterator
+
+from splitbrain.actors.settings import MS
+from splitbrain.chaos.cluster_fault import ClusterFault
+from splitbrain.chaos.faults.crash import Crash
+from splitbrain.experiments.hunt.operators import FEWEST, STEPS_NS
+from splitbrain.experiments.hunt.scene import Scene, Step, lasting
+from splitbrain.experiments.spec.written import duration_text
+
+UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
+AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to hear of what happened
+DOWN_NS = (MS, 300 * MS)
+AWAY_NS = (500 * MS, 2000 * MS)  # long enough for another change to get far
+
+
+def take_back(scene: Scene) -> Iterator[Step]:
+    """Remove or replace a member, soon ask it to stay, and restart it or its successor at about that time.
+
+    This is repeated with another member each time: a later command for the same one would hide the outcome.
+    """
+    if not _can_interrupt(scene):
+        return
+    *members, spare = scene.servers
+    at_ns = 0
+    for name in scene.rng.sample(members, len(members)):
+        at_ns += scene.time_ns(*STEPS_NS) // 2
+        back_ns, down_ns = at_ns + scene.time_ns(*UNDER_WAY_NS), scene.time_ns(*DOWN_NS)
+        if scene.rng.random() < 0.5:
+            change, restarts, crash_ns = _removal(name), name, back_ns + scene.time_ns(*AT_ONCE_NS)
+        else:
+            change = {"replace_node": {"nodes": name, "by": spare}}
+            restarts, crash_ns = spare, back_ns - scene.time_ns(*AT_ONCE_NS)
+        if (end_ns := max(back_ns, crash_ns + down_ns)) >= scene.safety_ns:
+            return
+        yield _at(at_ns, change)
+        yield _at(back_ns, {"add_node": {"nodes": name}})
+        yield _at(crash_ns, lasting({"crash": {"nodes": restarts}}, down_ns))
+        at_ns = end_ns
+
+
+def take_back_unheard(scene: Scene) -> Iterator[Step]:
+    """Take a removal back at once, and crash its server before others hear of either. It returns in another change."""
+    if not _can_interrupt(scene):
+        return
+    name, other = scene.rng.sample(scene.servers[:-1], 2)
+    at_ns = scene.time_ns(scene.safety_ns // 4, scene.safety_ns // 2)
+    back_ns = at_ns + scene.time_ns(*AT_ONCE_NS)
+    crash_ns, away_ns = back_ns + scene.time_ns(*AT_ONCE_NS), scene.time_ns(*AWAY_NS)
+    if crash_ns + away_ns < scene.safety_ns:
+        yield _at(at_ns, _removal(name))
+        yield _at(back_ns, {"add_node": {"nodes": name}})
+        yield _at(crash_ns, lasting({"crash": {"nodes": name}}, away_ns))
+        yield _at(crash_ns + scene.time_ns(*AT_ONCE_NS), _removal(other))
+
+
+def die_leaving(scene: Scene) -> Iterator[Step]:
+    """A server dies for good while it leaves, and the operator asks again for its removal."""
+    if not _can_interrupt(scene):
+        return
+    name, at_ns = scene.rng.choice(scene.servers[:-1]), scene.time_ns(*STEPS_NS) // 2
+    died_ns = at_ns + scene.time_ns(*UNDER_WAY_NS)
+    if (again_ns := died_ns + scene.time_ns(*UNDER_WAY_NS)) < scene.safety_ns:
+        yield _at(at_ns, _removal(name))
+        yield _at(died_ns, {"crash": {"nodes": name}, "max_affected": "all"})
+        yield _at(again_ns, _removal(name))
+
+
+def _can_interrupt(scene: Scene) -> bool:
+    return bool(scene.kinds(ClusterFault) and scene.kinds(Crash)) and len(scene.servers) > FEWEST
+
+
+def _removal(name: str) -> Step:
+    return {"remove_node": {"nodes": name}, "max_affected": "all"}
+
+
+def _at(time_ns: int, step: Step) -> Step:
+    return {"at": duration_text(time_ns), **step, "allow_empty": True}
