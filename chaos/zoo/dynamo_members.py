@@ -13,6 +13,7 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetched, WriteReplica
 from splitbrain.actors.protocols.dynamo.replica import Replica, encode
 from splitbrain.actors.state.fingerprint import fingerprint_of
+from splitbrain.actors.state.ring import Ring
 from splitbrain.chaos.zoo.fact import Fact
 
 FOR_EVER_NS = 1 << 62
@@ -126,6 +127,14 @@ class OldNewsDropsKeys(Dynamo):
             self.begin_anew()
 
 
+class SkipsRingBetween(Dynamo):
+    """Drops the keys that it fetched for a change if it hears of the next before that one's end (they are lost)."""
+
+    def rings_between(self) -> list[Ring]:
+        """See `RingView.rings_between`."""
+        return []
+
+
 class DoneForGood(Dynamo):
     """Does not repeat a done command when an earlier one moves the node later (a member that is to stay goes)."""
 
@@ -230,6 +239,7 @@ MEMBERS: dict[str, type[Actor]] = {
     "replaced-anyway": ReplacedAnyway,
     "done-for-good": DoneForGood,
     "asks-the-removed": AsksTheRemoved,
+    "skips-ring-between": SkipsRingBetween,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -257,6 +267,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "forgets-step-back": Fact("operators are obeyed", "this store, until it was noticed"),
     "waits-for-no-gainer": Fact("operators are obeyed", "this store, until it was noticed"),
     "replaced-anyway": Fact("operators are obeyed", "this store, until it was noticed"),
+    "skips-ring-between": Fact("acknowledged writes are kept", "this store, until a hunt found it"),
     "done-for-good": Fact("operators are obeyed", "this store, until a hunt found it"),
     "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
 }

@@ -77,11 +77,13 @@ variants:
       steps:
         - {random: {between: 1s, heal: 1s}, remove_node: {nodes: random}}
         - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+        - {random: {between: 4s, heal: 200ms}, partition: {isolate: random}}
     check: [writes-kept, writes-visible]
     hunt:
-      themes: [resettle, take_back_unheard]
+      themes: [resettle, take_back_unheard, follow_at_once, follow_at_once]
+      answers: [each PlaceChanged]
       vary:
-        cluster.nodes: [5, 6]
+        cluster.nodes: [4, 5, 6]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [1]
         system.dynamo.tombstone_grace: [240h]

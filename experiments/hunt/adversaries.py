@@ -67,7 +67,7 @@ from splitbrain.experiments.hunt.scene import (
     RESTS_NS as RESTS_NS,
 )
 from splitbrain.experiments.hunt.search_space import SearchSpace, drawn, log_uniform
-from splitbrain.experiments.hunt.unfinished_changes import die_leaving, take_back, take_back_unheard
+from splitbrain.experiments.hunt.unfinished_changes import die_leaving, follow_at_once, take_back, take_back_unheard
 from splitbrain.experiments.spec.written import duration_text
 
 
@@ -210,7 +210,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (overtake, stall_commands),
         (reorganise, entrust, resettle, cross_changes, retire, recruit_dead, remove_dead, replace_unseen),
         (command_alone, command_anybody, command_hastily, repeat_command, recall_leader),
-        (take_back, take_back_unheard, die_leaving),
+        (take_back, take_back_unheard, die_leaving, follow_at_once),
         (force, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )

@@ -21,6 +21,7 @@ OF_ONE_SYSTEM = (
     "take_back",
     "take_back_unheard",
     "die_leaving",
+    "follow_at_once",
     "force",
     "force_again",
     "force_unheard",

@@ -1,17 +1,20 @@
-"""Adversaries that do not let a change of members finish: the operator takes it back, or its server dies."""
+"""Adversaries that do not let a change of members finish: it is taken back or followed at once, or its server dies."""
 
 from collections.abc import Iterator
 
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.faults.crash import Crash
+from splitbrain.chaos.faults.partition import Partition
 from splitbrain.experiments.hunt.operators import FEWEST, STEPS_NS
-from splitbrain.experiments.hunt.scene import Scene, Step, lasting
+from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting
 from splitbrain.experiments.spec.written import duration_text
 
 UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
 AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to hear of what happened
 DOWN_NS = (MS, 300 * MS)
+ASKS = 4
+ASKS_AGAIN_NS = (20 * MS, 40 * MS)
 AWAY_NS = (500 * MS, 2000 * MS)  # long enough for another change to get far
 
 
@@ -65,6 +68,24 @@ def die_leaving(scene: Scene) -> Iterator[Step]:
         yield _at(at_ns, _removal(name))
         yield _at(died_ns, {"crash": {"nodes": name}, "max_affected": "all"})
         yield _at(again_ns, _removal(name))
+
+
+def follow_at_once(scene: Scene) -> Iterator[Step]:
+    """Remove a member, and replace another as soon as that may have ended, so that some hear of both at once.
+
+    The file's `answers` name the event by which a server reports a step of a change. After each, the operator asks for
+    the replacement a few times. The replaced server is cut off meanwhile, so that it is the last to hear.
+    """
+    if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) <= FEWEST:
+        return
+    name, other = scene.rng.sample(scene.servers[:-1], 2)
+    yield _at(scene.time_ns(scene.safety_ns // 3, scene.safety_ns // 2), _removal(name))
+    wait_ns = scene.time_ns(*ASKS_AGAIN_NS)
+    replacement = {"replace_node": {"nodes": other, "by": scene.servers[-1]}, "allow_empty": True}
+    asks = [step for _ in range(ASKS) for step in ({"wait": duration_text(wait_ns)}, {**replacement})]
+    cut_ns = (ASKS + 2) * wait_ns
+    both = [lasting(aimed(cuts[0], other), cut_ns), {"sequence": asks}]
+    yield {"when": scene.promised(), "count": 2, "timeout": scene.until(cut_ns), "together": both}
 
 
 def _can_interrupt(scene: Scene) -> bool:

@@ -15,7 +15,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.operator import ChangeMembers, CommandDone
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
-from splitbrain.actors.protocols.dynamo.membership_gossip import LEAVING, LEFT, Exchange, Rumour
+from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, Exchange, Rumour
 from splitbrain.actors.protocols.dynamo.messages import (
     Compare,
     CompareRoots,
@@ -226,6 +226,19 @@ def test_late_news_of_a_change_that_was_taken_back_drops_no_key_of_another(kind:
     change = actor.change
     say(actor, other, Exchange((Rumour(other, 2, since=2),), answer=False))
     assert actor.change == change
+    assert ("k1" in actor.store) is keeps
+
+
+@pytest.mark.parametrize(("kind", "keeps"), [(Dynamo, True), (ZOO["skips-ring-between"], False)])
+def test_early_news_of_the_next_change_drops_no_key_of_the_last(kind: type[Actor], keeps: bool) -> None:
+    """The gainer hears that it is being replaced before it hears that it owns the key."""
+    leaver, gainer = preference(n=1, spares=1)[:2]
+    actor, _ = server(1, kind=kind, n=1, spares=1)
+    say(actor, leaver, Exchange((Rumour(leaver, 1, place=LEAVING, since=1),), answer=False))
+    clock, _ = actor.mechanism.update(actor.mechanism.empty, NOTHING_SEEN, Content(7), Writer(99, 0, 0))
+    say(actor, leaver, WriteReplica(0, "k1", clock))
+    news = Rumour(4, 1, place=JOINING, seat=gainer, since=3), Rumour(leaver, 2, place=LEFT, since=2)
+    say(actor, leaver, Exchange(news, answer=False))
     assert ("k1" in actor.store) is keeps
 
 

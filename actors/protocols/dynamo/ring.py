@@ -212,7 +212,21 @@ class RingView(PhiDetector):
         self.next_ring = self.ring_with((NORMAL, JOINING), self.moves)
         formers = [self.ring_with((NORMAL, LEAVING), former.moves) for former in self.formers]
         self._keeps: dict[int, bool] = {}
-        self._write_rings = tuple({ring.members: ring for ring in (self.ring, self.next_ring, *formers)}.values())
+        rings = (self.ring, self.next_ring, *self.rings_between(), *formers)
+        self._write_rings = tuple({ring.members: ring for ring in rings}.values())
+
+    def rings_between(self) -> list[Ring]:
+        """If several changes seem to be under way, the ring after each of them alone.
+
+        The news of a change may come before that of the end of the last. What was fetched for that one must stay.
+        """
+        undone = {JOINING: OUT, LEAVING: NORMAL}
+        changers = [node for node, place, _ in self.moves if place in undone]
+        alone = (
+            tuple((node, place if node == one else undone.get(place, place), seat) for node, place, seat in self.moves)
+            for one in changers
+        )
+        return [self.ring_with((NORMAL, JOINING), moves) for moves in alone] if len(changers) > 1 else []
 
     def has_moved(self, record: Rumour) -> bool:
         """Whether a node has left its initial place."""
