@@ -9,7 +9,7 @@ from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.hints import Hint
-from splitbrain.actors.protocols.dynamo.membership_gossip import Rumour
+from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, NORMAL, Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetched, WriteReplica
 from splitbrain.actors.protocols.dynamo.replica import Replica, encode
 from splitbrain.actors.state.fingerprint import fingerprint_of
@@ -96,7 +96,19 @@ class WaitsForTheDead(Dynamo):
         return {}
 
 
-class ChangeByItsGoal(Dynamo):
+class EndsBesideAnother(Dynamo):
+    """Ends its change while another is under way (that node owns partitions that it never fetched: keys are lost)."""
+
+    def complete_if_moved(self) -> None:
+        """See `RingChanges.complete_if_moved`; this one does not look for other changes."""
+        place = self.record_of(self.node.id).place
+        if place not in (JOINING, LEAVING):
+            super().complete_if_moved()
+        elif self.change and not self.awaited():
+            self.describe_self(place=NORMAL if place == JOINING else LEFT)
+
+
+class ChangeByItsGoal(EndsBesideAnother):
     """Identifies a ring change only by its resulting members (it waits for a node whose own change has ended)."""
 
     def present_change(self) -> int:
@@ -240,6 +252,7 @@ MEMBERS: dict[str, type[Actor]] = {
     "done-for-good": DoneForGood,
     "asks-the-removed": AsksTheRemoved,
     "skips-ring-between": SkipsRingBetween,
+    "ends-beside-another": EndsBesideAnother,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -268,6 +281,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "waits-for-no-gainer": Fact("operators are obeyed", "this store, until it was noticed"),
     "replaced-anyway": Fact("operators are obeyed", "this store, until it was noticed"),
     "skips-ring-between": Fact("acknowledged writes are kept", "this store, until a hunt found it"),
+    "ends-beside-another": Fact("acknowledged writes are kept", "this store, until a hunt found it", hunted=False),
     "done-for-good": Fact("operators are obeyed", "this store, until a hunt found it"),
     "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
 }

@@ -242,6 +242,16 @@ def test_early_news_of_the_next_change_drops_no_key_of_the_last(kind: type[Actor
     assert ("k1" in actor.store) is keeps
 
 
+@pytest.mark.parametrize(("kind", "place"), [(Dynamo, LEAVING), (ZOO["ends-beside-another"], LEFT)])
+def test_a_change_waits_until_the_other_has_given_way(kind: type[Actor], place: int) -> None:
+    actor, _ = server(preference().index(0), kind=kind)
+    actor.describe_self(place=LEAVING)
+    say(actor, 1, Exchange((Rumour(1, 1, place=LEAVING, since=1),), answer=False))
+    for gainer in sorted(actor.awaited()):
+        say(actor, gainer, Moved(actor.change))
+    assert actor.record_of(0).place == place
+
+
 @pytest.mark.parametrize(("kind", "ends"), [(Dynamo, True), (ZOO["waits-for-no-gainer"], False)])
 def test_a_node_that_dies_while_it_leaves_is_removed_though_no_key_moves(kind: type[Actor], ends: bool) -> None:
     """Each of the three servers has all keys. The dead one is started again only after the last second."""

@@ -286,29 +286,32 @@ class RingChanges(Tombstones):
             self.on_fetch_again()
 
     def on_moved(self, gainer: NodeId, moved: Moved) -> None:
-        known = gainer in self.moved
-        if moved.change != self.change or (known and self.node.id in self.changers()):
+        if moved.change != self.change:
             return
-        if not known:
+        if gainer not in self.moved:
             self.moved.append(gainer)
-        self.complete_if_moved()  # a known report counts too: the changing node may have died since
+        self.complete_if_moved()  # a known report counts too: a changing node may have died since
 
     def complete_if_moved(self) -> None:
         """Take the new place once all gainers hold their new partitions.
 
-        For a dead node that is removed, any node that has the reports of all gainers announces it.
+        For a dead node that is removed, any node that has the reports of all gainers announces it. No node that is up
+        ends its change beside another: the other node would own partitions that it has not fetched.
         """
-        mine = self.record_of(self.node.id)
-        gone = [record for record in map(self.record_of, self.changers()) if record.health == DEAD]
-        dead = next((record for record in gone if record.place == LEAVING), None)
-        if not self.change or (mine.place not in (JOINING, LEAVING) and dead is None):
+        me, changers = self.node.id, self.changers()
+        dead = [node for node in changers if self.is_dead_leaver(node)]
+        if not self.change or (me not in changers and dead != changers) or self.awaited():
             return
-        if self.awaited():
-            return
-        if mine.place in (JOINING, LEAVING):
-            self.describe_self(place=NORMAL if mine.place == JOINING else LEFT)
-        elif dead is not None:
-            self.move_dead(dead, LEFT)
+        if changers == [me]:
+            self.describe_self(place=NORMAL if self.record_of(me).place == JOINING else LEFT)
+        elif me not in changers:
+            self.move_dead(self.record_of(dead[0]), LEFT)
+        elif dead or me != changers[0]:
+            self.give_way()
+
+    def is_dead_leaver(self, node: NodeId) -> bool:
+        record = self.record_of(node)
+        return (record.health, record.place) == (DEAD, LEAVING)
 
     def awaited(self) -> set[NodeId]:
         """The gainers that have not reported yet that they hold their new partitions."""

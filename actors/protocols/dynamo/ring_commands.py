@@ -218,10 +218,6 @@ class RingCommands(RingChanges):
         are_replaced = any(successor is not None for successor in self.dead_to_go().values())
         return not are_replaced and all(map(self.is_dead_leaver, self.changers()))
 
-    def is_dead_leaver(self, node: NodeId) -> bool:
-        record = self.record_of(node)
-        return (record.health, record.place) == (DEAD, LEAVING)
-
     def come(self, predecessor: NodeId | None) -> str | None:
         """Join, at this node's own seat, or at that of the member that it replaces."""
         place, me = self.record_of(self.node.id).place, name(self.node.id)

@@ -13,6 +13,7 @@ from support.fabrics.scenario import tell
 from splitbrain.actors.node import Stored
 from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.protocols.dynamo.membership_gossip import (
+    ALIVE,
     DEAD,
     JOINING,
     LEAVING,
@@ -22,7 +23,7 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import (
     Exchange,
     Rumour,
 )
-from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched, WriteReplica
+from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched, Moved, WriteReplica
 from splitbrain.actors.protocols.dynamo.ring_changes import CLEAN_EVERY_NS
 from splitbrain.actors.settings import MS
 from splitbrain.actors.versions.content import Content, Writer
@@ -167,6 +168,17 @@ def test_who_misses_that_a_change_was_called_off_and_begun_again_begins_anew_too
     assert KEY not in actor.store, "it may have been deleted in between"
     node.fire(actor, "change")
     assert node.sent(Fetch)
+
+
+@pytest.mark.parametrize(("health", "place"), [(ALIVE, LEAVING), (DEAD, NORMAL)])
+def test_no_change_ends_beside_another(health: int, place: int) -> None:
+    """The other node would own keys that it has not fetched. The first waits for it, or gives way if it is dead."""
+    actor, _ = server(preference().index(0))
+    actor.describe_self(place=LEAVING)
+    hears(actor, Rumour(1, 1, health, LEAVING, since=1))
+    for gainer in sorted(actor.awaited()):
+        tell(actor, gainer, Moved(actor.change))
+    assert actor.record_of(0).place == place
 
 
 def test_the_earlier_of_two_changes_begins_anew_too() -> None:
