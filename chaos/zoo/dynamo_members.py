@@ -10,7 +10,7 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.hints import Hint
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, NORMAL, Rumour
-from splitbrain.actors.protocols.dynamo.messages import Fetched, WriteReplica
+from splitbrain.actors.protocols.dynamo.messages import Fetched, Moved, WriteReplica
 from splitbrain.actors.protocols.dynamo.replica import Replica, encode
 from splitbrain.actors.state.fingerprint import fingerprint_of
 from splitbrain.actors.state.ring import Ring
@@ -115,6 +115,11 @@ class ChangeByItsGoal(EndsBesideAnother):
         """See `RingChanges.present_change`; this one leaves out the present ring."""
         since = max(self.record_of(node).since for node in self.changers())
         return fingerprint_of(encode((since, self.next_ring.members)))
+
+    def on_moved(self, gainer: NodeId, moved: Moved) -> None:
+        """See `RingChanges.on_moved`; here a changing node takes each report only once."""
+        if gainer not in self.moved or self.node.id not in self.changers():
+            super().on_moved(gainer, moved)
 
 
 class ReportsBeforeFetching(Dynamo):
