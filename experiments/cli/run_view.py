@@ -16,9 +16,10 @@ from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.judge.models import rows_of
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
+from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.recording.fault_details import shown_detail
+from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.report.words import judged_by, recovery_text, seconds, what_broke
@@ -154,7 +155,8 @@ def faults_table(effects: Effects) -> Table:
     for one in effects.faults:
         lasted = "open" if one.healed_ns is None else seconds(one.healed_ns - one.injected_ns)
         figures = (lasted, recovery_text(one), f"{one.messages:,}", f"{one.operations:,}")
-        table.add_row(one.fault, shown_detail(one), seconds(one.injected_ns), *figures)
+        hit = with_ranges(plain_detail(one.fault, one.detail))
+        table.add_row(one.fault, hit, seconds(one.injected_ns), *figures)
     if effects.injected > len(effects.faults):
         table.add_row("...", f"and {effects.injected - len(effects.faults)} more", *[""] * 5)
     return table
