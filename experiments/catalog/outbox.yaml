@@ -3,7 +3,6 @@
 # inbox detects duplicates by their keys.
 name: outbox
 description: Events of orders with an outbox, by two relays, and with a plain call before or after the order is written.
-cluster: {density: 2} # on Ray both share a process: a new one would start too slowly for these restarts
 services:
   orders: {outbox: {to: events, publish: polling, timeout: 50ms}}
   events: {inbox: {}}
@@ -19,6 +18,9 @@ variants:
   no-inbox: {services.orders.outbox.publish: log, services.events.inbox.knows_copies: false}
   call-after: {services.orders.outbox.publish: after}
   call-before: {services.orders.outbox.publish: before}
+  # The relays' own lag. With restarts it would be that of the restarts, which on Ray need a new process each.
+  polling-no-faults: {chaos: []}
+  log-no-faults: {chaos: [], services.orders.outbox.publish: log}
 claim:
   - {id: C16, says: "with an outbox no event is lost", metric: polling-relay.events_lost, figure: 0, verdict: holds}
   - {id: C16, says: "with an outbox there is no event without its order", metric: polling-relay.events_phantom, figure: 0, verdict: holds}
@@ -27,4 +29,4 @@ expect:
   - "call-before: events_phantom >= 1"
   - "no-inbox: events_doubled >= 1"
   - "no-inbox: events_lost <= 0"
-  - "log-relay.event_lag_p50_ms <= 0.5 * polling-relay.event_lag_p50_ms"
+  - "log-no-faults.event_lag_p50_ms <= 0.5 * polling-no-faults.event_lag_p50_ms"
