@@ -286,7 +286,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "waits-for-no-gainer": Fact("operators are obeyed", "this store, until it was noticed"),
     "replaced-anyway": Fact("operators are obeyed", "this store, until it was noticed"),
     "skips-ring-between": Fact("acknowledged writes are kept", "this store, until a hunt found it"),
-    "ends-beside-another": Fact("acknowledged writes are kept", "this store, until a hunt found it", hunted=False),
+    "ends-beside-another": Fact("acknowledged writes are kept", "this store, until a hunt found it"),
     "done-for-good": Fact("operators are obeyed", "this store, until a hunt found it"),
     "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
 }

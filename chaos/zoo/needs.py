@@ -19,6 +19,8 @@ class Use(NamedTuple):
 
 Met: TypeAlias = Callable[[Any, Use], bool]
 
+RING_STEPS = frozenset(("add_node", "remove_node", "replace_node"))
+
 
 class Need(NamedTuple):
     """One condition, in the words of a file, with a test whether a run meets it."""
@@ -33,6 +35,10 @@ def _even(settings: DynamoSettings, _: Use) -> bool:
 
 def _learners(settings: RaftSettings, use: Use) -> bool:
     return settings.learners > 0 or "members" in use.faults
+
+
+def _ring_changes(settings: DynamoSettings, use: Use) -> bool:
+    return bool(settings.join_after_ns or settings.leave_after_ns or use.faults.keys() & RING_STEPS)
 
 
 def _merges_compacted(settings: MultiRaftSettings, _: Use) -> bool:
@@ -70,6 +76,7 @@ FORCED_COMPACTED = Need(
 SPLITS = Need("split_keys: 8", lambda settings, _: settings.split_keys is not None or settings.split_rate is not None)
 MERGERS = Need("merge_keys: 4", lambda settings, _: settings.merge_keys is not None)
 SIBLINGS = Need("conflicts: dvv", lambda settings, _: settings.conflicts != "lww")
+RING_CHANGES = Need("a fault `add_node`, `remove_node` or `replace_node` in chaos", _ring_changes)
 PHI = Need("detector: phi", lambda settings, _: settings.detector == "phi")
 ADD_WINS = Need("conflicts: add-wins-set", lambda settings, _: settings.conflicts == "add-wins-set")
 SNAPSHOTS = _level("snapshot", "serializable")
@@ -171,6 +178,20 @@ NEEDS: dict[str, dict[str, Need]] = {
         ),
         "repairs-with-older": Need("read_repair: background", lambda settings, _: settings.read_repair != "none"),
         "tree-misses-deletes": Need("anti_entropy: merkle", lambda settings, _: settings.anti_entropy == "merkle"),
+        "late-batch-counts": RING_CHANGES,
+        "reports-before-fetching": RING_CHANGES,
+        "old-news-drops-keys": RING_CHANGES,
+        "skips-ring-between": RING_CHANGES,
+        "ends-beside-another": RING_CHANGES,
+        "change-by-its-goal": RING_CHANGES,
+        "seat-falls-back": RING_CHANGES,
+        "old-command-counts": RING_CHANGES,
+        "waits-for-the-dead": RING_CHANGES,
+        "waits-for-no-gainer": RING_CHANGES,
+        "forgets-step-back": RING_CHANGES,
+        "replaced-anyway": RING_CHANGES,
+        "done-for-good": RING_CHANGES,
+        "asks-the-removed": RING_CHANGES,
     },
     "registers": {
         "forgets-counter": _stamps("hybrid"),

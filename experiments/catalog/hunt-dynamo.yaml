@@ -80,7 +80,7 @@ variants:
         - {random: {between: 4s, heal: 200ms}, partition: {isolate: random}}
     check: [writes-kept, writes-visible]
     hunt:
-      themes: [resettle, take_back_unheard, take_back_unheard, take_back_unheard, follow_at_once, follow_at_once]
+      themes: [resettle, take_back_unheard, take_back_unheard, take_back_unheard, leave_together, leave_together, follow_at_once, follow_at_once]
       answers: [each PlaceChanged]
       vary:
         cluster.nodes: [4, 5, 6]

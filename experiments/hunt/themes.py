@@ -20,6 +20,7 @@ OF_ONE_SYSTEM = (
     "restart_newcomer",
     "take_back",
     "take_back_unheard",
+    "leave_together",
     "die_leaving",
     "follow_at_once",
     "force",

@@ -12,6 +12,7 @@ from splitbrain.experiments.spec.written import duration_text
 
 UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
 AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to hear of what happened
+SPREADS_NS = (50 * MS, 150 * MS)  # until some servers have heard of it
 DOWN_NS = (MS, 300 * MS)
 ASKS = 4
 ASKS_AGAIN_NS = (20 * MS, 40 * MS)
@@ -56,6 +57,21 @@ def take_back_unheard(scene: Scene) -> Iterator[Step]:
         yield _at(back_ns, {"add_node": {"nodes": name}})
         yield _at(crash_ns, lasting({"crash": {"nodes": name}}, away_ns))
         yield _at(crash_ns + scene.time_ns(*AT_ONCE_NS), _removal(other))
+
+
+def leave_together(scene: Scene) -> Iterator[Step]:
+    """Remove two members at one moment while one is cut off. The other crashes, unaware, and is asked to stay."""
+    if not _can_interrupt(scene) or not (cuts := scene.aimable(Partition)):
+        return
+    name, other = scene.rng.sample(scene.servers[:-1], 2)
+    at_ns = scene.time_ns(scene.safety_ns // 4, scene.safety_ns // 2)
+    cut_ns, away_ns = scene.time_ns(*SPREADS_NS), scene.time_ns(*AWAY_NS)
+    if at_ns + cut_ns + away_ns < scene.safety_ns:
+        yield _at(at_ns, lasting(aimed(cuts[0], other), cut_ns))
+        yield _at(at_ns, _removal(name))
+        yield _at(at_ns, _removal(other))
+        yield _at(at_ns + cut_ns, lasting({"crash": {"nodes": name}}, away_ns))
+        yield _at(at_ns + cut_ns, {"add_node": {"nodes": name}})
 
 
 def die_leaving(scene: Scene) -> Iterator[Step]:
