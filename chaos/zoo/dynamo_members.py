@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Actor
+from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.hints import Hint
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, NORMAL, Rumour
@@ -152,6 +153,21 @@ class SkipsRingBetween(Dynamo):
         return []
 
 
+class RemindsNobody(Dynamo):
+    """Lets a node that was down for long go by an outdated command (a removed node joins again, or a member leaves)."""
+
+    def remind_if_undone(self, node: NodeId) -> None:
+        """See `RingCommands.remind_if_undone`."""
+
+
+class OnlyFirstRepeats(Dynamo):
+    """Leaves it to the first live server to send commands again (one that this server has missed never ends)."""
+
+    def executors(self, change: ChangeMembers) -> set[NodeId]:
+        """See `RingCommands.executors`."""
+        return super().executors(change) if self.deputy() == self.node.id else set()
+
+
 class DoneForGood(Dynamo):
     """Does not repeat a done command when an earlier one moves the node later (a member that is to stay goes)."""
 
@@ -255,6 +271,8 @@ MEMBERS: dict[str, type[Actor]] = {
     "waits-for-no-gainer": WaitsForNoGainer,
     "replaced-anyway": ReplacedAnyway,
     "done-for-good": DoneForGood,
+    "reminds-nobody": RemindsNobody,
+    "only-first-repeats": OnlyFirstRepeats,
     "asks-the-removed": AsksTheRemoved,
     "skips-ring-between": SkipsRingBetween,
     "ends-beside-another": EndsBesideAnother,
@@ -288,5 +306,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "skips-ring-between": Fact("acknowledged writes are kept", "this store, until a hunt found it"),
     "ends-beside-another": Fact("acknowledged writes are kept", "this store, until a hunt found it"),
     "done-for-good": Fact("operators are obeyed", "this store, until a hunt found it"),
+    "reminds-nobody": Fact("operators are obeyed", "this store, until it was noticed"),
+    "only-first-repeats": Fact("operators are obeyed", "this store, until a hunt found it"),
     "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
 }

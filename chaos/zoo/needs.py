@@ -191,6 +191,8 @@ NEEDS: dict[str, dict[str, Need]] = {
         "forgets-step-back": RING_CHANGES,
         "replaced-anyway": RING_CHANGES,
         "done-for-good": RING_CHANGES,
+        "reminds-nobody": RING_CHANGES,
+        "only-first-repeats": RING_CHANGES,
         "asks-the-removed": RING_CHANGES,
     },
     "registers": {

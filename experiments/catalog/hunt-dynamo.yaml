@@ -69,6 +69,17 @@ variants:
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [2, 3, 3, 6] # with 6 every member has all keys, and none moves when one leaves
         workload.siblings.rate: [10/s]
+  absent: # a server misses every copy of a command
+    system.dynamo: {ring_delay: 300ms, spares: 1, anti_entropy: none}
+    chaos:
+      - {random: {between: 4s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+    check: [{commands: {within: 2s}}]
+    duration: 16s
+    hunt:
+      calm: 5s
+      themes: [miss_command]
+      vary: {cluster.nodes: [4, 5], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3], workload.siblings.rate: [2/s]}
   moves: # each key has one replica: a change that ends before its keys have moved loses them
     system.dynamo: {ring_delay: 600ms, spares: 1, anti_entropy: none, probe_every: 50ms, probe_timeout: 20ms}
     duration: 8s

@@ -44,8 +44,8 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
 
     A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
     servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
-    before the named servers have become the voters. A server of a ring that reports as done the last command that names
-    it does not end in the opposite place.
+    before the named servers have become the voters. Once the last command that names a server of a ring is reported as
+    done, that server does not end in the opposite place.
 
     Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader

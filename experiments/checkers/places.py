@@ -6,7 +6,7 @@ from typing import NamedTuple
 from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused
-from splitbrain.cluster.journal import CommandGiven
+from splitbrain.cluster.journal import CommandGiven, NodeStopped
 from splitbrain.experiments.recording import Recording, of_kinds
 
 LEAVING_SHARE = {"add_node": 0.0, "replace_node": 0.5, "remove_node": 1.0}
@@ -22,28 +22,34 @@ class Order(NamedTuple):
 
 
 def done_but_not_kept(recording: Recording, until_ns: int) -> Iterator[str]:
-    """Descriptions of the commands that a server reported as done, and then moved against for good by `until_ns`.
+    """Descriptions of the commands that were reported as done, and that a server moved against for good by `until_ns`.
 
-    Only a move after the server's last report counts: a crash may swallow the event of a move back, but the server
-    reports the end of the command again after it.
+    A crash may swallow the event of a move back. So only a move after the server's own last report counts, since it
+    reports the end again after a crash; or, if only others have reported, a move after its last crash.
     """
     orders = _last_orders(recording)
-    done: set[NodeId] = set()
+    done: dict[NodeId, NodeId] = {}  # server -> who reported its command: itself, or else the first other one
+    refused: set[NodeId] = set()
     moved: dict[NodeId, tuple[int, str]] = {}
-    for seen in of_kinds(recording.events, CommandDone, CommandRefused, PlaceChanged):
+    for seen in of_kinds(recording.events, CommandDone, CommandRefused, PlaceChanged, NodeStopped):
+        node, order = seen.node, orders.get(seen.node)
         match seen.event:
-            case CommandDone(number) | CommandRefused(number) if seen.node in orders:
-                if orders[seen.node].command == number:
-                    (done.add if isinstance(seen.event, CommandDone) else done.discard)(seen.node)
-                    moved.pop(seen.node, None)
-            case PlaceChanged(place) if seen.node in done:
-                moved[seen.node] = (seen.time_ns, place)
+            case CommandDone(number) | CommandRefused(number) if order is not None and order.command == number:
+                (refused.discard if isinstance(seen.event, CommandDone) else refused.add)(node)
+                done[node] = node
+                moved.pop(node, None)
+            case CommandDone(number):
+                done = {named: node for named, one in orders.items() if one.command == number} | done
+            case PlaceChanged(place) if node in done:
+                moved[node] = (seen.time_ns, place)
+            case NodeStopped() if done.get(node) != node:
+                moved.pop(node, None)
     for node, (at_ns, last) in sorted(moved.items()):
-        if at_ns <= until_ns and (last in ("joining", "normal")) != orders[node].is_member:
-            name = recording.topology.name(node)
+        if node not in refused and at_ns <= until_ns and (last in ("joining", "normal")) != orders[node].is_member:
+            reporter, name = recording.topology.name(done[node]), recording.topology.name(node)
             yield (
-                f"{orders[node].text} was reported as done by {name}, "
-                f"but its place in the ring has been '{last}' since {at_ns / 1e9:.3g} s"
+                f"{orders[node].text} was reported as done by {reporter}, "
+                f"but the place of {name} in the ring has been '{last}' since {at_ns / 1e9:.3g} s"
             )
 
 

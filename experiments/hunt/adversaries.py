@@ -71,6 +71,7 @@ from splitbrain.experiments.hunt.unfinished_changes import (
     die_leaving,
     follow_at_once,
     leave_together,
+    miss_command,
     take_back,
     take_back_unheard,
 )
@@ -216,7 +217,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (overtake, stall_commands),
         (reorganise, entrust, resettle, cross_changes, retire, recruit_dead, remove_dead, replace_unseen),
         (command_alone, command_anybody, command_hastily, repeat_command, recall_leader),
-        (take_back, take_back_unheard, leave_together, die_leaving, follow_at_once),
+        (take_back, take_back_unheard, leave_together, miss_command, die_leaving, follow_at_once),
         (force, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )

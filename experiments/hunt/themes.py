@@ -21,6 +21,7 @@ OF_ONE_SYSTEM = (
     "take_back",
     "take_back_unheard",
     "leave_together",
+    "miss_command",
     "die_leaving",
     "follow_at_once",
     "force",

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from splitbrain.actors.settings import MS
+from splitbrain.chaos import cluster_fault
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.partition import Partition
@@ -14,6 +15,7 @@ UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
 AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to hear of what happened
 SPREADS_NS = (50 * MS, 150 * MS)  # until some servers have heard of it
 DOWN_NS = (MS, 300 * MS)
+REPEATS_NS = cluster_fault.ASKS * cluster_fault.ASK_EVERY_NS  # how long a step sends its command again
 ASKS = 4
 ASKS_AGAIN_NS = (20 * MS, 40 * MS)
 AWAY_NS = (500 * MS, 2000 * MS)  # long enough for another change to get far
@@ -72,6 +74,20 @@ def leave_together(scene: Scene) -> Iterator[Step]:
         yield _at(at_ns, _removal(other))
         yield _at(at_ns + cut_ns, lasting({"crash": {"nodes": name}}, away_ns))
         yield _at(at_ns + cut_ns, {"add_node": {"nodes": name}})
+
+
+def miss_command(scene: Scene) -> Iterator[Step]:
+    """Add or remove a server, then ask for the opposite while it is down, for longer than that step asks again."""
+    if not _can_interrupt(scene):
+        return
+    name, at_ns = scene.rng.choice(scene.servers), scene.time_ns(*UNDER_WAY_NS)
+    first, second = scene.rng.sample([_removal(name), {"add_node": {"nodes": name}}], 2)
+    crash_ns = at_ns + scene.time_ns(*scene.rng.choice((AT_ONCE_NS, UNDER_WAY_NS)))
+    missed_ns = crash_ns + scene.time_ns(*AT_ONCE_NS)
+    if (back_ns := missed_ns + REPEATS_NS + scene.time_ns(*DOWN_NS)) < scene.safety_ns:
+        yield _at(at_ns, first)
+        yield _at(crash_ns, lasting({"crash": {"nodes": name}}, back_ns - crash_ns))
+        yield _at(missed_ns, second)
 
 
 def die_leaving(scene: Scene) -> Iterator[Step]:

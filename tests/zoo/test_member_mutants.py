@@ -269,6 +269,15 @@ def test_a_dead_owner_of_two_is_removed(kind: type[Actor], ends: bool, before: t
     assert complaints(run, ("writes-kept",)) == []
 
 
+@pytest.mark.parametrize(("kind", "receivers"), [(Dynamo, [0, 3]), (ZOO["only-first-repeats"], [])])
+def test_any_server_sends_an_open_command_again(kind: type[Actor], receivers: list[NodeId]) -> None:
+    """The first one may have been down for as long as the operator asked."""
+    actor, node = server(preference().index(1), kind=kind)
+    say(actor, -1, ChangeMembers(coming=(), leaving=(3,), command=0))
+    actor.on_commands_due()
+    assert [to for to, _ in node.sent(ChangeMembers)] == receivers
+
+
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["done-for-good"], False)])
 def test_a_member_that_is_to_stay_comes_back_if_its_successor_hears_too_late(kind: type[Actor], stays: bool) -> None:
     """n2 has not heard of n5's join when it reports that it stays; n5 is down then, and done before the next copy."""
@@ -285,6 +294,8 @@ def test_a_member_that_is_to_stay_comes_back_if_its_successor_hears_too_late(kin
         ("seat-falls-back", "who was replaced joins again beside its successor"),
         ("old-command-counts", "an operator thinks again"),
         ("waits-for-the-dead", "a dead node is removed while another one leaves"),
+        ("reminds-nobody", "a newcomer is removed while it is down for longer than the operator asks"),
+        ("reminds-nobody", "a member misses that its leave was taken back"),
         ("replaced-anyway", "a member is to stay while it is being replaced"),
         ("forgets-step-back", "a node restarts just after its leave was taken back"),
     ],

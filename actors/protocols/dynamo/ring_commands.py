@@ -6,6 +6,7 @@ node can't leave by itself: the first live server announces it, as `nodetool rem
 go first, and several of them at once: while they are members, other changes may wait for them to fetch their share.
 
 A node may report a command as done before it hears that an earlier one has moved it. Then it carries it out again.
+And a node that was down for long may go by a command that is no longer the last. Then the others send it the last.
 """
 
 from typing import ClassVar
@@ -81,21 +82,32 @@ class RingCommands(RingChanges):
         self.node.save(**{COMMANDS: Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals))})
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
-        """The last command for this node must still hold after a change of its place."""
+        """The last command for a node must still hold after a change of its place."""
         super().record_changed(former, rumour)
-        if rumour.node == self.node.id and former.place != rumour.place:
+        if rumour.node != self.node.id:
+            self.remind_if_undone(rumour.node)  # at any news of it: it may have been moved while it was down
+        elif former.place != rumour.place:
             self.reopen_if_undone()
 
-    def reopen_if_undone(self) -> None:
-        """Open the last command for this node again if it was done, and the node has moved the other way since."""
-        me = self.node.id
-        number = max((number for number, change in self.commands.items() if me in names_of(change)), default=-1)
+    def undone_by(self, node: NodeId) -> int | None:
+        """The last command for a node, if it was done and the node has moved the other way since."""
+        number = max((number for number, change in self.commands.items() if node in names_of(change)), default=-1)
         if number not in self.ended or any(refusal.command == number for refusal in self.refusals):
-            return
-        if (self.record_of(me).place in (JOINING, NORMAL)) != (me in self.commands[number].coming):
+            return None
+        stays = self.record_of(node).place in (JOINING, NORMAL)
+        return None if stays == (node in self.commands[number].coming) else number
+
+    def reopen_if_undone(self) -> None:
+        """Carry out the last command for this node again."""
+        if (number := self.undone_by(self.node.id)) is not None:
             self.ended.remove(number)
             self.remember_commands()
             self.node.set_timer("commands", 0)
+
+    def remind_if_undone(self, node: NodeId) -> None:
+        """Send a node its last command, which it may have missed. If it knows a later one, it refuses this one."""
+        if (number := self.undone_by(node)) is not None:
+            self.node.send(node, self.commands[number])
 
     def go_on(self) -> None:
         """Take the next possible step of each open command."""
@@ -111,13 +123,15 @@ class RingCommands(RingChanges):
             self.node.set_timer("commands", GO_ON_EVERY_NS)
 
     def on_commands_due(self) -> None:
-        """Go on, and send open commands to servers that were down when the operator sent them."""
+        """Go on, and send open commands to those who must act: they may have been down when the operator sent them."""
         self.go_on()
-        if self.deputy() != self.node.id:
-            return
         for number, change in sorted(self.commands.items()):
-            for node in sorted(names_of(change) - {self.node.id}) if number not in self.ended else ():
+            for node in sorted(self.executors(change) - {self.node.id}) if number not in self.ended else ():
                 self.node.send(node, change)
+
+    def executors(self, change: ChangeMembers) -> set[NodeId]:
+        """The servers that need a command: those that it names, and the one that acts for dead ones."""
+        return names_of(change) | {self.deputy()}
 
     def end_of(self, number: int, change: ChangeMembers) -> CommandDone | CommandRefused | None:
         """The outcome of a command, if it ends now."""

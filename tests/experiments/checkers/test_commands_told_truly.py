@@ -140,6 +140,9 @@ DONE, LEFT, NORMAL = (10, 0, CommandDone(0)), (20, 0, PlaceChanged("left")), (30
         ([REPLACE, DONE, NORMAL], True),
         ([REPLACE, (10, 1, CommandDone(0)), (20, 1, PlaceChanged("left"))], True),
         ([REMOVE, given(1, "remove_node", takes_back=0), (10, 0, CommandDone(1)), LEFT], True),
+        ([REMOVE, (10, 1, CommandDone(0)), NORMAL], True),  # it has missed the command
+        ([REMOVE, (10, 1, CommandDone(0)), NORMAL, (40, 0, NodeStopped()), (50, 0, NodeStarted(1, "sim"))], False),
+        ([REMOVE, (10, 1, CommandDone(0)), (15, 0, CommandRefused(0, "no")), NORMAL], False),
         ([ADD, DONE], False),  # a run without the event
         ([REMOVE, DONE, LEFT], False),
         ([REPLACE, DONE, LEFT], False),

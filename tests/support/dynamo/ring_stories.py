@@ -138,6 +138,22 @@ STORIES = {
         FOUR,
         ("remove_node at 2 s (n3 leaves) was taken back at 2.45 s, before it was done",),
     ),
+    "a newcomer is removed while it is down for longer than the operator asks": Story(
+        (add(1000, "n5"), crash(5000, "n5", lasts=15000), remove(7000, "n5")), FOUR
+    ),
+    "a member that was asked to stay is replaced while it is down for as long": Story(
+        (add(1000, "n2"), crash(5000, "n2", lasts=15000), replace(7000, "n2", "n5")), THREE | {"n5": 2}
+    ),
+    "a member misses that its leave was taken back": Story(
+        (remove(2000, "n3"), crash(2003, "n3", lasts=15000), add(2010, "n3")),
+        FOUR,
+        ("remove_node at 2 s (n3 leaves) was refused: a later command says otherwise",),
+    ),
+    "the first server is asked to come back while it is down for long": Story(
+        (remove(1000, "n1"), crash(1450, "n1", lasts=15200), add(1460, "n1")),
+        FOUR,
+        ("remove_node at 1 s (n1 leaves) was refused: a later command says otherwise",),
+    ),
     "all leave but one": Story(
         (remove(2000, "n4"), remove(5000, "n3"), remove(8000, "n2"), remove(11000, "n1")),
         {"n1": 1},
