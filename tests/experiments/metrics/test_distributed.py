@@ -33,4 +33,6 @@ def test_each_way_to_tell_of_orders_has_its_own_mistakes(tmp_path: Path) -> None
         "no-inbox": {"events_doubled"},
         "call-after": {"events_lost"},
         "call-before": {"events_phantom"},
+        "polling-no-faults": set(),
+        "log-no-faults": set(),
     }
