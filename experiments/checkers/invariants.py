@@ -64,6 +64,7 @@ INVARIANTS = Checker(
         "election safety",
         "leader completeness",
         "commit safety",
+        "configurations overlap",
         "terms only grow",
         "bound on resends",
         "one leader under a lease",
