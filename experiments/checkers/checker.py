@@ -57,7 +57,7 @@ class Checker(NamedTuple):
         """Whether it knows this workload's model; otherwise it might call a correct system invalid."""
         return not self.models or workload.model in self.models
 
-    def works_with(self, events: Collection[type[Event]]) -> bool:
+    def is_told(self, events: Collection[type[Event]]) -> bool:
         """Whether it can judge a system that emits these events."""
         return not self.events or not set(self.events).isdisjoint(events)
 

@@ -82,7 +82,7 @@ def _understood(checker: str, run: Recording) -> Recording:
 
 def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
     """One verdict on all services that the checker can judge: invalid if one is, else unknown if one is."""
-    judgeable = {name: view for name, view in views.items() if CHECKERS[checker].works_with(view.system_events or ())}
+    judgeable = {name: view for name, view in views.items() if CHECKERS[checker].is_told(view.system_events or ())}
     verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}
     wrong = worst_of(verdicts.values())
     worst = next(name for name, verdict in verdicts.items() if verdict is wrong)

@@ -147,9 +147,9 @@ class Metric(NamedTuple):
     def of(self, sample: Sample) -> float | None:
         """Its value; None without data."""
         emitted = sample.recording.system_events
-        return self.measure(sample) if emitted is None or self.works_with(emitted) else None
+        return self.measure(sample) if emitted is None or self.is_told(emitted) else None
 
-    def works_with(self, events: Collection[type[Event]]) -> bool:
+    def is_told(self, events: Collection[type[Event]]) -> bool:
         """Whether a system that emits these events has this metric."""
         return not self.events or not set(self.events).isdisjoint(events)
 

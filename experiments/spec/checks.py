@@ -235,8 +235,8 @@ def _missing_metrics(file: ExperimentFile) -> Iterator[Finding]:
         except expect.MalformedExpectation:
             continue  # reported elsewhere
         for name in (one.name for one in line.references if not line.variants and one.variant is None):
-            if not METRICS[name].works_with(recorded):
-                unrecorded = " with record: history" if METRICS[name].works_with(events) else ""
+            if not METRICS[name].is_told(recorded):
+                unrecorded = " with record: history" if METRICS[name].is_told(events) else ""
                 yield ("expect", number), f"{names} has no {name}{unrecorded}"
 
 

@@ -163,7 +163,7 @@ def _silent(file: ExperimentFile) -> Iterator[Oddity]:
     for path, (name, service) in ((path, parted(name)) for path, name in named):
         judged = [systems[service]] if service in systems else list(systems.values())
         checker = CHECKERS[name]
-        if not any(checker.works_with(system.kind.events) for system in judged):
+        if not any(checker.is_told(system.kind.events) for system in judged):
             names = " and ".join(short_name(system.name) for system in judged)
             yield path, f"{name} can't judge {names}, which reports no {checker.events[0].__name__}"
 
