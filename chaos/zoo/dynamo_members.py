@@ -7,12 +7,14 @@ from msgspec.structs import replace
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Actor
-from splitbrain.actors.operator import ChangeMembers
+from splitbrain.actors.operator import ChangeMembers, CommandRefused
+from splitbrain.actors.protocols.dynamo.command_gossip import CommandExchange
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.hints import Hint
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, NORMAL, Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetched, Moved, WriteReplica
 from splitbrain.actors.protocols.dynamo.replica import Replica, encode
+from splitbrain.actors.protocols.dynamo.ring_commands import names_of
 from splitbrain.actors.state.fingerprint import fingerprint_of
 from splitbrain.actors.state.ring import Ring
 from splitbrain.chaos.zoo.fact import Fact
@@ -154,18 +156,54 @@ class SkipsRingBetween(Dynamo):
 
 
 class RemindsNobody(Dynamo):
-    """Lets a node that was down for long go by an outdated command (a removed node joins again, or a member leaves)."""
+    """Keeps a command as done when its node turns out to have moved (a dead one that had begun to join blocks all)."""
 
     def remind_if_undone(self, node: NodeId) -> None:
         """See `RingCommands.remind_if_undone`."""
 
 
-class OnlyFirstRepeats(Dynamo):
+class LearnsNoCommands(Dynamo):
+    """Takes no command from gossip (a server that has missed the last one removes a member that is to stay)."""
+
+    def on_command_exchange(self, peer: NodeId, news: CommandExchange) -> None:
+        """See `CommandGossip.on_command_exchange`."""
+        taken = tuple(filter(self.takes, news.commands))
+        numbers = {change.command for change in taken}
+        done = tuple(number for number in news.done if number in numbers)
+        refusals = tuple(refusal for refusal in news.refusals if refusal.command in numbers)
+        super().on_command_exchange(peer, CommandExchange(news.exchange, taken, done, refusals))
+
+    def takes(self, change: ChangeMembers) -> bool:
+        """Whether to take up a command and its outcome."""
+        return change.command in self.commands
+
+
+class IgnoresRefusals(Dynamo):
+    """Keeps a command open that another server has refused (it is carried out long afterwards, or blocks others)."""
+
+    def adopt(self, refusal: CommandRefused) -> None:
+        """See `CommandGossip.adopt`."""
+
+
+class LeavesUnheard(Dynamo):
+    """Leaves without anybody's report if no keys have to move (the last two members leave at once: all is lost)."""
+
+    def reporters(self) -> set[NodeId]:
+        """See `RingChanges.reporters`."""
+        return self.gainers()
+
+
+class OnlyFirstRepeats(LearnsNoCommands):
     """Leaves it to the first live server to send commands again (one that this server has missed never ends)."""
 
     def executors(self, change: ChangeMembers) -> set[NodeId]:
         """See `RingCommands.executors`."""
         return super().executors(change) if self.deputy() == self.node.id else set()
+
+    def takes(self, change: ChangeMembers) -> bool:
+        """Only what bears on an open command, or gossip would make up for the mistake."""
+        pending = (one for number, one in self.commands.items() if number not in self.ended)
+        return any(names_of(one) & names_of(change) for one in pending)
 
 
 class DoneForGood(Dynamo):
@@ -195,9 +233,9 @@ class WaitsForNoGainer(Dynamo):
     """Completes a dead node's removal only when a node reports that it has fetched keys (never, if none gets any)."""
 
     def on_change(self) -> None:
-        """See `RingChanges.on_change`; without gainers this one looks only once."""
+        """See `RingChanges.on_change`; without gainers this one reports only once."""
         super().on_change()
-        if not self.awaited():
+        if not self.gainers():
             self.node.cancel_timer("fetch_again")
 
 
@@ -276,6 +314,9 @@ MEMBERS: dict[str, type[Actor]] = {
     "asks-the-removed": AsksTheRemoved,
     "skips-ring-between": SkipsRingBetween,
     "ends-beside-another": EndsBesideAnother,
+    "learns-no-commands": LearnsNoCommands,
+    "ignores-refusals": IgnoresRefusals,
+    "leaves-unheard": LeavesUnheard,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -309,4 +350,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "reminds-nobody": Fact("operators are obeyed", "this store, until it was noticed"),
     "only-first-repeats": Fact("operators are obeyed", "this store, until a hunt found it"),
     "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
+    "learns-no-commands": Fact("operators are obeyed", "this store, until it was noticed"),
+    "ignores-refusals": Fact("operators are obeyed", "this store, until it was noticed"),
+    "leaves-unheard": Fact("acknowledged writes are kept", "this store, until it was noticed"),
 }

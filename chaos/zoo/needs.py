@@ -194,6 +194,9 @@ NEEDS: dict[str, dict[str, Need]] = {
         "reminds-nobody": RING_CHANGES,
         "only-first-repeats": RING_CHANGES,
         "asks-the-removed": RING_CHANGES,
+        "learns-no-commands": RING_CHANGES,
+        "ignores-refusals": RING_CHANGES,
+        "leaves-unheard": RING_CHANGES,
     },
     "registers": {
         "forgets-counter": _stamps("hybrid"),

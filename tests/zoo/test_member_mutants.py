@@ -7,7 +7,7 @@ import pytest
 from support.dynamo.alone import preference, server
 from support.dynamo.ring_stories import STORIES, Line, add, crash, members, remove, replace, tell, undone
 from support.dynamo.storms import complaints, fast, run_dynamo
-from support.fabrics.scenario import simulate, small_setup
+from support.fabrics.scenario import FakeNode, simulate, small_setup
 from support.fabrics.scenario import tell as say
 
 from splitbrain.actors.events.members import HealthChanged
@@ -15,7 +15,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.operator import ChangeMembers, CommandDone
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
-from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, Exchange, Rumour
+from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, JOINING, LEAVING, LEFT, Exchange, Rumour
 from splitbrain.actors.protocols.dynamo.messages import (
     Compare,
     CompareRoots,
@@ -287,6 +287,32 @@ def test_a_member_that_is_to_stay_comes_back_if_its_successor_hears_too_late(kin
     assert commands(run.recording, within_ns=2 * SECOND).valid is stays
 
 
+@pytest.mark.parametrize(("kind", "ends"), [(Dynamo, True), (ZOO["reminds-nobody"], False)])
+def test_a_dead_node_is_removed_though_its_join_is_heard_of_after_the_command(kind: type[Actor], ends: bool) -> None:
+    actor, last = kind(FakeNode(0, servers=4), fast(spares=1)), 3
+    actor.start()
+    say(actor, -1, ChangeMembers(coming=(), leaving=(last,), command=1))
+    actor.hear((Rumour(last, 1, DEAD, JOINING, since=1),))
+    actor.on_commands_due()
+    assert (actor.changers() == []) is ends
+
+
+@pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["ignores-refusals"], False)])
+def test_a_refused_removal_is_not_carried_out_when_its_server_dies_later(kind: type[Actor], stays: bool) -> None:
+    steps = remove(1000, "n1"), add(2000, "n2"), crash(6000, "n1", lasts=4000)
+    run = tell(*steps, servers=2, spares=1, kind=kind, seconds=14)
+    assert ("n1" in members(run)) is stays
+    assert commands(run.recording, within_ns=2 * SECOND).valid is stays
+    assert commands(run.recording, within_ns=6 * SECOND).valid  # the servers had less time than this together
+
+
+@pytest.mark.parametrize(("kind", "staying"), [(Dynamo, 1), (ZOO["leaves-unheard"], 0)])
+def test_the_last_two_members_do_not_leave_at_once(kind: type[Actor], staying: int) -> None:
+    steps = remove(2000, "n1"), remove(2000, "n2")
+    run = tell(*steps, servers=2, spares=0, kind=kind, seconds=6, ring_delay_ns=10 * MS)
+    assert sum(map(run.actor(0).is_member, (0, 1))) == staying
+
+
 @pytest.mark.parametrize(
     ("mutant", "name"),
     [
@@ -294,8 +320,7 @@ def test_a_member_that_is_to_stay_comes_back_if_its_successor_hears_too_late(kin
         ("seat-falls-back", "who was replaced joins again beside its successor"),
         ("old-command-counts", "an operator thinks again"),
         ("waits-for-the-dead", "a dead node is removed while another one leaves"),
-        ("reminds-nobody", "a newcomer is removed while it is down for longer than the operator asks"),
-        ("reminds-nobody", "a member misses that its leave was taken back"),
+        ("learns-no-commands", "the first server misses that a removal was taken back, and that member dies"),
         ("replaced-anyway", "a member is to stay while it is being replaced"),
         ("forgets-step-back", "a node restarts just after its leave was taken back"),
     ],

@@ -5,7 +5,7 @@ hints         writes for an owner that is down
 anti_entropy  replicas compare their data
 tombstones    when a deleted key may be forgotten
 ring          a server's view of the owners of each key
-ring_changes  servers join, leave and take over; `ring_commands.py` has the operators' commands
+ring_changes  servers join, leave and take over, by the operators' `ring_commands`, which `command_gossip` spreads
 swim          failure detection, spread by `membership_gossip`; `phi_detector` is the alternative
 replica       the data of one server
 client        clients that carry the causal contexts of their reads

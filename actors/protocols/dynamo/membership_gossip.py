@@ -170,7 +170,11 @@ class Gossip(Actor):
             question: the peer's, if this answers it; None: this node's own.
         """
         known = tuple(self.records[node] for node in sorted(self.records))
-        self.node.send(peer, Exchange(known, answer, self.question if question is None else question))
+        self.send_exchange(peer, Exchange(known, answer, self.question if question is None else question))
+
+    def send_exchange(self, peer: NodeId, exchange: Exchange) -> None:
+        """Send the records; a layer above may add its own news."""
+        self.node.send(peer, exchange)
 
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
         self.hear(exchange.rumours)

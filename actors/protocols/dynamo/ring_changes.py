@@ -233,11 +233,11 @@ class RingChanges(Tombstones):
         if self.pulls:
             partition, source = self.pulls[0]
             self.node.send(source, Fetch(partition, self.pulled_upto, self.fetch))
-        elif self.gains(self.node.id):
+        elif self.node.id in self.reporters():
             for node in self.changers():
                 self.node.send(node if self.is_up(node) else self.deputy(), Moved(self.change))
         else:
-            self.complete_if_moved()  # if no node gains anything, no report comes; and the leaving node may die
+            self.complete_if_moved()  # the leaving node may have died since the last report
 
     def ask_behind(self, key: str) -> None:
         """Ask for the keys that follow this one; answers to earlier requests no longer count."""
@@ -313,11 +313,18 @@ class RingChanges(Tombstones):
         record = self.record_of(node)
         return (record.health, record.place) == (DEAD, LEAVING)
 
-    def awaited(self) -> set[NodeId]:
-        """The gainers that have not reported yet that they hold their new partitions."""
+    def gainers(self) -> set[NodeId]:
+        """The nodes that gain a partition by the change."""
         before, after = self.ring, self.next_ring
-        gainers = {node for p in range(self.layout.partitions) for node in set(after.owners(p)) - set(before.owners(p))}
-        return gainers - set(self.moved)
+        return {node for p in range(self.layout.partitions) for node in set(after.owners(p)) - set(before.owners(p))}
+
+    def reporters(self) -> set[NodeId]:
+        """The gainers; if there are none, the members that stay, or else the last two could leave at once."""
+        return self.gainers() or {member.node for member in self.next_ring.members}
+
+    def awaited(self) -> set[NodeId]:
+        """The nodes whose reports are missing: each gainer's is needed, or any one if there are no gainers."""
+        return set() if self.moved and not self.gainers() else self.reporters() - set(self.moved)
 
     def move_dead(self, record: Rumour, place: int) -> None:
         """Announce the new place of a dead node; it hears of it when it comes back."""

@@ -5,8 +5,8 @@ begins its part as soon as no other node changes its place. Of two commands for 
 node can't leave by itself: the first live server announces it, as `nodetool removenode` does in Cassandra. Dead members
 go first, and several of them at once: while they are members, other changes may wait for them to fetch their share.
 
-A node may report a command as done before it hears that an earlier one has moved it. Then it carries it out again.
-And a node that was down for long may go by a command that is no longer the last. Then the others send it the last.
+A server may report a command as done before it hears that an earlier one has moved a node. Then it opens it again.
+A server that was away acts only once it knows the ring again, and with it the later commands (`command_gossip`).
 """
 
 from typing import ClassVar
@@ -33,6 +33,7 @@ class Heard(msgspec.Struct, frozen=True):
     commands: tuple[ChangeMembers, ...]
     ended: tuple[int, ...]
     refusals: tuple[CommandRefused, ...] = ()
+    done: tuple[int, ...] = ()
 
 
 class RingCommands(RingChanges):
@@ -43,6 +44,8 @@ class RingCommands(RingChanges):
         "commands": dict[int, ChangeMembers],
         "ended": list[int],
         "refusals": list[CommandRefused],
+        "done": list[int],
+        "repeats_soon": bool,
     }
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
@@ -50,6 +53,8 @@ class RingCommands(RingChanges):
         self.commands: dict[int, ChangeMembers] = {}  # all commands received, by their numbers in the run
         self.ended: list[int] = []  # commands that are done or refused, as far as this node knows
         self.refusals: list[CommandRefused] = []
+        self.done: list[int] = []  # commands that some server has reported as done, even if they are open here
+        self.repeats_soon = False
 
     def start(self) -> None:
         """Go on with the commands from disk."""
@@ -58,7 +63,7 @@ class RingCommands(RingChanges):
         if known is not None:
             heard = msgspec.convert(known, Heard)
             self.commands, self.ended = {change.command: change for change in heard.commands}, list(heard.ended)
-            self.refusals = list(heard.refusals)
+            self.refusals, self.done = list(heard.refusals), list(heard.done)
             self.report_ends()
             self.go_on()
 
@@ -79,19 +84,24 @@ class RingCommands(RingChanges):
         self.go_on()
 
     def remember_commands(self) -> None:
-        self.node.save(**{COMMANDS: Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals))})
+        heard = Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals), tuple(self.done))
+        self.node.save(**{COMMANDS: heard})
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
         """The last command for a node must still hold after a change of its place."""
         super().record_changed(former, rumour)
         if rumour.node != self.node.id:
-            self.remind_if_undone(rumour.node)  # at any news of it: it may have been moved while it was down
+            self.remind_if_undone(rumour.node)
         elif former.place != rumour.place:
             self.reopen_if_undone()
 
+    def last_command(self, node: NodeId) -> int:
+        """The number of the last command that names a node; -1 if there is none."""
+        return max((number for number, change in self.commands.items() if node in names_of(change)), default=-1)
+
     def undone_by(self, node: NodeId) -> int | None:
         """The last command for a node, if it was done and the node has moved the other way since."""
-        number = max((number for number, change in self.commands.items() if node in names_of(change)), default=-1)
+        number = self.last_command(node)
         if number not in self.ended or any(refusal.command == number for refusal in self.refusals):
             return None
         stays = self.record_of(node).place in (JOINING, NORMAL)
@@ -99,31 +109,42 @@ class RingCommands(RingChanges):
 
     def reopen_if_undone(self) -> None:
         """Carry out the last command for this node again."""
-        if (number := self.undone_by(self.node.id)) is not None:
+        self.reopen(self.undone_by(self.node.id))
+
+    def remind_if_undone(self, node: NodeId) -> None:
+        """Send a node its last command until it holds again: the node may have missed it, or be dead."""
+        self.reopen(self.undone_by(node))
+
+    def reopen(self, number: int | None) -> None:
+        if number is not None:
             self.ended.remove(number)
             self.remember_commands()
             self.node.set_timer("commands", 0)
 
-    def remind_if_undone(self, node: NodeId) -> None:
-        """Send a node its last command, which it may have missed. If it knows a later one, it refuses this one."""
-        if (number := self.undone_by(node)) is not None:
-            self.node.send(node, self.commands[number])
-
     def go_on(self) -> None:
         """Take the next possible step of each open command."""
-        self.let_dead_go_first()
-        for number, change in sorted(self.commands.items()):
-            if number not in self.ended and (end := self.end_of(number, change)) is not None:
-                self.ended.append(number)
-                if isinstance(end, CommandRefused):
-                    self.refusals.append(end)
-                self.remember_commands()
-                self.node.emit(end)
-        if len(self.ended) < len(self.commands):
+        if self.knows_ring():
+            self.let_dead_go_first()
+            for number, change in sorted(self.commands.items()):
+                if number not in self.ended and (outcome := self.end_of(number, change)) is not None:
+                    self.end(outcome)
+        if len(self.ended) < len(self.commands) and not self.repeats_soon:
+            self.repeats_soon = True  # or copies that keep coming would put the timer off for ever
             self.node.set_timer("commands", GO_ON_EVERY_NS)
+
+    def end(self, outcome: CommandDone | CommandRefused) -> None:
+        """Save the outcome of a command, and report it."""
+        self.ended.append(outcome.command)
+        if isinstance(outcome, CommandRefused):
+            self.refusals.append(outcome)
+        elif outcome.command not in self.done:
+            self.done.append(outcome.command)
+        self.remember_commands()
+        self.node.emit(outcome)
 
     def on_commands_due(self) -> None:
         """Go on, and send open commands to those who must act: they may have been down when the operator sent them."""
+        self.repeats_soon = False
         self.go_on()
         for number, change in sorted(self.commands.items()):
             for node in sorted(self.executors(change) - {self.node.id}) if number not in self.ended else ():
@@ -158,6 +179,14 @@ class RingCommands(RingChanges):
         joining = (record for record in map(self.record_of, self.changers()) if record.place == JOINING)
         return [record.node for record in joining if member.place == NORMAL and seat_of(record) == seat_of(member)]
 
+    def successors(self, change: ChangeMembers) -> dict[NodeId, NodeId]:
+        """See `successors_in`. If a done replacement holds only in part, one node joins or the other leaves."""
+        pairs = successors_in(change)
+        if change.command not in self.done:
+            return pairs
+        free = (OUT, JOINING, LEFT)
+        return {old: new for old, new in pairs.items() if self.is_member(old) and self.record_of(new).place in free}
+
     def let_dead_go_first(self) -> None:
         """Put off a change that waits for a dead member to fetch its share, if that member is to go."""
         dead = self.dead_to_go()
@@ -173,7 +202,7 @@ class RingCommands(RingChanges):
         """The dead members that open commands remove, or replace; with their successors, as far as those are up."""
         found: dict[NodeId, NodeId | None] = {}
         for number, change in self.commands.items():
-            successors = successors_in(change)
+            successors = self.successors(change)
             for node in change.leaving if number not in self.ended else ():
                 successor = successors.get(node)
                 if self.is_dead_member(node) and (successor is None or self.is_up(successor)):
@@ -198,7 +227,7 @@ class RingCommands(RingChanges):
             return "with detector: none no server hears of a change of the ring"
         if (last := next((node for node in change.leaving if self.is_last_owner(node, change)), None)) is not None:
             return f"{name(last)} is dead, and no other server has some of its keys"
-        me, successors, reason = self.node.id, successors_in(change), None
+        me, successors, reason = self.node.id, self.successors(change), None
         if me in change.coming:
             reason = self.come(next((node for node in successors if successors[node] == me), None))
         elif me in change.leaving:

@@ -1,17 +1,28 @@
 """What an operator asks of the ring is done in the end, or refused aloud; no write is lost by it."""
 
 import pytest
-from support.dynamo.ring_stories import ENDS, STORIES, Line, crash, members, remove, replace, tell, undone
+from support.dynamo.ring_stories import ENDS, STORIES, Line, add, crash, members, remove, replace, tell, undone
+from support.dynamo.ring_storms import disorders, drawn_run
 from support.dynamo.storms import complaints, fast
 from support.fabrics.scenario import FakeNode
 
+from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.node import Stored
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
+from splitbrain.actors.protocols.dynamo.command_gossip import CommandExchange
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
+from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL, Exchange, Rumour
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.recording import of_kinds
 
 pytestmark = pytest.mark.slow
+
+
+@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 5000), marks=pytest.mark.long)], ids=str)
+def test_after_any_commands_and_outages_the_ring_is_as_the_last_commands_say(seeds: range) -> None:
+    for seed in seeds:
+        lines, settings, run = drawn_run(seed)
+        assert list(disorders(lines, run)) == [], (seed, lines, settings)
 
 
 @pytest.mark.parametrize("name", STORIES)
@@ -68,3 +79,26 @@ def test_the_ends_that_a_crash_held_back_are_reported_after_the_restart() -> Non
     Dynamo(after, settings).start()
     ends = [event for event in after.emitted() if isinstance(event, CommandDone | CommandRefused)]
     assert ends == [CommandDone(0), CommandRefused(1, "n1 is the only member")]
+
+
+def test_a_server_that_comes_back_hears_of_later_commands_before_it_acts() -> None:
+    """n1 has missed that n3 is to stay, and n3 is dead by the time it is back."""
+    steps = remove(2000, "n3"), crash(2100, "n1", lasts=14000), add(2200, "n3"), crash(6000, "n3", lasts=18000)
+    run = tell(*steps)
+    assert [seen.event.place for seen in of_kinds(run.recording.events, PlaceChanged)] == ["leaving", "normal"]
+
+
+def test_a_refused_replacement_of_a_dead_member_holds_up_no_other_change() -> None:
+    run = tell(crash(1000, "n2"), replace(4000, "n2", "n3"), add(6000, "n5"), seconds=12)
+    assert any(seen.time_ns < 11 * SECOND for seen in of_kinds(run.recording.events, CommandDone))
+
+
+def test_a_replaced_server_that_has_joined_again_leaves_by_itself() -> None:
+    """n3 has the seat of n2, which has a new one by an outdated command when it hears of the replacement."""
+    node = FakeNode(1, servers=3)
+    server = Dynamo(node, fast(spares=1))
+    server.start()
+    records = Rumour(1, 5, place=NORMAL, seat=4, since=4), Rumour(2, 2, place=NORMAL, seat=1, since=2)
+    replacement = ChangeMembers(coming=(2,), leaving=(1,), command=1)
+    server.on_command_exchange(0, CommandExchange(Exchange(records, answer=False), (replacement,), (1,), ()))
+    assert PlaceChanged("leaving") in node.emitted()

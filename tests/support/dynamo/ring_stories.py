@@ -10,6 +10,7 @@ from support.fabrics.scenario import Run
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.settings import MS, SECOND
+from splitbrain.actors.workload import Workload
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.checkers.commands import undone_commands
@@ -49,6 +50,7 @@ def tell(
     seed: int = 1,
     kind: type[Actor] = Dynamo,
     seconds: int = 30,
+    workload: Workload | None = None,
     **more: Any,
 ) -> Run:
     """Run a store of which the last servers stand outside at first through these steps."""
@@ -57,7 +59,8 @@ def tell(
         Step(fault, msgspec.convert(what, FAULTS[fault]), at * MS, None, lasts and lasts * MS, max_affected=servers)
         for at, fault, what, lasts in lines
     )
-    return run_dynamo(settings, steps, seed=seed, servers=servers, kind=kind, duration_ns=seconds * SECOND)
+    end_ns = seconds * SECOND
+    return run_dynamo(settings, steps, seed=seed, servers=servers, kind=kind, workload=workload, duration_ns=end_ns)
 
 
 def members(run: Run) -> dict[str, int]:
@@ -153,6 +156,16 @@ STORIES = {
         (remove(1000, "n1"), crash(1450, "n1", lasts=15200), add(1460, "n1")),
         FOUR,
         ("remove_node at 1 s (n1 leaves) was refused: a later command says otherwise",),
+    ),
+    "the first server misses that a removal was taken back, and that member dies": Story(
+        (
+            remove(2000, "n3"),
+            crash(2100, "n1", lasts=12000),
+            add(2200, "n3"),
+            crash(18000, "n3", lasts=6000),
+        ),
+        FOUR,
+        ("remove_node at 2 s (n3 leaves) was refused: a later command says otherwise",),
     ),
     "all leave but one": Story(
         (remove(2000, "n4"), remove(5000, "n3"), remove(8000, "n2"), remove(11000, "n1")),

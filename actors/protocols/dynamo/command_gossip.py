@@ -1,0 +1,71 @@
+"""Operators' commands spread by gossip, with their outcomes, so that no server goes by an outdated one for long.
+
+They travel in one message with the members' records. So a server that was away has the later commands when it knows
+the ring again, and one that hears that a command was done also hears of the changes that it made.
+"""
+
+from typing import ClassVar
+
+from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.operator import ChangeMembers, CommandRefused
+from splitbrain.actors.protocols.dynamo.membership_gossip import Exchange
+from splitbrain.actors.protocols.dynamo.ring_commands import RingCommands, names_of
+
+UNASKED = -1  # in place of the number of a question
+
+
+class CommandExchange(Message, frozen=True):
+    """An `Exchange`, and the last command for each server that the sender knows, with the outcomes of these."""
+
+    exchange: Exchange
+    commands: tuple[ChangeMembers, ...]
+    done: tuple[int, ...]
+    refusals: tuple[CommandRefused, ...]
+
+
+class CommandGossip(RingCommands):
+    """Passes commands on, and answers a peer that repeats one which has ended."""
+
+    def send_exchange(self, peer: NodeId, exchange: Exchange) -> None:
+        """See `Gossip.send_exchange`; earlier commands are left out, since the last ones call them off."""
+        if not self.commands:
+            super().send_exchange(peer, exchange)
+            return
+        last = sorted({self.last_command(node) for node in self.node.peers} - {-1})
+        done = tuple(number for number in last if number in self.done)
+        refusals = tuple(refusal for refusal in self.refusals if refusal.command in last)
+        self.node.send(peer, CommandExchange(exchange, tuple(self.commands[number] for number in last), done, refusals))
+
+    def on_command_exchange(self, peer: NodeId, news: CommandExchange) -> None:
+        """Take up commands, records and outcomes, and go on if something was new or this server was away."""
+        was_away = self.away
+        commands = {change.command: change for change in news.commands if change.command not in self.commands}
+        done = [number for number in news.done if number not in self.done]
+        if commands or done:
+            self.commands |= commands
+            self.done += done
+            self.remember_commands()
+        self.on_exchange(peer, news.exchange)
+        for refusal in news.refusals:
+            self.adopt(refusal)
+        if commands or done or was_away:
+            self.go_on()
+
+    def adopt(self, refusal: CommandRefused) -> None:
+        """End an open command that another server has refused, unless it was done once or may be done soon."""
+        number = refusal.command
+        is_under_way = not names_of(self.commands[number]).isdisjoint(self.changers())
+        if number not in self.ended and number not in self.done and not is_under_way:
+            self.end(refusal)
+
+    def on_change_members(self, sender: NodeId, change: ChangeMembers) -> None:
+        """See `RingCommands.on_change_members`; a peer that repeats an ended command has missed something."""
+        super().on_change_members(sender, change)
+        if sender in self.others and change.command in self.ended:
+            self.exchange_with(sender, answer=False, question=UNASKED)
+
+    handlers: ClassVar = {
+        **RingCommands.handlers,
+        ChangeMembers: on_change_members,
+        CommandExchange: on_command_exchange,
+    }

@@ -1,0 +1,86 @@
+"""Drawn commands to a ring, among outages that outlast the operator's patience; and what must hold afterwards."""
+
+from collections.abc import Iterator
+from random import Random
+from typing import Any
+
+from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
+from support.fabrics.scenario import Run
+
+from splitbrain.actors.node import Actor
+from splitbrain.actors.operator import CommandDone, CommandRefused
+from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
+from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
+from splitbrain.actors.settings import MS, SECOND
+from splitbrain.cluster.streams import stream
+from splitbrain.experiments.checkers.commands import commands
+from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.workloads.siblings import Siblings
+
+GAPS_MS = (1, 5, 50, 150, 400, 1000, 3000, 11000)
+OUTAGES_MS = (5, 300, 2000, 11000, 14000)
+CALM_S = 12
+
+
+def drawn_lines(rng: Random, names: list[str]) -> list[Line]:
+    """Commands and outages, most of them for the same two servers."""
+    often, lines, at = rng.sample(names, 2), [], 500
+    for _ in range(rng.randint(3, 10)):
+        at += rng.randint(1, rng.choice(GAPS_MS))
+        name = rng.choice(rng.choice((often, often, names)))
+        other = rng.choice([one for one in names if one != name])
+        away, lasts = rng.choice((name, name, "n1")), rng.choice(OUTAGES_MS)
+        cut = {"isolate": (away,), "direction": rng.choice(("both", "both", "in", "out"))}
+        outages = crash(at, away, lasts=lasts), Line(at, "partition", cut, lasts)
+        outages += (Line(at, "pause", {"nodes": (away,)}, lasts),)
+        given = add(at, name), remove(at, name), replace(at, name, other), replace(at, other, name)
+        lines += rng.choices((*outages, *given), (4, 2, 1, 4, 4, 1, 1))
+    return lines
+
+
+def drawn_run(seed: int, kind: type[Actor] = Dynamo) -> tuple[list[Line], dict[str, Any], Run]:
+    """A seed's steps and settings, and its run, which ends in a calm."""
+    rng = stream(seed, "ring storm")
+    servers = rng.choice((2, 3, 4, 4, 5, 6))
+    lines = drawn_lines(rng, [f"n{number + 1}" for number in range(servers)])
+    settings = {
+        "servers": servers,
+        "spares": rng.randrange(min(servers, 3)),
+        "seconds": max(line.at + (line.lasts or 0) for line in lines) // 1000 + CALM_S,
+        "n": rng.choice((1, 2, 3, 3)),
+        "detector": rng.choice(("swim", "swim", "phi")),
+        "ring_delay_ns": rng.choice((100, 500)) * MS,
+        "anti_entropy": "none",
+    }
+    few = Siblings(clients=1, rate=0.5, keys=4, timeout_ns=SECOND)
+    return lines, settings, tell(*lines, seed=seed, kind=kind, workload=few, **settings)
+
+
+def disorders(lines: list[Line], run: Run) -> Iterator[str]:
+    """What is wrong at the end, by the servers' own state and by the checker."""
+    servers = [run.actor(node) for node in range(run.recording.topology.server_count)]
+    is_empty = all(servers[0].record_of(node).place != NORMAL for node in range(len(servers)))
+    if is_empty and not any(line.fault == "partition" for line in lines):  # each side may remove the other as dead
+        yield "the ring has no member"
+    if not is_empty and len({server.ring.members for server in servers}) > 1:
+        yield "the servers have different rings"
+    if any(server.changers() for server in servers):
+        yield "a change is under way"
+    done = {one.event.command for one in of_kinds(run.recording.events, CommandDone)}
+    refused = {one.event.command for one in of_kinds(run.recording.events, CommandRefused)}
+    given = [line for line in lines if line.fault.endswith("_node")]
+    heard = {number for server in servers for number in server.commands}  # all may have been down while one was sent
+    named = {number: {*given[number].settings["nodes"], *given[number].settings.get("by", ())} for number in heard}
+    for number in sorted(heard):
+        line = given[number]
+        is_open = any(number in server.commands and number not in server.ended for server in servers)
+        if is_open and not (number in done and number in refused):
+            yield f"{line} is still open on some server"
+        if number in refused or any(named[number] & named[later] for later in heard if later > number):
+            continue
+        coming = line.settings["nodes"] if line.fault == "add_node" else line.settings.get("by", ())
+        for name in sorted(named[number]):
+            if (servers[0].record_of(int(name[1:]) - 1).place == NORMAL) != (name in coming):
+                yield f"{line} does not hold for {name}"
+    if (verdict := commands(run.recording, within_ns=3 * SECOND)).valid is False:
+        yield verdict.reason
