@@ -63,7 +63,7 @@ variants:
     duration: 8s
     hunt:
       calm: 6s
-      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving]
+      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_joining]
       vary:
         cluster.nodes: [6, 7]
         cluster.inside_region: [0.3ms, 5ms]
@@ -75,11 +75,27 @@ variants:
       - {random: {between: 4s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
     check: [{commands: {within: 2s}}]
-    duration: 16s
+    duration: 20s
     hunt:
       calm: 5s
-      themes: [miss_command]
+      themes: [miss_command, outdate_first]
       vary: {cluster.nodes: [4, 5], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3], workload.siblings.rate: [2/s]}
+  last-members: # all are asked to leave: one must refuse, and stay
+    system.dynamo: {ring_delay: 100ms, spares: 1, anti_entropy: none}
+    chaos:
+      - {random: {between: 4s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+    check: [{commands: {within: 2s}}, writes-kept]
+    duration: 13s
+    hunt:
+      themes: [remove_all]
+      vary:
+        cluster.nodes: [3, 4]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [2, 3]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.keys: [24, 40]
+        workload.siblings.rate: [10/s]
   moves: # each key has one replica: a change that ends before its keys have moved loses them
     system.dynamo: {ring_delay: 600ms, spares: 1, anti_entropy: none, probe_every: 50ms, probe_timeout: 20ms}
     duration: 8s

@@ -14,7 +14,12 @@ from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 from splitbrain.chaos.cluster_fault import ASK_EVERY_NS, ASKS
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.places import done_but_not_kept
+from splitbrain.experiments.checkers.places import (
+    LEAVING_SHARE,
+    command_text,
+    done_but_not_kept,
+    done_long_after_refusal,
+)
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording, of_kinds
 
@@ -24,7 +29,7 @@ HEARD_NS = 1_000_000_000  # a server that runs for so long after a command has p
 
 SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a later copy may well be carried out
 
-REPEATED = ("add_node", "remove_node", "replace_node")
+REPEATED = tuple(LEAVING_SHARE)
 
 FORGETTING = ("wipe", "lost_writes")  # faults after which a server lacks what it had saved
 
@@ -45,7 +50,8 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
     servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
     before the named servers have become the voters. Once the last command that names a server of a ring is reported as
-    done, that server does not end in the opposite place.
+    done, that server does not end in the opposite place. A command that a server of a ring has refused for itself is
+    not done after all servers have run without a fault for the bound.
 
     Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
@@ -120,10 +126,12 @@ def _done_but_not_forced(recording: Recording) -> Iterator[str]:
 
 
 def _not_kept(recording: Recording, within_ns: int) -> Iterator[str]:
-    """Descriptions of the done commands that a server has moved against, and not returned to within the bound."""
-    until_ns = recording.end_ns - within_ns
-    if _calm_since_ns(recording) <= until_ns and not any(one.fault in FORGETTING for one in recording.faults):
+    """Descriptions of the outcomes that the servers of a ring have acted against, later than the bound allows."""
+    if any(one.fault in FORGETTING for one in recording.faults):
+        return
+    if _calm_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
         yield from done_but_not_kept(recording, until_ns)
+    yield from done_long_after_refusal(recording, within_ns)
 
 
 def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterator[Undone]:
@@ -145,7 +153,7 @@ def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterat
         at_ns, one = given[number]
         again_ns = max(refused_ns[number], calm_ns) + ASK_EVERY_NS  # the next copy has come by then
         if again_ns <= min(at_ns + ASKS * ASK_EVERY_NS, recording.asked_until_ns, recording.end_ns - within_ns):
-            text = f"{one.fault} at {at_ns / 1e9:.3g} s ({one.detail}) was sent again as asked, and got no answer"
+            text = f"{command_text(one, at_ns)} was sent again as asked, and got no answer"
             yield Undone(text, at_ns, True, one.may_fail, number)
 
 
@@ -247,9 +255,7 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
             end = f"was refused by {recording.topology.name(node)}: {reason}"
         else:
             ignored = True
-        back = "taking back: " if one.takes_back >= 0 else ""
-        text = f"{one.fault} at {at_ns / 1e9:.3g} s ({back}{one.detail}) {end}"
-        yield Undone(text, at_ns, ignored, one.may_fail, number)
+        yield Undone(f"{command_text(one, at_ns)} {end}", at_ns, ignored, one.may_fail, number)
 
 
 COMMANDS = Checker(

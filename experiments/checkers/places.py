@@ -6,7 +6,7 @@ from typing import NamedTuple
 from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused
-from splitbrain.cluster.journal import CommandGiven, NodeStopped
+from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.recording import Recording, of_kinds
 
 LEAVING_SHARE = {"add_node": 0.0, "replace_node": 0.5, "remove_node": 1.0}
@@ -53,9 +53,62 @@ def done_but_not_kept(recording: Recording, until_ns: int) -> Iterator[str]:
             )
 
 
+def done_long_after_refusal(recording: Recording, within_ns: int) -> Iterator[str]:
+    """Descriptions of the commands that a server which they name had refused, and that were done long afterwards.
+
+    Long: in between all servers ran without a fault for the bound, so that each could have heard of the refusal.
+    """
+    moved = {seen.node for seen in of_kinds(recording.events, PlaceChanged)}  # other systems may revive a command
+    named, given = _named(recording), dict[int, tuple[str, tuple[NodeId, ...]]]()
+    refused: dict[int, tuple[int, NodeId]] = {}
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+        match seen.event:
+            case CommandGiven() as one if not moved.isdisjoint(nodes := named.get((one.fault, one.detail), ())):
+                given[one.command] = (command_text(one, seen.time_ns), nodes)
+            case CommandRefused(number, is_final=True) if number in given and seen.node in given[number][1]:
+                refused.setdefault(number, (seen.time_ns, seen.node))
+            case CommandDone(number) if number in given:
+                text, _ = given.pop(number)
+                at_ns, refuser = refused.get(number, (seen.time_ns, seen.node))
+                if number in refused and _longest_calm_ns(recording, at_ns, seen.time_ns) >= within_ns:
+                    yield (
+                        f"{text} was refused by {recording.topology.name(refuser)} at {at_ns / 1e9:.3g} s, and done by "
+                        f"{recording.topology.name(seen.node)} at {seen.time_ns / 1e9:.3g} s, "
+                        "though all servers had had time to hear of the refusal"
+                    )
+
+
+def command_text(given: CommandGiven, at_ns: int) -> str:
+    """A command in words."""
+    return f"{given.fault} at {at_ns / 1e9:.3g} s ({'taking back: ' if given.takes_back >= 0 else ''}{given.detail})"
+
+
+def _longest_calm_ns(recording: Recording, from_ns: int, until_ns: int) -> int:
+    """The longest time between these two in which all servers were up, with no fault but changes of members."""
+    faults = (one for one in recording.faults if one.fault not in LEAVING_SHARE)
+    troubles = [(one.injected_ns, recording.fault_end_ns(one)) for one in faults]
+    stopped_ns: dict[NodeId, int] = {}
+    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
+        if isinstance(seen.event, NodeStopped):
+            stopped_ns.setdefault(seen.node, seen.time_ns)
+        elif seen.node in stopped_ns:
+            troubles.append((stopped_ns.pop(seen.node), seen.time_ns))
+    troubles += [(at_ns, until_ns) for at_ns in (*stopped_ns.values(), until_ns)]
+    longest_ns = 0
+    for start_ns, end_ns in sorted(troubles):
+        longest_ns = max(longest_ns, min(start_ns, until_ns) - from_ns)
+        from_ns = max(from_ns, end_ns)
+    return longest_ns
+
+
+def _named(recording: Recording) -> dict[tuple[str, str], tuple[NodeId, ...]]:
+    """The servers that a change of members names, by its step and its words."""
+    return {(one.fault, one.detail): one.nodes for one in recording.faults if one.fault in LEAVING_SHARE}
+
+
 def _last_orders(recording: Recording) -> dict[NodeId, Order]:
     """By server, what the last command that names it says; nothing if a later one names any of that one's servers."""
-    named = {(one.fault, one.detail): one.nodes for one in recording.faults if one.fault in LEAVING_SHARE}
+    named = _named(recording)
     orders: dict[NodeId, Order] = {}
     for seen in of_kinds(recording.events, CommandGiven):
         if not isinstance(given := seen.event, CommandGiven):
@@ -64,9 +117,7 @@ def _last_orders(recording: Recording) -> dict[NodeId, Order]:
             return {}  # it may have named any server
         called_off = {orders[node].command for node in nodes if node in orders}
         orders = {node: order for node, order in orders.items() if order.command not in called_off}
-        is_back = given.takes_back >= 0
-        text = f"{given.fault} at {seen.time_ns / 1e9:.3g} s ({'taking back: ' if is_back else ''}{given.detail})"
         for index, node in enumerate(nodes):
             leaves = index < len(nodes) * LEAVING_SHARE[given.fault]
-            orders[node] = Order(given.command, leaves == is_back, text)
+            orders[node] = Order(given.command, leaves == (given.takes_back >= 0), command_text(given, seen.time_ns))
     return orders

@@ -68,10 +68,13 @@ from splitbrain.experiments.hunt.scene import (
 )
 from splitbrain.experiments.hunt.search_space import SearchSpace, drawn, log_uniform
 from splitbrain.experiments.hunt.unfinished_changes import (
+    die_joining,
     die_leaving,
     follow_at_once,
     leave_together,
     miss_command,
+    outdate_first,
+    remove_all,
     take_back,
     take_back_unheard,
 )
@@ -217,7 +220,8 @@ ADVERSARIES: dict[str, Adversary] = {
         (overtake, stall_commands),
         (reorganise, entrust, resettle, cross_changes, retire, recruit_dead, remove_dead, replace_unseen),
         (command_alone, command_anybody, command_hastily, repeat_command, recall_leader),
-        (take_back, take_back_unheard, leave_together, miss_command, die_leaving, follow_at_once),
+        (take_back, take_back_unheard, leave_together, follow_at_once, remove_all),
+        (miss_command, outdate_first, die_joining, die_leaving),
         (force, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )

@@ -1,6 +1,7 @@
 """Adversaries that do not let a change of members finish: it is taken back or followed at once, or its server dies."""
 
 from collections.abc import Iterator
+from itertools import accumulate
 
 from splitbrain.actors.settings import MS
 from splitbrain.chaos import cluster_fault
@@ -16,6 +17,8 @@ AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to hear of what happened
 SPREADS_NS = (50 * MS, 150 * MS)  # until some servers have heard of it
 DOWN_NS = (MS, 300 * MS)
 REPEATS_NS = cluster_fault.ASKS * cluster_fault.ASK_EVERY_NS  # how long a step sends its command again
+QUIET_NS = (1500 * MS, 3000 * MS)  # long enough for all servers to hear of everything
+DEAD_NS = (1000 * MS, 2000 * MS)  # long enough to be declared dead, and removed
 ASKS = 4
 ASKS_AGAIN_NS = (20 * MS, 40 * MS)
 AWAY_NS = (500 * MS, 2000 * MS)  # long enough for another change to get far
@@ -88,6 +91,57 @@ def miss_command(scene: Scene) -> Iterator[Step]:
         yield _at(at_ns, first)
         yield _at(crash_ns, lasting({"crash": {"nodes": name}}, back_ns - crash_ns))
         yield _at(missed_ns, second)
+
+
+def outdate_first(scene: Scene) -> Iterator[Step]:
+    """Remove a member, and take that back while the first server is down for long. Later that member is down too.
+
+    The first server is the one that acts for dead ones.
+    """
+    if not _can_interrupt(scene):
+        return
+    first, *others, _ = scene.servers
+    name, at_ns = scene.rng.choice(others), scene.time_ns(*UNDER_WAY_NS)
+    crash_ns = at_ns + scene.time_ns(*AT_ONCE_NS)
+    missed_ns = crash_ns + scene.time_ns(*UNDER_WAY_NS)
+    back_ns = missed_ns + REPEATS_NS + scene.time_ns(*DOWN_NS)
+    dead_ns, down_ns = back_ns + scene.time_ns(*scene.rng.choice((AT_ONCE_NS, QUIET_NS))), scene.time_ns(*DEAD_NS)
+    if dead_ns + down_ns < scene.safety_ns:
+        yield _at(at_ns, _removal(name))
+        yield _at(crash_ns, lasting({"crash": {"nodes": first}}, back_ns - crash_ns))
+        yield _at(missed_ns, {"add_node": {"nodes": name}})
+        yield _at(dead_ns, lasting({"crash": {"nodes": name}}, down_ns))
+
+
+def remove_all(scene: Scene) -> Iterator[Step]:
+    """Remove all members, at once or in turn, and add the last server. Later one of the members is down for a while."""
+    if not scene.kinds(ClusterFault) or not scene.kinds(Crash):
+        return
+    *members, spare = scene.servers
+    gaps_ns = scene.rng.choice((AT_ONCE_NS, AWAY_NS))
+    times_ns = list(accumulate(scene.time_ns(*gaps_ns) for _ in members))
+    start_ns = scene.time_ns(*AWAY_NS)
+    add_ns = start_ns + sum(times_ns[-1:]) + scene.time_ns(*AWAY_NS)
+    dead_ns, down_ns = add_ns + scene.time_ns(*QUIET_NS), scene.time_ns(*DEAD_NS)
+    if members and dead_ns + down_ns < scene.safety_ns:
+        for at_ns, name in zip(times_ns, scene.rng.sample(members, len(members)), strict=True):
+            yield _at(start_ns + at_ns, _removal(name))
+        yield _at(add_ns, {"add_node": {"nodes": spare}})
+        yield _at(dead_ns, lasting({"crash": {"nodes": scene.rng.choice(members)}}, down_ns))
+
+
+def die_joining(scene: Scene) -> Iterator[Step]:
+    """The last server dies for good when few have heard that it joins. The operator removes a member, and then it."""
+    if not _can_interrupt(scene):
+        return
+    *members, spare = scene.servers
+    at_ns = scene.time_ns(*STEPS_NS) // 2
+    died_ns = at_ns + scene.time_ns(*UNDER_WAY_NS)
+    if (removed_ns := died_ns + scene.time_ns(*AT_ONCE_NS)) < scene.safety_ns:
+        yield _at(at_ns, {"add_node": {"nodes": spare}})
+        yield _at(died_ns, {"crash": {"nodes": spare}, "max_affected": "all"})
+        yield _at(died_ns, _removal(scene.rng.choice(members)))
+        yield _at(removed_ns, _removal(spare))
 
 
 def die_leaving(scene: Scene) -> Iterator[Step]:
