@@ -1,6 +1,7 @@
 """Write down what a checkout offers to programs: python tests/released/names.py CHECKOUT > names.txt
 
 One line a module, then one a name that it defines, with the parameters of what can be called. Only the source is read.
+Older lists have the methods and fields only of the classes that the documents told programs to use.
 """
 
 import ast
@@ -9,20 +10,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 FOLDERS = ("actors", "cluster", "chaos", "experiments", "splitbrain")
-WHOLE = (
-    "actors.",
-    "chaos.fault",
-    "chaos.user_fault",
-    "cluster.control",
-    "cluster.fabric",
-    "cluster.topology",
-    "experiments.recording",
-    "experiments.store",
-    "experiments.checkers.verdict",
-)
-"""Modules that documents tell programs to use: of their classes the methods and fields are written down too."""
-
-
 TWICE = ("splitbrain.splitbrain", "splitbrain")
 
 
@@ -31,12 +18,8 @@ def module_of(path: Path) -> str:
     return ".".join(("splitbrain", *path.with_suffix("").parts)).removesuffix(".__init__").replace(*TWICE)
 
 
-def names_of(body: list[ast.stmt], *, whole: bool) -> Iterator[str]:
-    """The public names that these statements define, functions with their parameters.
-
-    Args:
-        whole: give the methods and fields of classes too.
-    """
+def names_of(body: list[ast.stmt]) -> Iterator[str]:
+    """The public names that these statements define, functions with parameters, classes with methods and fields."""
     for node in body:
         if isinstance(node, ast.FunctionDef):
             if node.name.startswith("_") and node.name != "__init__":
@@ -46,8 +29,7 @@ def names_of(body: list[ast.stmt], *, whole: bool) -> Iterator[str]:
             yield f"{node.name}({', '.join(name for name in names if name not in ('self', 'cls'))})"
         elif isinstance(node, ast.ClassDef) and not node.name.startswith("_"):
             yield node.name
-            if whole:
-                yield from (f"{node.name}.{name}" for name in names_of(node.body, whole=True))
+            yield from (f"{node.name}.{name}" for name in names_of(node.body))
         elif isinstance(node, ast.Assign | ast.AnnAssign):
             targets = node.targets if isinstance(node, ast.Assign) else [node.target]
             for target in targets:
@@ -61,8 +43,7 @@ def main(root: Path) -> None:
     for file in sorted(file for file in files if file.is_file()):
         module = module_of(file.relative_to(root))
         print(module)
-        whole = module == "splitbrain" or module.removeprefix("splitbrain.").startswith(WHOLE)
-        for name in sorted(set(names_of(ast.parse(file.read_text()).body, whole=whole))):
+        for name in sorted(set(names_of(ast.parse(file.read_text()).body))):
             print(f"    {name}")
 
 

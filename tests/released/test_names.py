@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain.experiments.metrics.standbys import Database
+
 HERE = Path(__file__).parent
 NAMES = sorted(HERE.glob("*/names.txt"))
 WITHDRAWN = {line.split()[0] for line in (HERE / "withdrawn.txt").read_text().splitlines() if line[0] != "#"}
@@ -19,3 +21,11 @@ def test_what_a_release_offered_is_there(names, tmp_path):
         [sys.executable, HERE / "missing.py", names], cwd=tmp_path, capture_output=True, text=True, check=True
     )
     assert {line.split()[0] for line in done.stdout.splitlines()} - WITHDRAWN == set(), ADVICE
+
+
+def test_an_old_name_in_a_class_follows_the_current_one():
+    class Emptied(Database):
+        events = ()
+
+    assert Database((0,), ["promoted"]).told == ["promoted"]
+    assert Emptied((0,), ["promoted"]).told == ()
