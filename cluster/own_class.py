@@ -52,9 +52,7 @@ def load_class(place: str) -> type:
         raise NoSuchClass(f"{place!r} is no place; write path/to/file.py:ClassName")
     try:
         path = Path(path_text) if path_text in _sent else Path(path_text).resolve()
-        text = _sent.get(str(path))
-        if text is None:
-            text = path.read_text("utf-8") if path.is_file() else _copies.get(str(path))
+        text = _text_at(path)
         if text is None:
             raise NoSuchClass(f"there is no file {path}")
     except (OSError, UnicodeDecodeError, ValueError, RuntimeError) as error:
@@ -68,6 +66,21 @@ def load_class(place: str) -> type:
         raise NoSuchClass(f"{path} has no class {name}; it has {', '.join(there) or 'none'}")
     _check(found, module)
     return found
+
+
+def _text_at(path: Path) -> str | None:
+    """A file's text: as it was sent, else as it is, else as a run has kept it."""
+    if str(path) in _sent:
+        return _sent[str(path)]
+    return path.read_text("utf-8") if path.is_file() else _copies.get(str(path))
+
+
+def is_current(source: Source) -> bool:
+    """Whether this is the text that `load_class` would load now."""
+    try:
+        return source.text == _text_at(Path(source.path))
+    except (OSError, UnicodeDecodeError):
+        return False
 
 
 @cache

@@ -15,10 +15,12 @@ PACKAGE = "__init__.py"
 
 
 def imported_beside() -> dict[str, Source]:
-    """Name -> file, for all modules that were imported from the folders of the user's own files."""
+    """Name -> file, for all modules that were imported from the folders of the user's own files, here or elsewhere."""
     folders = {os.path.dirname(source.path) for source in loaded_sources()}
     found = {}
     for name, module in list(sys.modules.items()):
+        if isinstance(loader := getattr(module, "__loader__", None), SentModules) and name in loader.sources:
+            found[name] = loader.sources[name]
         file, way = getattr(module, "__file__", None), os.sep + name.replace(".", os.sep)
         if not isinstance(file, str) or name.partition(".")[0] == "splitbrain":
             continue

@@ -2,12 +2,14 @@
 
 import gc
 import os
+import sys
 from collections.abc import Iterator
 
 import hypothesis
 import pytest
 from support.fabrics.runs import Ended, RunOn, entries_of
 
+from splitbrain.cluster import own_class, own_modules
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import Setup, load_fabric
 from splitbrain.experiments.run.collecting import COLLECT_AFTER
@@ -27,6 +29,18 @@ def pytest_collection_finish() -> None:
     gc.collect()
     gc.freeze()
     gc.set_threshold(COLLECT_AFTER, 10, 10)
+
+
+@pytest.fixture(autouse=True)
+def no_copies_left() -> Iterator[None]:
+    """Forget the copies of users' files that a test's runs have kept: a user's next command does not have them."""
+    yield
+    own_class._copies.clear()
+    copies = own_modules._COPIES
+    for name in copies.sources:
+        if getattr(sys.modules.get(name), "__loader__", None) is copies:
+            del sys.modules[name]
+    copies.sources.clear()
 
 
 @pytest.fixture(scope="session")

@@ -11,6 +11,7 @@ from splitbrain.cluster.models.latency import profile_names, profile_of
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.linearizable.models import model_named
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
@@ -91,6 +92,8 @@ def _wrong(name: str, settings: Settings) -> Iterator[str]:
 
 def _judges(plan: Plan) -> Iterator[str]:
     yield from _unknown_checkers((*plan.check, *named_checkers(plan)))
+    if model := plan.check_options.get("linearizable", {}).get("model"):
+        model_named(model)
     for claim in plan.claims:
         if claim.shown_by:
             expect.parse(claim.shown_by)

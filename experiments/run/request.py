@@ -23,6 +23,7 @@ from splitbrain.experiments.spec.models import MAX_REPEATS
 from splitbrain.experiments.store import StoreError, find_run
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.index import PLAN
+from splitbrain.experiments.store.own_code import CODE, use_code
 
 __all__ = ["BadRequest", "Changes", "Wanted", "overrides", "plans_of", "plans_of_mapping"]
 
@@ -109,6 +110,8 @@ def _is_experiment(path: Path) -> bool:
 
 def _from_experiment(path: Path, changes: Changes) -> Wanted:
     """Validate a file and unfold it."""
+    if path.name == EXPERIMENT:
+        _use_code_beside(path)
     spec = load_spec(path, overrides(changes), chosen=changes.variant)
     unfolded = unfold(spec, fabric=changes.fabric or "sim")
     warnings = spec.warnings
@@ -156,6 +159,7 @@ def _from_plan(path: Path, changes: Changes) -> Wanted:
         raise BadRequest(f"{path} can't be read: {error.strerror or error}") from error
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise BadRequest(f"{path} is no plan: {error}") from error
+    _use_code_beside(path)
     seed, repeat = plan.seed if changes.seed is None else changes.seed, changes.repeat or 1
     if repeat > MAX_REPEATS:
         raise BadRequest(f"--repeat {repeat:,}: {MAX_REPEATS:,} are allowed")
@@ -166,6 +170,16 @@ def _from_plan(path: Path, changes: Changes) -> Wanted:
     _check_runnable(repeated[0], path)
     experiment = path.with_name(EXPERIMENT)
     return Wanted(repeated, experiment.read_bytes() if experiment.is_file() else None)
+
+
+def _use_code_beside(path: Path) -> None:
+    """If a file lies in a run's folder, use that run's copies of the user's files that are gone."""
+    if not os.path.isfile(path.with_name(PLAN)):
+        return
+    try:
+        use_code(path.parent)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError) as error:
+        raise BadRequest(f"{path.with_name(CODE)}, the copy of a run's own files, can't be read: {error}") from error
 
 
 def _check_runnable(plan: Plan, path: Path) -> None:

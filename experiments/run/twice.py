@@ -22,6 +22,7 @@ from splitbrain.experiments import plan as plans
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.run import runner
+from splitbrain.experiments.store.own_code import CODE, code_of, use_code
 
 RUNS_BEFORE = {"1": 0, "2": 1}  # by hash seed
 
@@ -54,7 +55,10 @@ def run_twice(plan: Plan) -> Twice:
     """
     with tempfile.TemporaryDirectory(prefix="splitbrain-twice-") as name:
         folder = Path(name)
-        (folder / "plan.json").write_bytes(plans.encode(msgspec.structs.replace(plan, fabric="sim")))
+        encoded = plans.encode(msgspec.structs.replace(plan, fabric="sim"))
+        (folder / "plan.json").write_bytes(encoded)
+        if code := code_of(encoded):
+            (folder / CODE).write_bytes(code)
         processes = [_start(folder, hash_seed, before) for hash_seed, before in RUNS_BEFORE.items()]
         try:
             one, other = [_digest(process) for process in processes]
@@ -111,6 +115,7 @@ def _words(line: TraceLine | None, name: Callable[[NodeId], str]) -> str:
 def main(plan: str, trace: str, before: str) -> None:
     """Run the plan `before` times, then once more; write that run's trace and print its digest."""
     wanted = plans.decode(Path(plan).read_bytes())
+    use_code(Path(plan).parent)
     for _ in range(int(before)):
         _run(wanted, None)
     print(_run(wanted, Path(trace)))

@@ -14,7 +14,7 @@ from splitbrain.cluster.own_class import NoSuchClass
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import parted
-from splitbrain.experiments.checkers.linearizable.models import MODELS
+from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.recording.services import caller
@@ -151,11 +151,8 @@ def _judges(path: Path, checker: str, file: ExperimentFile) -> Iterator[Finding]
     kinds = {workload.name: workload.kind for workload in workloads_of(file)}
     if kinds and checker in CHECKERS and not any(map(CHECKERS[checker].understands, kinds.values())):
         fitting = (name for name, row in CHECKERS.items() if row.models and any(map(row.understands, kinds.values())))
-        others = ", ".join(fitting)
-        yield (
-            path,
-            f"{checker} does not understand the operations of {' and '.join(map(short_name, kinds))}; {others} do",
-        )
+        others = f"{names} do" if (names := ", ".join(fitting)) else "no checker knows its `model`"
+        yield path, f"{checker} does not understand the operations of {' and '.join(map(short_name, kinds))}; {others}"
 
 
 def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Finding]:
@@ -173,7 +170,12 @@ def _checker(path: Path, line: CheckFile) -> Iterator[Finding]:
     if len(given) != 1:
         yield path, "name one checker with its options, such as {linearizable: {model: register}}"
     model = given.get("linearizable", {}).get("model")
-    if model not in (None, *MODELS):
+    if ".py:" in (model or ""):
+        try:
+            model_named(model)
+        except UnusableModel as error:
+            yield (*path, "linearizable", "model"), str(error)
+    elif model not in (None, *MODELS):
         yield (*path, "linearizable", "model"), f"there is no model {model!r}; {did_you_mean(model, MODELS)}"
 
 

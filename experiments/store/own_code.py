@@ -4,7 +4,7 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.own_class import Source, keep_copy, loaded_sources
+from splitbrain.cluster.own_class import Source, is_current, keep_copy, loaded_sources
 from splitbrain.cluster.own_modules import imported_beside, keep_modules
 
 CODE = "code.json"
@@ -19,7 +19,8 @@ class OwnCode(msgspec.Struct, frozen=True):
 
 def code_of(plan: bytes) -> bytes | None:
     """The files that a plan, as JSON, names; None if there are none."""
-    files = tuple(source for source in loaded_sources() if f"{source.path}:".encode() in plan)
+    named = (source for source in loaded_sources() if f"{source.path}:".encode() in plan)
+    files = tuple({source.path: source for source in sorted(named, key=is_current)}.values())  # one text a file
     if not files:
         return None
     folders = {Path(source.path).parent for source in files}

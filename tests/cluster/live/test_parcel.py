@@ -17,10 +17,16 @@ from splitbrain.cluster.own_class import load_class
 kind, place = unpack(pickle.loads(sys.stdin.buffer.read()))
 print(kind.said, load_class(place) is kind, len(inspect.getsource(kind).splitlines()))
 """
+PASS_ON = """
+import pickle, sys
+from splitbrain.cluster.live.parcel import pack, unpack
+
+sys.stdout.buffer.write(pickle.dumps(pack(unpack(pickle.loads(sys.stdin.buffer.read())))))
+"""
 
 
 def test_files_of_the_users_own_come_with_what_they_imported_from_their_folder(tmp_path: Path) -> None:
-    """There is no such folder where they are unpacked."""
+    """There is no such folder where they are unpacked: by the conductor, and then by a host."""
     (tmp_path / "near_it").mkdir()
     files = {
         "own.py": OWN,
@@ -34,5 +40,6 @@ def test_files_of_the_users_own_come_with_what_they_imported_from_their_folder(t
     parcel = pickle.dumps(pack((load_class(place), place)))
     for name in files:
         (tmp_path / name).unlink()
+    parcel = subprocess.check_output([sys.executable, "-c", PASS_ON], input=parcel, cwd="/")
     done = subprocess.run([sys.executable, "-c", OPEN], input=parcel, capture_output=True, check=False, cwd="/")
     assert done.stdout == b"with all True 2\n", done.stderr.decode()
