@@ -16,6 +16,7 @@ from splitbrain.experiments.checkers.checker import VALUES, Checker
 from splitbrain.experiments.checkers.sessions import why_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.versions import Step, accesses
+from splitbrain.experiments.plurals import counted
 
 QUANTILES = (0.5, 0.9, 0.99, 0.999)
 
@@ -48,7 +49,7 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
             "age_ms": one.age_ns / 1e6,
             "versions": one.versions,
             "what": f"{named(history[one.read.place], one.read.place)} returned {one.read.version[1]!r}, "
-            f"{one.versions} versions and {one.age_ns / 1e6:.3f} ms behind",
+            f"{counted(one.versions, 'version')} and {one.age_ns / 1e6:.3f} ms behind",
         }
         for one in stale
     ]

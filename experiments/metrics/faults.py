@@ -10,8 +10,9 @@ RECOVERY = "time from the start of a fault until operations go well again and st
 STAYING = (
     "Operations go well again with the first answer to one that began after the injection. They don't stay so if, "
     "while the fault lasts or within 5 s after it or after earlier trouble, the clients of a region wait for a second "
-    "or more and none is answered, or half of ten or more operations of a second get no answer. Trouble that begins "
-    "after the next fault counts for that one. If operations do not go well by the time when clients stop asking, the "
+    "or more and none is answered, or half of ten or more operations of a second get no answer, those that were never "
+    "sent included. Trouble that begins after the next fault counts for that one. "
+    "If operations do not go well by the time when clients stop asking, the "
     "time until then counts, so the true value is larger. `unrecovered` counts such faults. A second or more in "
     "which clients send nothing is left out, unless it is part of an outage. A client waits for a server that does not "
     "answer until its time-out (`timeout`, 2 s by default) or its first retry (`retry.after`). If that server is "

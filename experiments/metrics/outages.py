@@ -84,10 +84,13 @@ class Served(Protocol):
     def unasked(self, span: Span) -> list[Span]:
         """The long times in which no client at all waited for an answer, in order."""
 
-    def failing(self, span: Span) -> list[Outage]:
+    def failing(self, span: Span, unsent: Sequence[Unsent] = ()) -> list[Outage]:
         """The times in which half or more of a client node's operations within a second got no answer.
 
         Only seconds with MANY operations count. Sorted by begin; each lasts from its first unanswered one to its last.
+
+        Args:
+            unsent: operations that no client was free to send; they count as unanswered.
         """
 
     def uptime(self, unsent: Sequence[Unsent], span: Span) -> float | None:
@@ -199,11 +202,11 @@ class ServedBatches(ABC):
             busy_until_ns = int(until_ns[-1])
         return [*found, Span(busy_until_ns, span.end_ns)] if span.end_ns - busy_until_ns >= LONG_NS else found
 
-    def failing(self, span: Span) -> list[Outage]:
+    def failing(self, span: Span, unsent: Sequence[Unsent] = ()) -> list[Outage]:
         """See `Served.failing`."""
         found: list[Outage] = []
         for node, its in self.of_node.items():
-            for at_ns in its._bad(span.end_ns):
+            for at_ns in its._bad(span.end_ns, [one.intended_ns for one in unsent if one.node == node]):
                 if found and found[-1].node == node and at_ns - found[-1].end_ns <= LONG_NS:
                     found[-1] = found[-1]._replace(end_ns=at_ns)
                 else:
@@ -261,16 +264,30 @@ class ServedBatches(ABC):
             next_answer_ns, is_next_answered = int(answers_ns[0]), bool(ends.answered[0])
         return Silences(list(without(gaps, lulls)), lulls, short_ns)
 
-    def _bad(self, stop_ns: int) -> Iterator[int]:
+    def _starts(self, unsent_ns: Sequence[int]) -> Iterator[tuple["NDArray[np.int64]", "NDArray[np.bool_]"]]:
+        """The intended starts in order and in batches, those of unsent operations too, and which were answered."""
+        import numpy as np
+
+        rest_ns = np.array(sorted(unsent_ns), np.int64)
+        for batch in self.by_start():
+            starts_ns, answered = batch.intended_ns, batch.answered
+            if due := int(rest_ns.searchsorted(starts_ns[-1], side="right")):
+                places = starts_ns.searchsorted(rest_ns[:due])
+                starts_ns, answered = np.insert(starts_ns, places, rest_ns[:due]), np.insert(answered, places, False)
+                rest_ns = rest_ns[due:]
+            yield starts_ns, answered
+        if len(rest_ns):
+            yield rest_ns, np.zeros(len(rest_ns), np.bool_)
+
+    def _bad(self, stop_ns: int, unsent_ns: Sequence[int]) -> Iterator[int]:
         """The starts of unanswered operations, where half or more of MANY in the second before got no answer."""
         import numpy as np
 
         at_ns, answered = np.zeros(0, np.int64), np.zeros(0, np.bool_)  # of a batch and the second before it
-        for batch in self.by_start():
-            new_ns = batch.intended_ns
+        for new_ns, new_answered in self._starts(unsent_ns):
             kept = at_ns >= new_ns[0] - LONG_NS
-            at_ns, answered = np.append(at_ns[kept], new_ns), np.append(answered[kept], batch.answered)
-            unanswered_ns = new_ns[~batch.answered & (new_ns < stop_ns)]
+            at_ns, answered = np.append(at_ns[kept], new_ns), np.append(answered[kept], new_answered)
+            unanswered_ns = new_ns[~new_answered & (new_ns < stop_ns)]
             begins, ends = at_ns.searchsorted(unanswered_ns - LONG_NS), at_ns.searchsorted(unanswered_ns, side="right")
             good = np.append(0, np.cumsum(answered))
             every, answers = ends - begins, good[ends] - good[begins]

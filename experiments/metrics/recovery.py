@@ -14,7 +14,7 @@ from splitbrain.experiments.metrics import outages
 from splitbrain.experiments.metrics.columns import NEVER
 from splitbrain.experiments.metrics.outages import Served, Span, measured
 from splitbrain.experiments.metrics.shared_counts import SharedCounts
-from splitbrain.experiments.recording import FaultRecord, Recording
+from splitbrain.experiments.recording import FaultRecord, Recording, Unsent
 
 STAY_NS = 5_000_000_000
 """An outage counts for a fault until operations have gone well for this long after the fault was healed."""
@@ -69,7 +69,7 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
         return []
     returns = first_returns(answers, moments)
     next_ns = dict(zip(moments, [*moments[1:], NEVER], strict=True))
-    troubles = sorted(_troubles(clients, span))
+    troubles = sorted(_troubles(clients, span, recording.abandoned))
     last_ns = clients.last_begun_ns(span)
     unasked = list(_outside(clients.unasked(span), clients.outages(span)))
     rows = []
@@ -132,11 +132,11 @@ def _well_ns(fault: FaultRecord, first_ns: int | None, troubles: Sequence[Downti
     return well_ns
 
 
-def _troubles(clients: Served, span: Span) -> Iterator[Downtime]:
+def _troubles(clients: Served, span: Span, unsent: Sequence[Unsent]) -> Iterator[Downtime]:
     """Long outages, and times in which half or more of the operations got no answer."""
     for outage in clients.outages(span):
         yield Downtime(outage.begin_ns, outage.end_ns, outage.end_ns >= span.end_ns)
-    for failing in clients.failing(span):
+    for failing in clients.failing(span, unsent):
         yield Downtime(failing.begin_ns, failing.end_ns, span.end_ns - failing.end_ns < outages.LONG_NS)
 
 

@@ -40,7 +40,8 @@ def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery],
     """A note that recoveries include the time for which clients stay with a server that is down; empty if none do."""
     patience_ns = min((_patience_ns(one) for one in workloads), default=0)
     felled = zip(recoveries, hits, strict=True)
-    if not any(row.recovery_ns >= patience_ns and hit.nodes and not row.open for row, hit in felled):
+    nearly_ns = patience_ns * 0.9  # the wait began with the request, which may have been sent before the fault
+    if not any(row.recovery_ns >= nearly_ns and hit.nodes and not row.open for row, hit in felled):
         return ""
     return (
         f"recovery counts the wait for a silent server, which clients leave after {duration(patience_ns)} "

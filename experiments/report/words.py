@@ -215,7 +215,8 @@ def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]
     every = list(runs)
     lines = dict.fromkeys(text for plan, _ in every for text in (*plan.expect, *plan.group_expect))
     asked = [one.name + one.labels for text in lines for one in references(text)]
-    names = dict.fromkeys((*asked, *KEY_METRICS, *_regional_outages(metrics for _, metrics in every)))
+    still_open = ["unrecovered"] if any(metrics.get("unrecovered") for _, metrics in every) else []
+    names = dict.fromkeys((*asked, *KEY_METRICS, *still_open, *_regional_outages(metrics for _, metrics in every)))
     return [name for name in names if any(name in metrics for _, metrics in every)]
 
 

@@ -367,7 +367,7 @@ def test_the_verdict_on_staleness_has_the_distribution() -> None:
     assert verdict.evidence["stale_share"] == 0.5
     assert verdict.evidence["age_ms"]["max"] == 5.0
     assert verdict.evidence["versions"]["max"] == 1
-    assert "1 versions and 5.000 ms behind" in verdict.reason
+    assert "1 version and 5.000 ms behind" in verdict.reason
 
 
 @pytest.mark.parametrize(

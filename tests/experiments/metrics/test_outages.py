@@ -24,6 +24,7 @@ from support.histories.made import (
 )
 from support.histories.one_by_one import CountedList, ServedList, asked_of
 
+import splitbrain
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.metrics import is_answered, outages, recoveries, recovery
 from splitbrain.experiments.metrics.columns import NEVER, OUTCOMES
@@ -113,16 +114,18 @@ def test_uptime_is_the_time_in_which_the_last_operation_was_answered_and_no_outa
     assert figures(history, abandoned=unsent)["uptime"] == (pytest.approx(up / whole) if whole else None)
 
 
-@given(OPERATIONS)
-def test_half_of_many_without_an_answer_is_a_failure(history: list[Operation]) -> None:
+@given(OPERATIONS, st.lists(st.tuples(st.sampled_from((3, 4)), st.integers(0, DURATION_MS)), max_size=60))
+def test_half_of_many_without_an_answer_is_a_failure(history: list[Operation], never: list[tuple[int, int]]) -> None:
+    unsent = [Unsent(node, at * MS) for node, at in never if any(one.node == node for one in history)]
     bad = set()
     for node in (3, 4):
         mine = [(one.intended_ns // MS, is_answered(one)) for one in history if one.node == node]
+        mine += [(one.intended_ns // MS, False) for one in unsent if one.node == node]
         for at, answered in mine:
             recent = [good for start, good in mine if at - LONG_MS <= start <= at]
             if not answered and len(recent) >= MANY and recent.count(False) >= len(recent) / 2 and at < DURATION_MS:
                 bad.add((node, at))
-    found = SharedCounts(recording(history)).served(None, None).failing(Span(0, DURATION_MS * MS))
+    found = SharedCounts(recording(history)).served(None, None).failing(Span(0, DURATION_MS * MS), unsent)
     inside = {
         (node, at) for node, at in bad for one in found if node == one.node and one.begin_ns <= at * MS <= one.end_ns
     }
@@ -185,6 +188,7 @@ def test_no_figure_depends_on_where_batches_end(history, unsent, begin_ms, end_m
     for figure in ("oks", "last_begun_ns", "longest_ns", "outages", "unasked", "failing"):
         assert getattr(service, figure)(span) == getattr(plain, figure)(span), figure
     assert service.uptime(unsent, span) == plain.uptime(unsent, span)
+    assert service.failing(span, unsent) == ServedColumns(asked).failing(span, unsent)
 
 
 @settings(max_examples=12, deadline=None)
@@ -281,3 +285,17 @@ def test_a_region_that_is_cut_off_has_not_recovered() -> None:
     ]
     (row,) = recoveries(recording([*well(0, 1000), *far], faults=[fault(200)]))
     assert row.recovery_ns == 300 * MS
+
+
+def test_a_recovery_lasts_while_most_operations_are_never_sent(tmp_path) -> None:
+    """Every operation that a client was free for is answered."""
+    experiment = {
+        "name": "slow",
+        "cluster": {"nodes": 3},
+        "system": {"raft": {"election_timeout": "500ms..1s"}},
+        "workload": {"register": {"clients": 3, "rate": "100/s", "timeout": "1s"}},
+        "duration": "10s",
+        "chaos": [{"at": "3s", "delay": {"nodes": "all", "time": "50ms"}, "for": "5s"}],
+    }
+    (run,) = splitbrain.run(experiment, store=tmp_path).runs
+    assert 3_500 < run.metrics["recovery_max_ms"] < 5_500

@@ -1,11 +1,15 @@
 """What stands beside a figure that leaves something out."""
 
+from pathlib import Path
+
 import pytest
 from support.histories.made import MS, fault, operation, recording
 
 from splitbrain.experiments.metrics import Recovery, measure
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.report.caveats import caveats, of_latencies, of_recoveries
+from splitbrain.experiments.report.words import metrics_named
+from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.workloads.register import Register
 
 METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0, "unrecovered": 1.0}
@@ -39,6 +43,7 @@ def test_latencies_say_how_many_operations_had_none() -> None:
     ("took_ms", "nodes", "retry", "says"),
     [
         (2_021, 1, {}, "after 2 s"),
+        (1_999, 1, {}, "after 2 s"),  # the requests were on their way when the server fell
         (2_021, 0, {}, ""),  # nobody was down: it was no time-out that took so long
         (700, 1, {}, ""),  # shorter than any client waits for one server
         (700, 1, {"attempts": 2, "after_ns": 300 * MS}, "after 300 ms"),
@@ -50,3 +55,10 @@ def test_a_recovery_that_holds_a_clients_time_out_says_so(took_ms: int, nodes: i
     told = of_recoveries([workload], [row], [Hit(fault(0), messages=0, operations=1, nodes=nodes)])
     assert says in told
     assert bool(told) == bool(says)
+
+
+@pytest.mark.parametrize("unrecovered", [0.0, 1.0])
+def test_a_table_of_variants_shows_that_a_recovery_is_open(unrecovered: float) -> None:
+    plan = plans_of("leader-election", Path(), Changes()).plans[0]
+    names = metrics_named([(plan, {"recovery_max_ms": 16_000.0, "unrecovered": unrecovered})])
+    assert ("unrecovered" in names) == bool(unrecovered)
