@@ -36,7 +36,8 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
 
     A version is newer than another if its write began after the other's had ended; writes that overlap have no order.
     So both figures are lower bounds: a read `k` versions and `t` ns behind may have been staler, not fresher. Sound in
-    that sense; complete except for overlapping writes. Keys whose values are not unique give unknown.
+    that sense; complete except for overlapping writes. Keys whose values are not unique give unknown, and so does a
+    read of a value that nobody wrote to its key.
 
     Returns: invalid if any read was stale, with the distribution over all reads in evidence (`age_ms`, `versions`).
     """
@@ -57,12 +58,21 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
         {"stale": cases},
         checked=len(measured),
         method="least age and least number of newer versions, read by read",
-        unknown=why_unknown(accessed, bool(measured), "nobody read anything"),
+        unknown=_without_age(accessed.unwritten, history)
+        or why_unknown(accessed, bool(measured), "nobody read anything"),
         keys=len({step.version[0] for step in accessed.steps}),
         stale_share=len(stale) / len(measured) if measured else 0.0,
         age_ms=quantiles([one.age_ns / 1e6 for one in measured]),
         versions=quantiles([one.versions for one in measured]),
     )
+
+
+def _without_age(unwritten: Sequence[Step], history: Sequence[Operation]) -> str:
+    """The first read of a value that was never written to its key, as a reason; empty if there is none."""
+    if not unwritten:
+        return ""
+    place, (_, value) = unwritten[0].place, unwritten[0].version
+    return f"{named(history[place], place)} returned {value!r}, which nobody wrote to its key, so it has no age"
 
 
 def measure(steps: Sequence[Step]) -> list[Stale]:

@@ -370,6 +370,17 @@ def test_the_verdict_on_staleness_has_the_distribution() -> None:
     assert "1 version and 5.000 ms behind" in verdict.reason
 
 
+def test_a_value_that_nobody_wrote_is_not_called_fresh() -> None:
+    history = [
+        operation(0, 1, 0, 1, "ok", function="write", value=1, result=1),
+        operation(1, 2, 2, 3, "ok", function="read", value=None, result=1),
+        operation(2, 2, 4, 5, "ok", function="read", value=None, result=7),
+    ]
+    verdict = staleness(history)
+    assert verdict.valid == "unknown"
+    assert "returned 7, which nobody wrote to its key" in verdict.reason
+
+
 @pytest.mark.parametrize(
     "checker", [bank, convergence, counter, final_set, long_fork, monotonic, queue, set_full, staleness, unique_ids]
 )
