@@ -19,6 +19,7 @@ from splitbrain.experiments.checkers.places import (
     command_text,
     done_but_not_kept,
     done_long_after_refusal,
+    moved_long_after_command,
 )
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording, of_kinds
@@ -50,8 +51,8 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
     servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
     before the named servers have become the voters. Once the last command that names a server of a ring is reported as
-    done, that server does not end in the opposite place. A command that a server of a ring has refused for itself is
-    not done after all servers have run without a fault for the bound.
+    done, that server does not end in the opposite place. Once all servers have run without a fault for the
+    bound, it no longer gets there even for a while, and a command that it has refused is no longer done.
 
     Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
@@ -131,6 +132,7 @@ def _not_kept(recording: Recording, within_ns: int) -> Iterator[str]:
         return
     if _calm_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
         yield from done_but_not_kept(recording, until_ns)
+    yield from moved_long_after_command(recording, within_ns)
     yield from done_long_after_refusal(recording, within_ns)
 
 

@@ -53,11 +53,30 @@ def done_but_not_kept(recording: Recording, until_ns: int) -> Iterator[str]:
             )
 
 
-def done_long_after_refusal(recording: Recording, within_ns: int) -> Iterator[str]:
-    """Descriptions of the commands that a server which they name had refused, and that were done long afterwards.
+def moved_long_after_command(recording: Recording, within_ns: int) -> Iterator[str]:
+    """Descriptions of the done commands that a server moved against long afterwards, even if it has moved back since.
 
-    Long: in between all servers ran without a fault for the bound, so that each could have heard of the refusal.
+    Long: in between all servers ran without a fault for the bound, so that each could have heard of the command.
     """
+    orders, done_ns = _last_orders(recording), dict[int, int]()
+    refusals = (seen.event for seen in of_kinds(recording.events, CommandRefused))
+    refused = {refusal.command for refusal in refusals if isinstance(refusal, CommandRefused)}
+    for seen in of_kinds(recording.events, CommandDone, PlaceChanged):
+        order, name = orders.get(seen.node), recording.topology.name(seen.node)
+        match seen.event:
+            case CommandDone(number) if number not in refused:
+                done_ns.setdefault(number, seen.time_ns)
+            case PlaceChanged(place) if order is not None and order.command in done_ns:
+                is_against = place == ("left" if order.is_member else "normal")
+                if is_against and _longest_calm_ns(recording, done_ns[order.command], seen.time_ns) >= within_ns:
+                    yield (
+                        f"{order.text} was reported as done, and all servers had had time to hear of it, but "
+                        f"the place of {name} in the ring was '{place}' at {seen.time_ns / 1e9:.3g} s"
+                    )
+
+
+def done_long_after_refusal(recording: Recording, within_ns: int) -> Iterator[str]:
+    """Descriptions of the commands that a server which they name had refused, and that were done long afterwards."""
     moved = {seen.node for seen in of_kinds(recording.events, PlaceChanged)}  # other systems may revive a command
     named, given = _named(recording), dict[int, tuple[str, tuple[NodeId, ...]]]()
     refused: dict[int, tuple[int, NodeId]] = {}

@@ -279,10 +279,9 @@ def test_any_server_sends_an_open_command_again(kind: type[Actor], receivers: li
 
 
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["done-for-good"], False)])
-def test_a_member_that_is_to_stay_comes_back_if_its_successor_hears_too_late(kind: type[Actor], stays: bool) -> None:
-    """n2 has not heard of n5's join when it reports that it stays; n5 is down then, and done before the next copy."""
-    steps = replace(2000, "n2", "n5"), crash(2010, "n5", lasts=20), add(2020, "n2")
-    run = tell(*steps, kind=kind, seconds=8, ring_delay_ns=100 * MS)
+def test_a_member_that_is_to_stay_comes_back_if_its_successor_is_in_place(kind: type[Actor], stays: bool) -> None:
+    """n2 has not heard of n5's join when it reports that it stays; n5 is done by then."""
+    run = tell(replace(2000, "n2", "n5"), add(2080, "n2"), kind=kind, seconds=8, ring_delay_ns=30 * MS)
     assert ("n2" in members(run)) is stays
     assert commands(run.recording, within_ns=2 * SECOND).valid is stays
 
@@ -295,6 +294,13 @@ def test_a_dead_node_is_removed_though_its_join_is_heard_of_after_the_command(ki
     actor.hear((Rumour(last, 1, DEAD, JOINING, since=1),))
     actor.on_commands_due()
     assert (actor.changers() == []) is ends
+
+
+@pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["learns-no-commands"], False)])
+def test_the_first_server_does_not_remove_a_dead_member_by_an_outdated_command(kind: type[Actor], stays: bool) -> None:
+    run = tell(*STORIES["the first server misses that a removal was taken back, and that member dies"].steps, kind=kind)
+    assert commands(run.recording, within_ns=3 * SECOND).valid is stays
+    assert commands(run.recording, within_ns=7 * SECOND).valid  # the servers had less time than this together
 
 
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["ignores-refusals"], False)])
@@ -320,7 +326,6 @@ def test_the_last_two_members_do_not_leave_at_once(kind: type[Actor], staying: i
         ("seat-falls-back", "who was replaced joins again beside its successor"),
         ("old-command-counts", "an operator thinks again"),
         ("waits-for-the-dead", "a dead node is removed while another one leaves"),
-        ("learns-no-commands", "the first server misses that a removal was taken back, and that member dies"),
         ("replaced-anyway", "a member is to stay while it is being replaced"),
         ("forgets-step-back", "a node restarts just after its leave was taken back"),
     ],
@@ -329,4 +334,4 @@ def test_the_ring_ends_otherwise_than_the_operator_said(mutant: str, name: str) 
     """The right code comes to the end that each story tells: see `test_ring_commands`."""
     story = STORIES[name]
     run = tell(*story.steps, kind=ZOO[mutant])
-    assert (members(run), tuple(undone(run))) != (story.members, story.undone)
+    assert tuple(undone(run)) != story.undone or members(run) != story.members

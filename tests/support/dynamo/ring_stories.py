@@ -137,9 +137,12 @@ STORIES = {
         ("replace_node at 2 s (n2 replaced by n5) was refused: a later command says otherwise",),
     ),
     "a node restarts just after its leave was taken back": Story(
-        (remove(2000, "n3", lasts=450), crash(2455, "n3", lasts=50)),
+        (remove(2000, "n3"), add(2450, "n3"), add(2452, "n3"), crash(2457, "n3", lasts=50)),
         FOUR,
-        ("remove_node at 2 s (n3 leaves) was taken back at 2.45 s, before it was done",),
+        (
+            "remove_node at 2 s (n3 leaves) was refused: a later command says otherwise",
+            "add_node at 2.45 s (n3 joins) was refused: a later command says otherwise",
+        ),
     ),
     "a newcomer is removed while it is down for longer than the operator asks": Story(
         (add(1000, "n5"), crash(5000, "n5", lasts=15000), remove(7000, "n5")), FOUR
