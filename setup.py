@@ -17,6 +17,7 @@ COMPILED = (
     "splitbrain/actors/quick_client",
     "splitbrain/actors/quick_service",
     "splitbrain/actors/protocols/raft/quick",
+    "splitbrain/actors/protocols/raft/quick_invariants",
     "splitbrain/cluster/live/quick_turn",
     "splitbrain/cluster/sim/quick_steps",
     "splitbrain/experiments/checkers/quick_replay",

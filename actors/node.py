@@ -135,6 +135,8 @@ class Actor:
     handlers: ClassVar[Mapping[type[Message], Handler]] = {}
     timers: ClassVar[Mapping[str, TimerHandler]] = {}
     quick: ClassVar[Mapping[type[Message] | str, Any]] = {}  # compiled (`actors/turn.pyx`), by message or timer
+    quick_check: ClassVar[Any] = None
+    """Compiled: of (actor, peers, the check of its invariants) it makes a check that calls that one only in doubt."""
     events: ClassVar[tuple[type[Event], ...]] = ()
     logs: ClassVar[Mapping[str, Any]] = {}  # the item type of each log on disk
     beyond_model: ClassVar[tuple[str, ...]] = ("bit_rot", "lost_writes", "misdirected_read", "wipe")

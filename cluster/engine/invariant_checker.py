@@ -7,7 +7,7 @@ checks change nothing: a simulated run has the same digest with and without them
 import traceback
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Any
+from typing import Any, TypeAlias
 
 from msgspec.structs import fields as fields_of
 
@@ -20,11 +20,18 @@ from splitbrain.cluster.topology import Topology
 
 SHOWN = 30  # characters of a message's field
 
+Look: TypeAlias = Callable[..., Any]
+"""A check, which is given the arguments of the handler that has just run."""
+
 
 class InvariantChecker:
     """Publishes an event for each broken invariant, and lets the run go on."""
 
-    def __init__(self, topology: Topology, publish: Callable[[NodeId, Event], None]) -> None:
+    def __init__(self, topology: Topology, publish: Callable[[NodeId, Event], None], *, quick: bool = False) -> None:
+        """Args:
+        quick: whether to use an actor's `quick_check`.
+        """
+        self._quick = quick
         self._name = topology.name
         self._publish = publish
         self._reported: set[tuple[NodeId, str]] = set()
@@ -39,14 +46,16 @@ class InvariantChecker:
         if _promises(kind):
             has_parts = kind.changed_parts is not Actor.changed_parts
             look = self._looking_inside(node) if has_parts else self._looking(node, node.actor, peers=peers)
+            if self._quick and kind.quick_check is not None and peers is not None and not has_parts:
+                look = kind.quick_check(node.actor, peers, look)
             look()
             node.look = look  # for compiled handlers, which are in no table
             node.handlers = {kind: _then(handler, look) for kind, handler in node.handlers.items()}
             node.timers = {name: _then(timer, partial(look, name)) for name, timer in node.timers.items()}
 
-    def _looking_inside(self, node: DrivenNode) -> Callable[..., None]:
+    def _looking_inside(self, node: DrivenNode) -> Look:
         """The check of an actor with others inside: it looks at those that have changed."""
-        looks: dict[Actor, Callable[..., None]] = {}
+        looks: dict[Actor, Look] = {}
 
         def look(*given: Any) -> None:
             for name, part in node.actor.changed_parts().items():
@@ -58,12 +67,12 @@ class InvariantChecker:
 
     def _looking(
         self, node: DrivenNode, actor: Actor, of_whom: str = "", peers: Mapping[NodeId, Actor] | None = None
-    ) -> Callable[..., None]:
-        """The check of one incarnation of an actor; it keeps the values of the last time."""
+    ) -> Look:
+        """The check of one incarnation of an actor. It keeps the values that must only grow, and returns them."""
         check, grows = hook_of(actor, "check"), hook_of(actor, "grows")
-        before: Mapping[Growing, int] = {}  # values that must only grow
+        before: Mapping[Growing, int] = {}
 
-        def look(*given: Any) -> None:
+        def look(*given: Any) -> Mapping[Growing, int] | None:
             nonlocal before
             try:
                 check()
@@ -72,14 +81,15 @@ class InvariantChecker:
                 now = grows()
             except Exception as error:  # a wrong state may break the checks themselves
                 self._report(node.id, _invariant(error), given)
-                return
+                return None
             if now != before:
                 for name, value in now.items():
                     if value < before.get(name, value):
                         what = name if isinstance(name, str) else " ".join(map(str, name))
                         text = f"its {what}{of_whom} only grows, and it went from {before[name]} to {value}"
                         self._report(node.id, text, given)
-                before = now
+            before = now
+            return now
 
         return look
 
@@ -107,7 +117,7 @@ def _promises(kind: type[Actor]) -> bool:
     return any(getattr(kind, hook) is not getattr(Actor, hook) for hook in ("check", "check_with_peers", "grows"))
 
 
-def _then(handler: Callable[..., Any], look: Callable[..., None]) -> Callable[..., None]:
+def _then(handler: Callable[..., Any], look: Look) -> Callable[..., None]:
     """A handler that runs the check afterwards."""
 
     def looked_at(*what: Any) -> None:

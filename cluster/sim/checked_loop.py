@@ -18,7 +18,8 @@ class WithInvariants(SimLoop):
 
     def __init__(self, setup: Setup, journal: Journal, director: Director, *, watched: bool = True) -> None:
         super().__init__(setup, journal, director, watched=watched)
-        self._inspector = InvariantChecker(setup.topology, self.publish)
+        quick = isinstance(self, FastLoop) and self.quick_steps is not None
+        self._inspector = InvariantChecker(setup.topology, self.publish, quick=quick)
         self._peers: dict[NodeId, dict[NodeId, Actor]] = {}  # server -> the running actors of its service
         for servers in setup.topology.services.values():
             running: dict[NodeId, Actor] = {}

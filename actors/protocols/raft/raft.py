@@ -101,6 +101,7 @@ class Raft(Invariants, Elections, Replication, Snapshots, Reads, Membership, Tra
         "transfer": Transfer.on_transfer,
     }
     quick: ClassVar = compiled("splitbrain.actors.protocols.raft.quick.QUICK") or {}
+    quick_check: ClassVar = compiled("splitbrain.actors.protocols.raft.quick_invariants.quick_check")
     events: ClassVar = (
         RoleChanged,
         LogChanged,
