@@ -151,12 +151,13 @@ class Actor:
 
     def __init_subclass__(cls) -> None:
         """Put handlers that a subclass overrides into the tables, in place of the old ones, compiled or not."""
-        own = frozenset(vars(cls))
 
         def latest(handler: Any) -> Any:
             return getattr(cls, getattr(handler, "__name__", ""), handler)
 
-        if "quick" not in own:
+        if "quick" not in vars(cls):
+            giver = next(base for base in cls.__mro__ if "quick" in vars(base))
+            own = {name for base in cls.__mro__ if base not in giver.__mro__ for name in vars(base)}  # mixins count
             tables = frozenset(("handlers", "timers"))
             cls.quick = {what: quick for what, quick in cls.quick.items() if not own & (quick.stands_for | tables)}
         cls.handlers = {message: latest(handler) for message, handler in cls.handlers.items()}

@@ -1,5 +1,5 @@
 # cython: language_level=3, boundscheck=False, wraparound=False
-"""What most operations of a client pool come to, compiled: an arrival, an answer that is good, or one more attempt.
+"""What most operations of a client pool come to, compiled: an arrival, a good answer, a redirect, one more attempt.
 
 See `splitbrain.actors.turn`. It does what `client` and `caller` do where no load fault is at work and no time is up, and
 leaves the rest to them. What a workload draws next is Python, as ever.
@@ -15,6 +15,7 @@ from splitbrain.actors.turn cimport Quick, Turn
 from splitbrain.actors.caller import FOREVER as FOREVER_, NOBODY as NOBODY_
 from splitbrain.actors.history import Invoke, Retried, Return
 from splitbrain.actors.load import Backlog
+from splitbrain.actors.request import Redirect
 from splitbrain.actors.settings import SECOND as SECOND_
 
 cdef long long FOREVER = FOREVER_
@@ -27,10 +28,10 @@ cdef class Desk:
 
     cdef object client, call, calls, name, drawn, choices, waits_ns, jitter
     cdef str prefix
-    cdef list slots, idle, backlog, deadlines, retries
+    cdef list slots, idle, backlog, deadlines, retries, pauses
     cdef dict places, seen
     cdef Route route
-    cdef long long timeout_ns, pool, pools
+    cdef long long timeout_ns, pause_ns, pool, pools
     cdef bint is_open  # operations arrive at a rate
     cdef bint any_server, near_reads, asks_again
     cdef bint saves  # retries have a budget
@@ -42,6 +43,7 @@ cdef class Desk:
         self.drawn, self.prefix = client.arrivals.random, settings.prefix
         self.slots, self.idle, self.backlog = client.slots, client.idle, client.backlog
         self.deadlines, self.retries = client.deadlines, client.retries
+        self.pauses, self.pause_ns = client.pauses, workload.retry_pause_ns
         self.places, self.seen, self.route = client.places, client.seen, client.routes[""]
         self.timeout_ns, self.pool, self.pools = workload.timeout_ns, settings.pool, settings.pools
         self.is_open, self.any_server = workload.is_open, settings.any_server
@@ -65,15 +67,52 @@ cdef class Desk:
         slot.open = command = Command(slot.process, slot.serial, function, key, value)
         turn.effects.append(Invoke(slot.process, self.name, function, key, value, intended_ns))
         if self.is_near(function):
-            target = self.client.near_server()
+            target = self.one_of(self.awake(self.route.near, now_ns) or self.route.near)
         else:
-            target = self.client.choose(self.route, self.route.near) if self.route.leader is None else self.route.leader
+            target = self.choose(self.route.near, now_ns)
         slot.until_ns = now_ns + self.timeout_ns
-        slot.attempts, slot.target = 1, target
-        turn.effects.append((target, self.request_for(slot, now_ns)))
+        slot.attempts = 1
+        self.ask(slot, target, turn, now_ns)
         self.limit(slot, turn)
-        if self.asks_again:
-            self.client.plan_retry(slot)
+        return self.plan_retry(slot, turn, now_ns) if self.asks_again else 0
+
+    cdef int take_waiting(self, object number, Turn turn) except -1:
+        """See `Client.go_on`; arrivals wait for a process."""
+        cdef long long now_ns = turn.monotonic_ns()
+        if now_ns >= <long long>self.client.stop_ns or <long long>self.backlog[0] < now_ns - self.timeout_ns:
+            self.client.go_on(number)
+            return 0
+        self.begin(number, self.backlog.pop(0), turn, now_ns)
+        if not self.backlog:
+            turn.effects.append(Backlog(0))
+        return 0
+
+    cdef Slot slot_of(self, object process, object serial):
+        """See `Caller.slot_of`."""
+        number = self.places.get(process)
+        if number is None:
+            return None
+        cdef Slot slot = <Slot>self.slots[number]
+        return slot if slot.open is not None and slot.serial == serial else None
+
+    cdef list due(self, list waiting, object timer, Turn turn, long long now_ns):
+        """See `Caller.due`; the entries are whole."""
+        cdef Py_ssize_t over = 0
+        cdef long long due_ns
+        for entry in waiting:
+            due_ns = (<tuple>entry)[0]
+            if due_ns > now_ns:
+                turn.set_timer(timer, due_ns - now_ns)
+                break
+            over += 1
+        found = waiting[:over]
+        del waiting[:over]
+        return found
+
+    cdef int ask(self, Slot slot, object target, Turn turn, long long now_ns) except -1:
+        """See `Caller.ask`."""
+        slot.target = target
+        turn.effects.append((target, self.request_for(slot, now_ns)))
         return 0
 
     cdef int limit(self, Slot slot, Turn turn) except -1:
@@ -97,27 +136,35 @@ cdef class Desk:
             self.route.silent, self.route.silent_ns = slot.target, now_ns
             if self.route.leader == slot.target:
                 self.route.leader = None
-            slot.target = self.other_server() if self.route.leader is None else self.route.leader
-            turn.effects.append((slot.target, self.request_for(slot, now_ns)))
+            self.ask(slot, self.choose(self.route.servers, now_ns), turn, now_ns)
         return self.plan_retry(slot, turn, now_ns)
 
-    cdef object other_server(self):
-        """See `Caller.choose`: any but the one that was silent just now."""
-        cdef list servers = self.route.servers
-        cdef Py_ssize_t count = len(servers), drawn
-        if count == 1:
-            return servers[0]
+    cdef object choose(self, list servers, long long now_ns):
+        """See `Caller.choose`."""
+        if self.route.leader is not None:
+            return self.route.leader
+        if len(<list>self.route.servers) == 1:
+            return (<list>self.route.servers)[0]
+        return self.one_of(self.awake(servers, now_ns) or self.route.servers)
+
+    cdef list awake(self, list servers, long long now_ns):
+        """See `Caller.awake`."""
         silent = self.route.silent
-        servers = [server for server in servers if server != silent]
-        count = len(servers)
+        if silent == NOBODY or now_ns - <long long>self.route.silent_ns >= self.timeout_ns:
+            return servers
+        return [server for server in servers if server != silent]
+
+    cdef object one_of(self, list servers):
+        """See `draws.one_of`."""
+        cdef Py_ssize_t count = len(servers), drawn
         bits = (<object>count).bit_length()
         drawn = self.choices(bits)
-        while drawn >= count:  # see `draws.one_of`
+        while drawn >= count:
             drawn = self.choices(bits)
         return servers[drawn]
 
     cdef int plan_retry(self, Slot slot, Turn turn, long long now_ns) except -1:
-        """See `Caller.plan_retry`, of a further attempt."""
+        """See `Caller.plan_retry`."""
         if slot.attempts > len(self.waits_ns):
             return 0
         wait_ns = self.waits_ns[slot.attempts - 1]
@@ -125,7 +172,9 @@ cdef class Desk:
             wait_ns += int(wait_ns * self.jitter * self.client.waits.random())
         due = now_ns + wait_ns, slot.process, slot.serial
         insort(self.retries, due)
-        return turn.set_timer("retry", wait_ns) if self.retries[0] is due else 0
+        if slot.attempts == 1 or self.retries[0] is due:
+            turn.set_timer("retry", <long long>(<tuple>self.retries[0])[0] - now_ns)
+        return 0
 
     cdef double exponential(self) except -1:
         """See `splitbrain.actors.draws.exponential`."""
@@ -212,7 +261,7 @@ cdef class Hear(Quick):
         if desk.is_open and not desk.backlog:
             heappush(desk.idle, number)
         elif desk.is_open:
-            actor.go_on(number)
+            desk.take_waiting(number, turn)
         else:
             now_ns = turn.monotonic_ns()
             if now_ns < <long long>actor.stop_ns:
@@ -225,26 +274,54 @@ cdef class AskAgain(Quick):
 
     cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
         cdef Desk desk = desk_of(actor)
-        cdef long long now_ns = turn.monotonic_ns(), due_ns
-        cdef Py_ssize_t over = 0
-        cdef list waiting = desk.retries, due
-        cdef Slot slot
+        cdef long long now_ns = turn.monotonic_ns()
         if desk.saves:
             return False
-        for entry in waiting:
-            due_ns = (<tuple>entry)[0]
-            if due_ns > now_ns:
-                turn.set_timer("retry", due_ns - now_ns)
-                break
-            over += 1
-        due = waiting[:over]
-        del waiting[:over]
-        for _, process, serial in due:
-            number = desk.places.get(process)
-            if number is not None:
-                slot = <Slot>desk.slots[number]
-                if slot.open is not None and slot.serial == serial:
-                    desk.ask_again(slot, turn, now_ns)
+        for _, process, serial in desk.due(desk.retries, "retry", turn, now_ns):
+            slot = desk.slot_of(process, serial)
+            if slot is not None:
+                desk.ask_again(slot, turn, now_ns)
+        return True
+
+
+cdef class FollowRedirect(Quick):
+    """A server does not lead: the one that it names is asked, or any after a pause."""
+
+    cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
+        cdef Desk desk = desk_of(actor)
+        cdef Slot slot = desk.slot_of(what.process, what.serial)
+        if slot is None or slot.target != sender:
+            return True
+        if slot.to != NOBODY or slot.service:
+            return False
+        leader = what.leader
+        if leader is not None and leader != sender:
+            desk.route.leader = leader
+            desk.ask(slot, leader, turn, turn.monotonic_ns())
+            return True
+        if desk.route.leader == sender:
+            desk.route.leader = None
+        slot.target = NOBODY
+        desk.pauses.append((turn.monotonic_ns() + desk.pause_ns, slot.process, slot.serial))
+        if len(desk.pauses) == 1:
+            turn.set_timer("pause", desk.pause_ns)
+        return True
+
+
+cdef class AskAfterPause(Quick):
+    """Some operations have waited long enough for a leader."""
+
+    cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
+        cdef Desk desk = desk_of(actor)
+        cdef long long now_ns = turn.monotonic_ns()
+        for _, process, serial in desk.due(desk.pauses, "pause", turn, now_ns):
+            slot = desk.slot_of(process, serial)
+            if slot is None:
+                continue
+            if slot.to == NOBODY and not slot.service:
+                desk.ask(slot, desk.choose(desk.route.servers, now_ns), turn, now_ns)
+            else:
+                actor.ask_next(slot)
         return True
 
 
@@ -257,16 +334,12 @@ cdef class PassBy(Quick):
         cdef long long now_ns = turn.monotonic_ns(), due_ns = 0
         cdef Py_ssize_t over = 0
         cdef tuple due
-        cdef Slot slot
         for due in waiting:
             due_ns = due[0]
             if due_ns > now_ns:
                 break
-            number = desk.places.get(due[1])
-            if number is not None:
-                slot = <Slot>desk.slots[number]
-                if slot.open is not None and slot.serial == due[2]:
-                    return False
+            if desk.slot_of(due[1], due[2]) is not None:
+                return False
             over += 1
         if over < len(waiting):
             turn.set_timer("deadline", due_ns - now_ns)
@@ -274,12 +347,15 @@ cdef class PassBy(Quick):
         return True
 
 
-BEGINS = ("begin", "next_call", "value_for", "reads_near", "choose", "request_for", "launch", "limit")
+ASKS = ("choose", "awake", "request_for")
+BEGINS = ("begin", "next_call", "value_for", "reads_near", "near_server", "launch", "limit", "plan_retry", *ASKS)
 GIVES_UP = ("due", "slot_of")
 
 QUICK = {
     "arrival": Arrive("on_arrival", "plan_arrival", "wait_for_process", *BEGINS),
     Reply: Hear("on_reply", "slot_of", "told", "end", "budget_of", "go_on", "abandon", *BEGINS),
     "deadline": PassBy("on_deadline", *GIVES_UP),
-    "retry": AskAgain("on_retry", "budget_of", "asked_again", "ask_next", "ask", "awake", "plan_retry", *BEGINS, *GIVES_UP),
+    "retry": AskAgain("on_retry", "budget_of", "asked_again", "ask_next", "ask", *BEGINS, *GIVES_UP),
+    Redirect: FollowRedirect("on_redirect", "slot_of", "ask", "request_for"),
+    "pause": AskAfterPause("on_pause", "ask_next", "ask", *ASKS, *GIVES_UP),
 }

@@ -191,10 +191,9 @@ cdef class QuickSteps:
 
     cdef int release(self, DrivenNode node, list effects) except -1:
         """See `FastLoop.release`."""
-        cdef tuple sent, table
+        cdef tuple sent
         cdef Link link
         cdef dict links
-        cdef long long due_ns
         if not effects:
             return 0
         links = node.links
@@ -207,7 +206,7 @@ cdef class QuickSteps:
             sent = <tuple>effect
             found = links.get(sent[0])
             if found is None:
-                self.fast_loop.transmit(node.id, sent[0], sent[1])
+                self.transmit(node.id, sent[0], sent[1])
                 continue
             self.sent += 1
             link = <Link>found
@@ -215,16 +214,41 @@ cdef class QuickSteps:
                 (<object>link).refill()
             bits = (<list>link.draws).pop()
             if bits >= link.plain_below:
-                dues_ns = (<object>link).pass_bits(bits, self.loop.now_ns, sent[1])
-                self.fast_loop.forward_all(dues_ns, node.id, sent[0], sent[1])
-                continue
-            table = <tuple>link.table
-            due_ns = self.turn.now_ns + <long long>table[<unsigned long long>bits & 0xFFF]
-            if due_ns > <long long>link.last_due_ns:
-                link.last_due_ns = due_ns
-            self.put((link.last_due_ns, self.number(), DELIVER_, sent[0], node.id, sent[1]))
+                self.pass_faults(link, bits, node.id, sent)
+            else:
+                self.pass_in_order(link, bits, 0, node.id, sent)
         effects.clear()
         return 0
+
+    cdef int transmit(self, object source, object target, object message) except -1:
+        """See `Loop.transmit`."""
+        if source != target or self.loop.recorder is not None:
+            self.fast_loop.transmit(source, target, message)
+            return 0
+        self.sent += 1
+        return self.put((self.loop.now_ns, self.number(), DELIVER_, target, source, message))
+
+    cdef int pass_faults(self, Link link, object drawn, object source, tuple sent) except -1:
+        """See `Link.pass_bits`: here losses and delays."""
+        cdef unsigned long long bits = drawn
+        cdef bint is_rare = link.impairments is not None or self.loop.recorder is not None
+        if is_rare or (bits >> 32) & 0xFFFFF < <unsigned long long>link.duplicate or drawn >= link.trip.spikes_from:
+            dues_ns = (<object>link).pass_bits(drawn, self.loop.now_ns, sent[1])
+            self.fast_loop.forward_all(dues_ns, source, sent[0], sent[1])
+        elif (bits >> 12) & 0xFFFFF < <unsigned long long>link.loss:
+            link.lost += 1
+            self.fast_loop.dropped += 1
+        else:
+            link.held_up += link.delay_ns > link.detour_ns
+            self.pass_in_order(link, bits, link.delay_ns, source, sent)
+        return 0
+
+    cdef int pass_in_order(self, Link link, unsigned long long bits, long long late_ns, object source, tuple sent) except -1:
+        """Let a message arrive after its trip, but not before an earlier one."""
+        cdef long long due_ns = self.turn.now_ns + <long long>(<tuple>link.table)[bits & 0xFFF] + late_ns
+        if due_ns > <long long>link.last_due_ns:
+            link.last_due_ns = due_ns
+        return self.put((link.last_due_ns, self.number(), DELIVER_, sent[0], source, sent[1]))
 
     # what waits for a node's CPU
 

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from support.fabrics.compiled_parts import needs_compiled
 
 from splitbrain.actors.protocols.raft.raft import Raft
+from splitbrain.actors.request import Request
 from splitbrain.benchmarks import load
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fast_loop import FastLoop, QuickSteps
@@ -50,6 +51,12 @@ def calls(method: str, steps: Any) -> tuple[int, str]:
 @pytest.mark.parametrize("method", METHODS)
 def test_a_method_that_a_subclass_overrides_is_called_as_often_as_without_anything_compiled(method: str) -> None:
     assert calls(method, QuickSteps) == calls(method, None)
+
+
+def test_a_mixin_that_overrides_a_method_is_not_passed_by() -> None:
+    mixin = type("Mixin", (), {"redirect": Raft.redirect})
+    kind: Any = type("Mixed", (mixin, Raft), {})
+    assert set(Raft.quick) - set(kind.quick) == {Request}
 
 
 def test_the_compiled_handlers_are_there() -> None:

@@ -1,7 +1,8 @@
 # cython: language_level=3, boundscheck=False, wraparound=False
 """What happens to most of Raft's messages, compiled: a leader replicates, followers append, a majority commits.
 
-See `splitbrain.actors.turn`. Each class does what the methods of the same message do in `clients` and `replication`.
+See `splitbrain.actors.turn`. Each class does what the methods of the same message do in `clients`, `reads`
+and `replication`.
 """
 
 include "layout.pxi"
@@ -10,23 +11,32 @@ from cpython.list cimport PyList_GET_SIZE
 
 from splitbrain.actors.turn cimport Quick, Turn
 
-from splitbrain.actors.client import Reply
+from splitbrain.actors.client import Redirect, Reply
 from splitbrain.actors.protocols.raft.messages import Committed, LogChanged
+from splitbrain.actors.protocols.raft.pending import Reading
 
 DEF MOST_MEMBERS = 16
+DEF UNKNOWN = -1  # in place of what a majority has reached
+
+cdef enum Measure:  # of how far a follower is
+    MATCH
+    ROUND
 
 
 cdef class TakeRequest(Quick):
-    """A leader appends a client's command."""
+    """A leader appends a client's command or takes its read; any other server names the leader."""
 
     cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
         cdef RaftBase raft = <RaftBase>actor
         cdef Command command = <Command>(<Request>what).command
         cdef Log log = <Log>raft.log
-        if raft.role != "leader" or raft.transferee is not None or not is_plain(raft):
+        cdef bint reads_apart = raft.reads_by_log is False and command.function == "read"
+        if raft.role != "leader":
+            return redirects(raft, sender, command, reads_apart, turn)
+        if raft.transferee is not None or not is_plain(raft):
             return False
-        if command.function == "read" and raft.reads_by_log is False:
-            return False
+        if reads_apart:
+            return takes_read(raft, sender, command, turn)
         after, entry = log.last_index, Entry(raft.term, command)
         log.last_index = after + 1
         (<list>log.entries).append(entry)
@@ -46,7 +56,7 @@ cdef class Heartbeat(Quick):
         cdef Progress follower
         cdef dict progress = raft.progress
         cdef long long last = log.last_index
-        if raft.role != "leader" or raft.goal is not None or not log.entries or not is_plain(raft):
+        if raft.role != "leader" or raft.goal is not None or not is_plain(raft):
             return False
         for follower in progress.values():
             if <long long>follower.next != last + 1 or follower.snapshot is not None:
@@ -81,7 +91,7 @@ cdef class Replicate(Quick):
                 or PyList_GET_SIZE(<list>follower.flights) >= <long long>raft.window
             ):
                 return False
-        if first <= <long long>log.start + 1 or first > last or last - first >= <long long>settings.batch:
+        if first <= <long long>log.start or first > last or last - first >= <long long>settings.batch:
             return False
         if settings.parallel_write is True:
             turn.effects.append((turn.node_id, LogStored(raft.term, log.last_index)))
@@ -108,8 +118,7 @@ cdef class Append(Quick):
         cdef long long end = log.last_index, commit = request.commit
         if (
             <long long>previous.index != end
-            or not entries
-            or <long long>(<Entry>entries[PyList_GET_SIZE(entries) - 1]).term != <long long>previous.term
+            or <long long>term_at(log, end) != <long long>previous.term
             or <long long>request.term != <long long>raft.term
             or raft.leader is None
             or <long long>raft.leader != <long long>sender
@@ -151,20 +160,15 @@ cdef class CountCopy(Quick):
         cdef list flights
         cdef long long match = reply.match
         known = (<dict>raft.progress).get(sender)
-        if known is None or <long long>reply.term != <long long>raft.term or not is_plain(raft) or not all_vote(raft):
+        if known is None or <long long>reply.term != <long long>raft.term or not is_plain(raft):
             return False
         follower = <Progress>known
-        if (
-            follower.snapshot is not None
-            or <long long>follower.next <= match
-            or raft.goal is not None
-            or raft.transferee is not None
-        ):
+        if follower.snapshot is not None or <long long>follower.next <= match or match > <long long>log.last_index:
             return False
         follower.active = True
         if <long long>reply.round > <long long>follower.round:
             follower.round = reply.round
-            count_round(raft)
+            count_round(raft, turn)
         follower.probing = False
         flights = follower.flights
         while flights and <long long>(<tuple>flights[0])[0] <= match:
@@ -173,6 +177,9 @@ cdef class CountCopy(Quick):
             follower.match = reply.match
             if match > <long long>raft.commit:
                 advance_commit(raft, turn)
+            if raft.goal is not None or raft.transferee is not None:
+                (<object>raft).go_on_with_changes()
+                (<object>raft).go_on_with_transfer(sender, follower)
         if <long long>follower.next <= <long long>log.last_index and raft.role == "leader":
             (<object>raft).send_entries([(sender, follower)])
         return True
@@ -184,7 +191,7 @@ cdef class CountOwn(Quick):
     cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
         cdef RaftBase raft = <RaftBase>actor
         cdef LogStored stored = <LogStored>what
-        if raft.role != "leader" or not is_plain(raft) or not all_vote(raft):
+        if raft.role != "leader" or not is_plain(raft):
             return False
         if <long long>stored.term == <long long>raft.term and <long long>stored.index > <long long>raft.stored:
             raft.stored = stored.index
@@ -203,11 +210,42 @@ cdef bint is_plain(RaftBase raft) except -1:
     )
 
 
-cdef bint all_vote(RaftBase raft) except -1:
-    """Whether the members are this leader and some other voters, and no change of them is under way."""
-    cdef Configuration configuration = <Configuration>raft.configuration
-    cdef Py_ssize_t members = len(<dict>raft.progress) + 1
-    return not configuration.outgoing and members == len(<tuple>configuration.voters) and members <= MOST_MEMBERS
+cdef bint redirects(RaftBase raft, object client, Command command, bint reads_apart, Turn turn) except -1:
+    """See `Clients.redirect`. False if this server, which does not lead, may do more for the client."""
+    cdef RaftSettings settings = <RaftSettings>raft.settings
+    if reads_apart and settings.reads == "stale":
+        return False
+    if raft.leader is None:
+        if len(<tuple>(<Configuration>raft.configuration).voters) == 1:
+            return False
+    elif settings.reads == "follower" if reads_apart else settings.forward:
+        return False
+    turn.effects.append((client, Redirect(command.process, command.serial, raft.leader)))
+    return True
+
+
+cdef bint takes_read(RaftBase raft, object client, Command command, Turn turn) except -1:
+    """See `Reads.read_as_leader`. False until an entry of its term is committed and a round is answered."""
+    cdef RaftSettings settings = <RaftSettings>raft.settings
+    if settings.reads == "stale" or raft.version == 1 or not raft.answered_round:
+        return False
+    if term_at(<Log>raft.log, raft.commit) != raft.term:
+        return False
+    if settings.reads == "lease" and (<object>raft).holds_lease():
+        turn.effects.append((client, Reply(command.process, command.serial, None, raft.machine.peek(command.key))))
+    else:
+        (<list>raft.unconfirmed).append(Reading(client, 0, command, raft.commit, raft.round + 1))
+        turn.set_timer("confirm", 0)
+    return True
+
+
+cdef object term_at(Log log, long long index):
+    """See `Log.term_at`."""
+    cdef list entries = log.entries
+    cdef long long place = index - <long long>log.start - 1
+    if 0 <= place < PyList_GET_SIZE(entries):
+        return (<Entry>entries[place]).term
+    return log.start_term if place == -1 else (<object>log).term_at(index)
 
 
 cdef int post(RaftBase raft, object to, object message, Turn turn) except -1:
@@ -219,52 +257,67 @@ cdef int post(RaftBase raft, object to, object message, Turn turn) except -1:
 
 
 cdef int post_to_all(RaftBase raft, long long previous, Turn turn) except -1:
-    """Send all followers what comes behind an entry, which is not compacted."""
+    """Send all followers what comes behind an entry, which is not before the log's base."""
     cdef Log log = <Log>raft.log
     cdef list entries = log.entries
     cdef long long place = previous - <long long>log.start
-    before = LogId((<Entry>entries[place - 1]).term, previous)
+    before = LogId(term_at(log, previous), previous)
     message = AppendEntries(raft.term, before, tuple(entries[place:]), raft.commit, raft.round)
     for peer in <dict>raft.progress:
         post(raft, peer, message, turn)
     return 0
 
 
-cdef int count_round(RaftBase raft) except -1:
-    """See `Reads.round_answered`; all members vote."""
-    cdef Progress follower
-    cdef long long[MOST_MEMBERS] answered  # in order
-    cdef long long number, before = raft.answered_round
-    cdef int count = 0
-    sort_in(answered, 0, raft.round)
-    for follower in (<dict>raft.progress).values():
-        count += 1
-        sort_in(answered, count, follower.round)
-    if answered[count // 2] > before:
-        for number in range(before, answered[count // 2]):
+cdef int count_round(RaftBase raft, Turn turn) except -1:
+    """See `Reads.round_answered`."""
+    cdef long long number, before = raft.answered_round, answered = agreed(raft, turn.node_id, raft.round, ROUND)
+    if answered > before:
+        for number in range(before, answered):
             (<dict>raft.sent_rounds).pop(number, None)
-        raft.answered_round = answered[count // 2]
-    if raft.unconfirmed:
+        raft.answered_round = answered
+    if answered == UNKNOWN or (raft.unconfirmed and raft.unconfirmed[0].round <= raft.answered_round):
         (<object>raft).round_answered()
     return 0
 
 
 cdef int advance_commit(RaftBase raft, Turn turn) except -1:
-    """See `Replication.advance_commit`; all members vote."""
+    """See `Replication.advance_commit`."""
     cdef Log log = <Log>raft.log
-    cdef Progress follower
-    cdef long long[MOST_MEMBERS] reached  # in order
-    cdef long long index
-    cdef int count = 0
-    sort_in(reached, 0, raft.stored if (<RaftSettings>raft.settings).parallel_write is True else log.last_index)
-    for follower in (<dict>raft.progress).values():
-        count += 1
-        sort_in(reached, count, follower.match)
-    index = reached[count // 2]
-    if index > <long long>raft.commit:
-        if <long long>(<Entry>(<list>log.entries)[index - 1 - <long long>log.start]).term == <long long>raft.term:
-            commit_up_to(raft, index, turn)
+    own = raft.stored if (<RaftSettings>raft.settings).parallel_write is True else log.last_index
+    cdef long long index = agreed(raft, turn.node_id, own, MATCH)
+    if index == UNKNOWN:
+        (<object>raft).advance_commit()
+    elif index > <long long>raft.commit and <long long>term_at(log, index) == <long long>raft.term:
+        commit_up_to(raft, index, turn)
     return 0
+
+
+cdef long long agreed(RaftBase raft, object me, long long own, Measure measure) except -2:
+    """See `Configuration.agreed`."""
+    cdef Configuration configuration = <Configuration>raft.configuration
+    cdef long long found = agreed_by(configuration.voters, raft.progress, me, own, measure)
+    if configuration.outgoing:
+        return min(found, agreed_by(configuration.outgoing, raft.progress, me, own, measure))
+    return found
+
+
+cdef long long agreed_by(tuple voters, dict progress, long long me, long long own, Measure measure) except -2:
+    """See `quorum.agreed`; UNKNOWN if they are too many, or the leader does not follow one of them."""
+    cdef long long[MOST_MEMBERS] reached  # in order
+    cdef int count = 0
+    cdef Progress follower
+    if not 0 < len(voters) <= MOST_MEMBERS:
+        return UNKNOWN
+    for voter in voters:
+        if <long long>voter == me:
+            sort_in(reached, count, own)
+        else:
+            follower = <Progress>progress.get(voter)
+            if follower is None:
+                return UNKNOWN
+            sort_in(reached, count, follower.round if measure == ROUND else follower.match)
+        count += 1
+    return reached[(count - 1) // 2]
 
 
 cdef void sort_in(long long* sorted_, int count, long long one) noexcept:
@@ -300,9 +353,17 @@ cdef int commit_up_to(RaftBase raft, long long index, Turn turn) except -1:
             if whom is not None:
                 post(raft, (<Waiting>whom).client, Reply(command.process, command.serial, error, value), turn)
     raft.applied = raft.commit
-    if raft.early_reads or raft.later_reads or raft.goal is not None or raft.compacts is True:
+    if raft.early_reads or raft.later_reads or raft.goal is not None or is_time_to_compact(raft):
         (<object>raft).after_commit(0)
     return 0
+
+
+cdef bint is_time_to_compact(RaftBase raft) except -1:
+    """See `Replication.after_commit`."""
+    if raft.compacts is False:
+        return False
+    cdef long long covered = 0 if raft.snapshot is None else raft.snapshot.last.index
+    return <long long>raft.applied - covered >= <long long>(<RaftSettings>raft.settings).snapshot_every
 
 
 cdef tuple applied(object state, Command command, object at):
@@ -325,10 +386,11 @@ cdef tuple applied(object state, Command command, object at):
 
 
 SENDS = ("send_entries", "entries_from", "post")
-COMMITS = ("advance_commit", "own_match", "is_of_own_term", "commit_up_to", "apply", "post")
+COMMITS = ("advance_commit", "own_match", "is_of_own_term", "commit_up_to", "after_commit", "apply", "post")
+READS = ("read", "read_as_leader", "understands_rounds", "at_commit", "answer", "read_here", "is_witness")
 
 QUICK = {
-    Request: TakeRequest("on_request", "propose", "add"),
+    Request: TakeRequest("on_request", "propose", "add", "redirect", *READS),
     "heartbeat": Heartbeat("on_heartbeat", "send_heartbeats", *SENDS),
     "replicate": Replicate("on_replicate", *SENDS),
     AppendEntries: Append(
