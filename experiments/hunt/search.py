@@ -17,7 +17,7 @@ from splitbrain.cluster.streams import stream
 from splitbrain.experiments.hunt.shrink.condemned import right_twin
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document
 from splitbrain.experiments.hunt.trial import plan_of_drawn, try_plan
-from splitbrain.experiments.run.collecting import seldom_collected
+from splitbrain.experiments.run.collecting import collect_last_run, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.oddities import idle_mutant
@@ -84,6 +84,7 @@ def try_seeds(batch: SeedBatch) -> list[Attempt]:
     with seldom_collected():
         for seed in batch.seeds:
             attempts.append(try_seed(batch.target, seed, tuple(unseen)))
+            collect_last_run()
             for line in attempts[-1].met:
                 unseen.pop(line, None)
             if batch.until_found and attempts[-1].is_found:

@@ -18,6 +18,11 @@ def collect_seldom() -> None:
     gc.set_threshold(*SELDOM)
 
 
+def collect_last_run() -> None:
+    """Free a short run's nodes while they are in the processor's cache; the next run then reuses that memory."""
+    gc.collect(1)
+
+
 _times = count()  # counts the calls of `seldom_collected`
 
 

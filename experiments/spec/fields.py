@@ -241,6 +241,7 @@ def said_alike(said: FileModel, kind: type[msgspec.Struct], otherwise: Container
     return {name: getattr(said, attribute_of(name)) for name in kind.__struct_fields__ if name not in otherwise}
 
 
+@cache
 def attribute_of(field: str) -> str:
     """The model's attribute for a struct's field: the file's key, plus an underscore if that is a keyword."""
     key = file_key(field)

@@ -1,8 +1,8 @@
 """Extracts the parts of a file: the chosen systems, workloads and faults, their settings, and where nodes are."""
 
 from collections.abc import Iterable, Iterator, Mapping
-from functools import cache
-from typing import Any, NamedTuple, TypeVar, get_args
+from functools import cache, lru_cache
+from typing import Any, NamedTuple, TypeVar, cast, get_args
 
 import msgspec
 
@@ -65,6 +65,11 @@ def model_of(choice: FileModel, name: str) -> FileModel:
 
 def settings_of(kind: type[S], model: FileModel) -> S:
     """Convert a part of a file to a `Settings` object."""
+    return cast(S, _settings_of(kind, model))
+
+
+@lru_cache(maxsize=32)  # each check of a file asks for its systems and workloads again
+def _settings_of(kind: type[Settings], model: FileModel) -> Settings:
     return kind(**{name: _value(annotation, getattr(model, name)) for name, annotation in _types(kind).items()})
 
 

@@ -89,8 +89,8 @@ def _searcher(objects: Sequence[ObjectHistory], model: Model) -> Iterator[tuple[
     Forks only where that is safe: not beside Ray's threads.
     """
     much = sum(len(one.definite) for one in objects) >= WORTHWHILE
-    count = min(cores(), len(objects))
-    workers = _started(objects, model, count) if much and count > 1 and "ray" not in sys.modules else None
+    count = min(cores(), len(objects)) if much else 1  # `cores` reads files
+    workers = _started(objects, model, count) if count > 1 and "ray" not in sys.modules else None
     if workers is None:
         yield _Serial(objects, model), 1
         return
