@@ -10,7 +10,7 @@ then it is known which earlier entries are. Each incarnation of the service is a
 """
 
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from random import Random
 from typing import Any, ClassVar
@@ -293,6 +293,13 @@ class Replica(Actor):
     def grows(self) -> Mapping[Growing, int]:
         """See `Actor.grows`."""
         return self.raft.grows()
+
+    def quick_check(self, _: object, look: Callable[..., Any]) -> Any:
+        """See `Actor.quick_check`: Raft's, unless a subclass has further invariants."""
+        hooks = ("check", "check_with_peers", "grows")
+        if Raft.quick_check is None or any(getattr(type(self), hook) is not getattr(Replica, hook) for hook in hooks):
+            return look
+        return Raft.quick_check(self.raft, None, look)
 
     def state(self) -> dict[str, Any]:
         """See `Actor.state`."""

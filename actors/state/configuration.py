@@ -55,7 +55,8 @@ class Configuration(Message, frozen=True):
 
     def election(self, granted: Collection[NodeId], refused: Collection[NodeId] = ()) -> Election:
         """The state of an election: a candidate needs a majority of each set."""
-        return both(election(self.voters, granted, refused), election(self.outgoing, granted, refused))
+        state = election(self.voters, granted, refused)
+        return both(state, election(self.outgoing, granted, refused)) if self.outgoing else state
 
 
 def overlap(one: Configuration, other: Configuration) -> bool:

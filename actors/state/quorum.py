@@ -34,9 +34,9 @@ def agreed(voters: Sequence[NodeId], reached: Mapping[NodeId, int]) -> int:
 def election(voters: Sequence[NodeId], granted: Collection[NodeId], refused: Collection[NodeId]) -> Election:
     """The state of an election among these voters; won without voters."""
     needed = majority(len(voters)) if voters else 0
-    if sum(voter in granted for voter in voters) >= needed:
+    if sum(map(granted.__contains__, voters)) >= needed:
         return "won"
-    if len(voters) - sum(voter in refused for voter in voters) < needed:
+    if len(voters) - sum(map(refused.__contains__, voters)) < needed:
         return "lost"
     return "open"
 

@@ -6,13 +6,12 @@ checks change nothing: a simulated run has the same digest with and without them
 
 import traceback
 from collections.abc import Callable, Mapping
-from functools import partial
 from typing import Any, TypeAlias
 
 from msgspec.structs import fields as fields_of
 
-from splitbrain.actors.message import Event, NodeId
-from splitbrain.actors.node import Actor, Growing, hook_of
+from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.node import Actor, Growing, Handler, TimerHandler, hook_of
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.named import named
@@ -46,12 +45,10 @@ class InvariantChecker:
         if _promises(kind):
             has_parts = kind.changed_parts is not Actor.changed_parts
             look = self._looking_inside(node) if has_parts else self._looking(node, node.actor, peers=peers)
-            if self._quick and kind.quick_check is not None and peers is not None and not has_parts:
-                look = kind.quick_check(node.actor, peers, look)
             look()
             node.look = look  # for compiled handlers, which are in no table
-            node.handlers = {kind: _then(handler, look) for kind, handler in node.handlers.items()}
-            node.timers = {name: _then(timer, partial(look, name)) for name, timer in node.timers.items()}
+            node.handlers = {kind: _after_message(handler, look) for kind, handler in node.handlers.items()}
+            node.timers = {name: _after_timer(name, timer, look) for name, timer in node.timers.items()}
 
     def _looking_inside(self, node: DrivenNode) -> Look:
         """The check of an actor with others inside: it looks at those that have changed."""
@@ -69,7 +66,8 @@ class InvariantChecker:
         self, node: DrivenNode, actor: Actor, of_whom: str = "", peers: Mapping[NodeId, Actor] | None = None
     ) -> Look:
         """The check of one incarnation of an actor. It keeps the values that must only grow, and returns them."""
-        check, grows = hook_of(actor, "check"), hook_of(actor, "grows")
+        check = hook_of(actor, "check")
+        grows: Callable[[], Mapping[Growing, int]] = hook_of(actor, "grows")
         before: Mapping[Growing, int] = {}
 
         def look(*given: Any) -> Mapping[Growing, int] | None:
@@ -91,7 +89,8 @@ class InvariantChecker:
             before = now
             return now
 
-        return look
+        quick_check: Callable[..., Look] | None = type(actor).quick_check
+        return quick_check(actor, peers, look) if self._quick and quick_check is not None else look
 
     def _report(self, node: NodeId, invariant: str, given: tuple[Any, ...]) -> None:
         """Publish a broken invariant, once for each node and sentence."""
@@ -117,12 +116,22 @@ def _promises(kind: type[Actor]) -> bool:
     return any(getattr(kind, hook) is not getattr(Actor, hook) for hook in ("check", "check_with_peers", "grows"))
 
 
-def _then(handler: Callable[..., Any], look: Look) -> Callable[..., None]:
+def _after_message(handler: Handler, look: Look) -> Handler:
     """A handler that runs the check afterwards."""
 
-    def looked_at(*what: Any) -> None:
-        handler(*what)
-        look(*what)
+    def looked_at(actor: Actor, sender: NodeId, message: Message) -> None:
+        handler(actor, sender, message)
+        look(actor, sender, message)
+
+    return looked_at
+
+
+def _after_timer(name: str, handler: TimerHandler, look: Look) -> TimerHandler:
+    """The same of a timer."""
+
+    def looked_at(actor: Actor) -> None:
+        handler(actor)
+        look(name, actor)
 
     return looked_at
 

@@ -216,7 +216,7 @@ cdef class QuickSteps:
             if bits >= link.plain_below:
                 self.pass_faults(link, bits, node.id, sent)
             else:
-                self.pass_in_order(link, bits, 0, node.id, sent)
+                self.arrive(link, bits, 0, node.id, sent)
         effects.clear()
         return 0
 
@@ -240,10 +240,10 @@ cdef class QuickSteps:
             self.fast_loop.dropped += 1
         else:
             link.held_up += link.delay_ns > link.detour_ns
-            self.pass_in_order(link, bits, link.delay_ns, source, sent)
+            self.arrive(link, bits, link.delay_ns, source, sent)
         return 0
 
-    cdef int pass_in_order(self, Link link, unsigned long long bits, long long late_ns, object source, tuple sent) except -1:
+    cdef int arrive(self, Link link, unsigned long long bits, long long late_ns, object source, tuple sent) except -1:
         """Let a message arrive after its trip, but not before an earlier one."""
         cdef long long due_ns = self.turn.now_ns + <long long>(<tuple>link.table)[bits & 0xFFF] + late_ns
         if due_ns > <long long>link.last_due_ns:

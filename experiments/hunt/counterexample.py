@@ -14,7 +14,6 @@ from typing import Any
 import msgspec
 import yaml
 
-from splitbrain.chaos.zoo import is_own
 from splitbrain.experiments.hunt.nearest import Nearest, nearest, needed
 from splitbrain.experiments.hunt.parties import Party, parties, system_name
 from splitbrain.experiments.hunt.shrink import Progress, Shrunk, shrink
@@ -102,6 +101,8 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield from _what_it_takes(shrunk, near)
     yield ""
     yield "To replay it (exit code 1 if it still fails, 0 if it passes):"
+    from splitbrain.chaos.zoo import is_own  # here: a hunt that finds nothing needs no zoo
+
     is_wrong = any(is_own(_mutant(party) or "") for party in parties(document))
     file = path if is_wrong else path.name  # a mutant's path, too, is relative to the working directory
     yield f"  splitbrain replay {file}"

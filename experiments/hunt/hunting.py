@@ -7,7 +7,6 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.chaos.zoo import MUTANTS, is_own, mutant_class
 from splitbrain.cluster.own_class import NoSuchClass, load_class, written_at
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.hunt import memory
@@ -56,6 +55,8 @@ def target_in(swarm: Swarm, mutant: str | None) -> HuntTarget:
     system = swarm.spaces[0].system
     if mutant is None:
         return HuntTarget(swarm)
+    from splitbrain.chaos.zoo import MUTANTS, is_own  # here: the zoo imports every system, and most hunts need one
+
     if not system:
         return _own_target(swarm, mutant, ("services", _service_of(swarm, mutant)))
     if is_own(mutant):
@@ -83,6 +84,8 @@ def _own_target(swarm: Swarm, mutant: str, place: Place = ("system",)) -> HuntTa
     Args:
         place: the path of the system or service that the mutant replaces.
     """
+    from splitbrain.chaos.zoo import mutant_class  # here, as in `target_in`
+
     mutated = with_mutant(swarm, mutant, place)
     try:
         for name in at(swarm.spaces[0].base, place):
@@ -97,6 +100,8 @@ def _own_target(swarm: Swarm, mutant: str, place: Place = ("system",)) -> HuntTa
 
 def _service_of(swarm: Swarm, mutant: str) -> str:
     """The service that a mutant is a wrong variant of. Raises BadRequest if that is none of them, or several."""
+    from splitbrain.chaos.zoo import MUTANTS, is_own  # here, as in `target_in`
+
     systems = systems_of(file_model().model_validate(swarm.spaces[0].base))
     try:
         kind = load_class(mutant) if is_own(mutant) else None

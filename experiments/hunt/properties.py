@@ -1,6 +1,5 @@
 """Maps the property that a mutant breaks to the checkers that can detect it."""
 
-from splitbrain.chaos.zoo import FACTS
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.hunt.trial import CRASHED
 
@@ -10,6 +9,8 @@ def judges_of(system: str, mutant: str) -> frozenset[str]:
 
     Some cover more than one might expect: losing an acknowledged entry also violates linearizability.
     """
+    from splitbrain.chaos.zoo import FACTS  # here: a hunt without a mutant needs no zoo
+
     broken = FACTS[system][mutant].breaks
     judges = {name for name, row in CHECKERS.items() if broken in row.properties}
     return frozenset(judges | {CRASHED} if broken == "liveness" else judges)

@@ -89,6 +89,10 @@ def rate_s(text: Any) -> float:
 
 def share(text: Any) -> float:
     """A share such as 5%, as 0..1."""
+    return _known_share(text) if isinstance(text, str) else _share(text)
+
+
+def _share(text: Any) -> float:
     match = _QUANTITY.fullmatch(text.strip()) if isinstance(text, str) else None
     if match is None or match[2] != "%":
         hint = _of_comma(text)
@@ -99,6 +103,9 @@ def share(text: Any) -> float:
     if not 0 <= value <= 1:
         raise ValueError(f"{text} lies outside 0%..100%")
     return float(value)
+
+
+_known_share = lru_cache(maxsize=1 << 10)(_share)  # as with durations
 
 
 def size_bytes(text: Any) -> int:

@@ -52,20 +52,22 @@ cdef class Heartbeat(Quick):
 
     cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
         cdef RaftBase raft = <RaftBase>actor
-        cdef Log log = <Log>raft.log
-        cdef Progress follower
-        cdef dict progress = raft.progress
-        cdef long long last = log.last_index
-        if raft.role != "leader" or raft.goal is not None or not is_plain(raft):
+        if raft.goal is not None or not has_sent_all(raft):
             return False
-        for follower in progress.values():
-            if <long long>follower.next != last + 1 or follower.snapshot is not None:
-                return False
         turn.set_timer("heartbeat", raft.settings.heartbeat_every_ns)
-        if raft.version != 1 and raft.settings.counts_rounds:
-            raft.round = raft.round + 1
-            (<dict>raft.sent_rounds)[raft.round] = turn.monotonic_ns()
-        post_to_all(raft, last, turn)
+        send_heartbeats(raft, turn)
+        return True
+
+
+cdef class Confirm(Quick):
+    """The same, for reads that wait for a round of heartbeats."""
+
+    cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
+        cdef RaftBase raft = <RaftBase>actor
+        if not raft.unconfirmed or not has_sent_all(raft):
+            return False
+        send_heartbeats(raft, turn)
+        count_round(raft, turn)
         return True
 
 
@@ -231,7 +233,7 @@ cdef bint takes_read(RaftBase raft, object client, Command command, Turn turn) e
         return False
     if term_at(<Log>raft.log, raft.commit) != raft.term:
         return False
-    if settings.reads == "lease" and (<object>raft).holds_lease():
+    if (<object>raft).holds_lease():
         turn.effects.append((client, Reply(command.process, command.serial, None, raft.machine.peek(command.key))))
     else:
         (<list>raft.unconfirmed).append(Reading(client, 0, command, raft.commit, raft.round + 1))
@@ -246,6 +248,26 @@ cdef object term_at(Log log, long long index):
     if 0 <= place < PyList_GET_SIZE(entries):
         return (<Entry>entries[place]).term
     return log.start_term if place == -1 else (<object>log).term_at(index)
+
+
+cdef bint has_sent_all(RaftBase raft) except -1:
+    """Whether this is a leader that has sent all of its log to every follower."""
+    cdef Progress follower
+    cdef long long last = (<Log>raft.log).last_index
+    if raft.role != "leader" or not is_plain(raft):
+        return False
+    for follower in (<dict>raft.progress).values():
+        if <long long>follower.next != last + 1 or follower.snapshot is not None:
+            return False
+    return True
+
+
+cdef int send_heartbeats(RaftBase raft, Turn turn) except -1:
+    """See `Replication.send_heartbeats`; no follower lacks anything."""
+    if raft.version != 1 and raft.settings.counts_rounds:
+        raft.round = raft.round + 1
+        (<dict>raft.sent_rounds)[raft.round] = turn.monotonic_ns()
+    return post_to_all(raft, (<Log>raft.log).last_index, turn)
 
 
 cdef int post(RaftBase raft, object to, object message, Turn turn) except -1:
@@ -392,6 +414,7 @@ READS = ("read", "read_as_leader", "understands_rounds", "at_commit", "answer", 
 QUICK = {
     Request: TakeRequest("on_request", "propose", "add", "redirect", *READS),
     "heartbeat": Heartbeat("on_heartbeat", "send_heartbeats", *SENDS),
+    "confirm": Confirm("on_confirm", "send_heartbeats", "round_answered", *SENDS),
     "replicate": Replicate("on_replicate", *SENDS),
     AppendEntries: Append(
         "on_append_entries", "follow", "is_denied", "take_entries", "new_end", "acknowledge", *COMMITS

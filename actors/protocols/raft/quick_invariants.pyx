@@ -31,7 +31,7 @@ def fits(kind: type) -> bool:
     return all(getattr(kind, name) is copied for name, copied in COPIED.items())
 
 
-def quick_check(actor: object, peers: dict, look: object) -> object:
+def quick_check(actor: object, peers: dict | None, look: object) -> object:
     """See `Actor.quick_check`."""
     return QuickCheck(actor, peers, look) if fits(type(actor)) else look
 
@@ -141,7 +141,7 @@ cdef bint leads_soundly(RaftBase raft, Configuration configuration) except -1:
     """See `Invariants.check_leader`."""
     cdef Progress follower
     cdef long long last = log_of(raft).last_index, match
-    cdef unsigned long long followed = 0
+    cdef unsigned long long followed = 0, members
     me = raft.node.id
     if raft.leader != me or raft.voted_for != me:
         return False
@@ -152,7 +152,8 @@ cdef bint leads_soundly(RaftBase raft, Configuration configuration) except -1:
         if match >= <long long>follower.next or match > last:
             return False
         followed |= bit(peer)
-    return followed == (bits(configuration.voters) | bits(configuration.outgoing) | bits(configuration.learners)) & ~bit(me)
+    members = bits(configuration.voters) | bits(configuration.outgoing) | bits(configuration.learners)
+    return followed == members & ~bit(me)
 
 
 cdef bint is_needed(RaftBase raft) except -1:
@@ -173,7 +174,7 @@ cdef bint is_needed(RaftBase raft) except -1:
 
 cdef bint agrees_with(RaftBase raft, dict peers) except -1:
     """See `Invariants.check_with_peers`."""
-    if raft.role != "leader":
+    if peers is None or raft.role != "leader":
         return True
     cdef RaftBase peer
     cdef long long term = raft.term, commit = raft.commit
