@@ -185,12 +185,29 @@ class IgnoresRefusals(Dynamo):
         """See `CommandGossip.adopt`."""
 
 
-class LeavesUnheard(Dynamo):
-    """Leaves without anybody's report if no keys have to move (the last two members leave at once: all is lost)."""
+class HandsNothingOver(Dynamo):
+    """Leaves without a transfer if no partition gets a new owner (those that stay lack writes, or leave as well)."""
 
-    def reporters(self) -> set[NodeId]:
-        """See `RingChanges.reporters`."""
-        return self.gainers()
+    def must_fetch(self, node: NodeId, partition: int) -> bool:
+        """See `RingChanges.must_fetch`."""
+        return node not in self.ring.owners(partition)
+
+
+class TimerOverrides(Dynamo):
+    """Obeys `join_after` and `leave_after` wherever a command has put it (a removed node owns keys that it lacks)."""
+
+    def follows_settings(self, place: int) -> bool:
+        """See `RingChanges.follows_settings`."""
+        return True
+
+
+class RemovesLastOwner(Dynamo):
+    """Removes the only member, which is dead, when its successor has just stepped back (all keys are lost)."""
+
+    def let_dead_go(self, change: ChangeMembers) -> None:
+        """See `RingCommands.let_dead_go`."""
+        for node in change.leaving:
+            self.let_go(node, replaced=node in self.successors(change))
 
 
 class OnlyFirstRepeats(LearnsNoCommands):
@@ -201,9 +218,8 @@ class OnlyFirstRepeats(LearnsNoCommands):
         return super().executors(change) if self.deputy() == self.node.id else set()
 
     def takes(self, change: ChangeMembers) -> bool:
-        """Only what bears on an open command, or gossip would make up for the mistake."""
-        pending = (one for number, one in self.commands.items() if number not in self.ended)
-        return any(names_of(one) & names_of(change) for one in pending)
+        """No new command for this server itself, or gossip would make up for the mistake."""
+        return super().takes(change) or self.node.id not in names_of(change)
 
 
 class DoneForGood(Dynamo):
@@ -229,13 +245,13 @@ class ForgetsStepBack(DoneForGood):
         return self.has_moved(record)
 
 
-class WaitsForNoGainer(Dynamo):
+class WaitsForNoGainer(HandsNothingOver):
     """Completes a dead node's removal only when a node reports that it has fetched keys (never, if none gets any)."""
 
     def on_change(self) -> None:
-        """See `RingChanges.on_change`; without gainers this one reports only once."""
+        """See `RingChanges.on_change`; without gainers this one looks only once."""
         super().on_change()
-        if not self.gainers():
+        if not self.awaited():
             self.node.cancel_timer("fetch_again")
 
 
@@ -316,7 +332,9 @@ MEMBERS: dict[str, type[Actor]] = {
     "ends-beside-another": EndsBesideAnother,
     "learns-no-commands": LearnsNoCommands,
     "ignores-refusals": IgnoresRefusals,
-    "leaves-unheard": LeavesUnheard,
+    "hands-nothing-over": HandsNothingOver,
+    "timer-overrides": TimerOverrides,
+    "removes-last-owner": RemovesLastOwner,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -352,5 +370,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
     "learns-no-commands": Fact("operators are obeyed", "this store, until it was noticed"),
     "ignores-refusals": Fact("operators are obeyed", "this store, until it was noticed"),
-    "leaves-unheard": Fact("acknowledged writes are kept", "this store, until it was noticed"),
+    "hands-nothing-over": Fact("acknowledged writes are kept", "this store, until it was noticed"),
+    "timer-overrides": Fact("acknowledged writes are kept", "this store, until it was noticed"),
+    "removes-last-owner": Fact("acknowledged writes are kept", "this store, until it was noticed"),
 }

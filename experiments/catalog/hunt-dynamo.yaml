@@ -88,9 +88,9 @@ variants:
     check: [{commands: {within: 2s}}, writes-kept]
     duration: 13s
     hunt:
-      themes: [remove_all]
+      themes: [remove_all, leave_to_absent, die_replaced]
       vary:
-        cluster.nodes: [3, 4]
+        cluster.nodes: [2, 3, 4, 4]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [2, 3]
         system.dynamo.tombstone_grace: [240h]
@@ -113,6 +113,22 @@ variants:
         cluster.nodes: [4, 5, 6]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [1]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.keys: [24, 40]
+        workload.siblings.rate: [20/s]
+  timed: # the settings move a server that an operator moves too; each key has one replica
+    system.dynamo: {ring_delay: 600ms, spares: 1, leavers: 1, anti_entropy: none, probe_every: 50ms, probe_timeout: 20ms}
+    duration: 8s
+    chaos: [{random: {between: 1s, heal: 1s}, remove_node: {nodes: random}}]
+    check: [writes-kept, writes-visible]
+    hunt:
+      themes: [resettle]
+      vary:
+        cluster.nodes: [3, 4]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [1]
+        system.dynamo.join_after: [1s, 3s, 4500ms]
+        system.dynamo.leave_after: [1s, 3s, 4500ms]
         system.dynamo.tombstone_grace: [240h]
         workload.siblings.keys: [24, 40]
         workload.siblings.rate: [20/s]

@@ -64,12 +64,13 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     reports = chain(_revived(recording), _done_but_not_forced(recording), _not_kept(recording, within_ns))
     if (untrue := next(reports, None)) is not None:
         return Verdict(valid=False, checked=given, reason=untrue)
-    recording = _without_the_removed(recording)
+    whole, recording = recording, _without_the_removed(recording)
+    gone = () if recording is whole else whole.faults[-1].nodes
     ignored = [one for one in undone_commands(recording) if one.ignored]
     calm_ns = _calm_since_ns(recording)
     late = [one for one in ignored if recording.end_ns - max(one.given_ns, calm_ns) >= within_ns]
     saved = _saved(recording)
-    late = [one for one in late if one.command in saved or _was_heard(recording, one.given_ns)]
+    late = [one for one in late if one.command in saved or _was_heard(recording, one.given_ns, gone)]
     late += _asked_in_vain(recording, calm_ns, within_ns)
     if late and _nobody_leads(recording):
         reason = f"{late[0].text}; but nobody leads, which is a matter of liveness"
@@ -128,7 +129,7 @@ def _done_but_not_forced(recording: Recording) -> Iterator[str]:
 
 def _not_kept(recording: Recording, within_ns: int) -> Iterator[str]:
     """Descriptions of the outcomes that the servers of a ring have acted against, later than the bound allows."""
-    if any(one.fault in FORGETTING for one in recording.faults):
+    if _forgetful(recording):
         return
     if _calm_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
         yield from done_but_not_kept(recording, until_ns)
@@ -159,15 +160,23 @@ def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterat
             yield Undone(text, at_ns, True, one.may_fail, number)
 
 
+def _forgetful(recording: Recording) -> set[NodeId]:
+    """The servers that lose what they have saved at some time."""
+    return {node for one in recording.faults if one.fault in FORGETTING for node in one.nodes}
+
+
 def _saved(recording: Recording) -> set[int]:
     """The commands that some server has saved on a disk that loses nothing."""
-    forgetful = {node for one in recording.faults if one.fault in FORGETTING for node in one.nodes}
+    forgetful = _forgetful(recording)
     reports = (one for one in of_kinds(recording.events, CommandSaved) if one.node not in forgetful)
     return {one.event.command for one in reports if isinstance(one.event, CommandSaved)}
 
 
-def _was_heard(recording: Recording, given_ns: int) -> bool:
-    """Whether some server was up when a command was given, and stayed up long enough to forward or refuse it."""
+def _was_heard(recording: Recording, given_ns: int, gone: tuple[NodeId, ...]) -> bool:
+    """Whether some server was up when a command was given, and stayed up long enough to forward or refuse it.
+
+    Servers that are `gone` for good or lose their disks don't count: the others may have been down for longer.
+    """
     deaf: set[NodeId] = set()
     for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
         if seen.time_ns > given_ns + HEARD_NS:
@@ -176,7 +185,7 @@ def _was_heard(recording: Recording, given_ns: int) -> bool:
             deaf.add(seen.node)
         elif seen.time_ns <= given_ns:
             deaf.discard(seen.node)
-    return not deaf.issuperset(recording.topology.servers)
+    return not deaf.union(gone, _forgetful(recording)).issuperset(recording.topology.servers)
 
 
 def _nobody_leads(recording: Recording) -> bool:

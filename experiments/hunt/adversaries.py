@@ -70,7 +70,9 @@ from splitbrain.experiments.hunt.search_space import SearchSpace, drawn, log_uni
 from splitbrain.experiments.hunt.unfinished_changes import (
     die_joining,
     die_leaving,
+    die_replaced,
     follow_at_once,
+    leave_to_absent,
     leave_together,
     miss_command,
     outdate_first,
@@ -221,7 +223,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (reorganise, entrust, resettle, cross_changes, retire, recruit_dead, remove_dead, replace_unseen),
         (command_alone, command_anybody, command_hastily, repeat_command, recall_leader),
         (take_back, take_back_unheard, leave_together, follow_at_once, remove_all),
-        (miss_command, outdate_first, die_joining, die_leaving),
+        (miss_command, outdate_first, leave_to_absent, die_joining, die_leaving, die_replaced),
         (force, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )

@@ -130,6 +130,33 @@ def remove_all(scene: Scene) -> Iterator[Step]:
         yield _at(dead_ns, lasting({"crash": {"nodes": scene.rng.choice(members)}}, down_ns))
 
 
+def leave_to_absent(scene: Scene) -> Iterator[Step]:
+    """While a member is down for long, remove all others in turn."""
+    if not _can_interrupt(scene):
+        return
+    absent, *others = scene.rng.sample(scene.servers[:-1], len(scene.servers) - 1)
+    crash_ns = scene.time_ns(*AWAY_NS)
+    *times_ns, away_ns = accumulate(scene.time_ns(*AWAY_NS) for _ in (*others, absent))
+    if crash_ns + away_ns < scene.safety_ns:
+        yield _at(crash_ns, lasting({"crash": {"nodes": absent}}, away_ns))
+        for after_ns, name in zip(times_ns, others, strict=True):
+            yield _at(crash_ns + after_ns, _removal(name))
+
+
+def die_replaced(scene: Scene) -> Iterator[Step]:
+    """A member is down for long just after another has begun to replace it. Then the operator removes both."""
+    if not scene.kinds(ClusterFault) or not scene.kinds(Crash) or len(scene.servers) == 1:
+        return
+    *members, spare = scene.servers
+    name, at_ns = scene.rng.choice(members), scene.time_ns(*AWAY_NS)
+    crash_ns = at_ns + scene.time_ns(*AT_ONCE_NS)
+    removed_ns = crash_ns + scene.time_ns(*DEAD_NS)
+    if (back_ns := removed_ns + scene.time_ns(*AWAY_NS)) < scene.safety_ns:
+        yield _at(at_ns, {"replace_node": {"nodes": name, "by": spare}})
+        yield _at(crash_ns, lasting({"crash": {"nodes": name}}, back_ns - crash_ns))
+        yield _at(removed_ns, _removal([name, spare]))
+
+
 def die_joining(scene: Scene) -> Iterator[Step]:
     """The last server dies for good when few have heard that it joins. The operator removes a member, and then it."""
     if not _can_interrupt(scene):
@@ -178,8 +205,8 @@ def _can_interrupt(scene: Scene) -> bool:
     return bool(scene.kinds(ClusterFault) and scene.kinds(Crash)) and len(scene.servers) > FEWEST
 
 
-def _removal(name: str) -> Step:
-    return {"remove_node": {"nodes": name}, "max_affected": "all"}
+def _removal(names: str | list[str]) -> Step:
+    return {"remove_node": {"nodes": names}, "max_affected": "all"}
 
 
 def _at(time_ns: int, step: Step) -> Step:

@@ -312,11 +312,39 @@ def test_a_refused_removal_is_not_carried_out_when_its_server_dies_later(kind: t
     assert commands(run.recording, within_ns=6 * SECOND).valid  # the servers had less time than this together
 
 
-@pytest.mark.parametrize(("kind", "staying"), [(Dynamo, 1), (ZOO["leaves-unheard"], 0)])
+@pytest.mark.parametrize(("kind", "staying"), [(Dynamo, 1), (ZOO["hands-nothing-over"], 0)])
 def test_the_last_two_members_do_not_leave_at_once(kind: type[Actor], staying: int) -> None:
     steps = remove(2000, "n1"), remove(2000, "n2")
     run = tell(*steps, servers=2, spares=0, kind=kind, seconds=6, ring_delay_ns=10 * MS)
     assert sum(map(run.actor(0).is_member, (0, 1))) == staying
+
+
+@pytest.mark.parametrize(
+    ("mutant", "steps", "settings"),
+    [
+        (
+            "hands-nothing-over",
+            (crash(500, "n3", lasts=6000), remove(3000, "n1"), remove(4500, "n2")),
+            {"servers": 3, "spares": 0, "hinted_handoff": False, "anti_entropy": "none"},
+        ),
+        ("timer-overrides", (add(1000, "n4"),), {"servers": 4, "spares": 1, "n": 1, "join_after_ns": 6 * SECOND}),
+        (
+            "timer-overrides",
+            (remove(1000, "n1"),),
+            {"servers": 3, "spares": 0, "n": 1, "leavers": 1, "leave_after_ns": 6 * SECOND},
+        ),
+        (
+            "removes-last-owner",
+            (replace(2900, "n1", "n2"), crash(2901, "n1", lasts=6000), remove(6000, "n1", "n2")),
+            {"servers": 2, "spares": 1, "n": 1},
+        ),
+    ],
+)
+def test_acknowledged_writes_are_missed(mutant: str, steps: tuple[Line, ...], settings: dict[str, Any]) -> None:
+    asked = Siblings(clients=4, rate=30.0, keys=60, timeout_ns=SECOND, settle_ns=3 * SECOND)
+    right, wrong = (tell(*steps, kind=kind, workload=asked, seconds=14, **settings) for kind in (Dynamo, ZOO[mutant]))
+    assert complaints(right, ("writes-kept", "writes-visible")) == []
+    assert complaints(wrong, ("writes-kept", "writes-visible")) != []
 
 
 @pytest.mark.parametrize(

@@ -52,10 +52,10 @@ class CommandGossip(RingCommands):
             self.go_on()
 
     def adopt(self, refusal: CommandRefused) -> None:
-        """End an open command that another server has refused, unless it was done once or may be done soon."""
+        """End an open command that another server has refused, unless it may be done soon."""
         number = refusal.command
         is_under_way = not names_of(self.commands[number]).isdisjoint(self.changers())
-        if number not in self.ended and number not in self.done and not is_under_way:
+        if number not in self.ended and not is_under_way:
             self.end(refusal)
 
     def on_change_members(self, sender: NodeId, change: ChangeMembers) -> None:

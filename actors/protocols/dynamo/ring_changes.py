@@ -2,9 +2,10 @@
 
 A node announces its change of place by gossip (joining, leaving). When all nodes must have heard of it, every node that
 gains partitions fetches them in batches: from the owner that loses the partition, which has seen whatever a quorum with
-it has seen, or from all owners if none loses it or the loser is down. Meanwhile writes go to the old and the new owners
-(`ring`). Once all gainers have reported that they are done, the changing node takes its new place, and after a while
-the losers forget the partitions that they no longer own.
+it has seen, or from all owners if none loses it or the loser is down. If a partition gets no new owner for a lost one,
+the owners that stay fetch it. Meanwhile writes go to the old and the new owners (`ring`). Once all that fetch have
+reported that they are done, the changing node takes its new place, and after a while the losers forget the partitions
+that they no longer own.
 
 Nodes change one after the other: a node waits while another changes, and of two that began at once the one with the
 lower number goes on. Else reads would use an intermediate ring, by which no write has asked for a quorum.
@@ -85,8 +86,14 @@ class RingChanges(Tombstones):
             record.place in (JOINING, LEAVING) for record in self.records.values() if record.node != self.node.id
         )
 
+    def follows_settings(self, place: int) -> bool:
+        """Whether this node is still in this place, from which `join_after` or `leave_after` is to move it."""
+        return self.record_of(self.node.id).place == place
+
     def on_join(self) -> None:
         """Take a seat: this node's own, or that of the node it replaces. Wait while another node changes its place."""
+        if not self.follows_settings(OUT):
+            return
         if self.others_change():
             self.node.set_timer("join", self.settings.ring_delay_ns)
             return
@@ -106,8 +113,10 @@ class RingChanges(Tombstones):
         return next(seat for seat in range(me, me + count * (count + 1), count) if seat not in taken)
 
     def on_leave(self) -> None:
-        """Begin to leave. Wait while another node changes its place."""
-        if self.others_change():
+        """Begin to leave. Wait while another node changes its place, or no other is a member."""
+        if not self.follows_settings(NORMAL):
+            return
+        if self.others_change() or len(self.ring.members) == 1:
             self.node.set_timer("leave", self.settings.ring_delay_ns)
             return
         self.describe_self(place=LEAVING)
@@ -191,13 +200,21 @@ class RingChanges(Tombstones):
         before, after = self.ring, self.next_ring
         return [p for p in after.owned_by(node) if node not in before.owners(p)]
 
+    def must_fetch(self, node: NodeId, partition: int) -> bool:
+        """Whether a next owner gains a partition, or keeps it with fewer others: a quorum of these may lack a write."""
+        before = self.ring.owners(partition)
+        return node not in before or len(self.next_ring.owners(partition)) < len(before)
+
+    def to_fetch(self) -> list[int]:
+        """The partitions that this node fetches for the change."""
+        me = self.node.id
+        return [partition for partition in self.next_ring.owned_by(me) if self.must_fetch(me, partition)]
+
     def on_change(self) -> None:
         """List the partitions to fetch, with their sources."""
         if not self.change:
             return
-        self.pulls = [
-            (partition, source) for partition in self.gains(self.node.id) for source in self.sources(partition)
-        ]
+        self.pulls = [(partition, source) for partition in self.to_fetch() for source in self.sources(partition)]
         self.ask_behind("")
         self.on_fetch_again()
 
@@ -210,7 +227,7 @@ class RingChanges(Tombstones):
         before, after = self.ring.owners(partition), self.next_ring.owners(partition)
         losers = [node for node in before if node not in after]
         gainers = [node for node in after if node not in before]
-        place = gainers.index(self.node.id)
+        place = gainers.index(self.node.id) if self.node.id in gainers else 0
         if place < len(losers) and self.is_up(losers[place]):
             return [losers[place]]
         up = [node for node in before if self.is_up(node)]
@@ -233,11 +250,11 @@ class RingChanges(Tombstones):
         if self.pulls:
             partition, source = self.pulls[0]
             self.node.send(source, Fetch(partition, self.pulled_upto, self.fetch))
-        elif self.node.id in self.reporters():
+        elif self.to_fetch():
             for node in self.changers():
                 self.node.send(node if self.is_up(node) else self.deputy(), Moved(self.change))
         else:
-            self.complete_if_moved()  # the leaving node may have died since the last report
+            self.complete_if_moved()  # if no node fetches anything, no report comes; and the leaving node may die
 
     def ask_behind(self, key: str) -> None:
         """Ask for the keys that follow this one; answers to earlier requests no longer count."""
@@ -313,18 +330,10 @@ class RingChanges(Tombstones):
         record = self.record_of(node)
         return (record.health, record.place) == (DEAD, LEAVING)
 
-    def gainers(self) -> set[NodeId]:
-        """The nodes that gain a partition by the change."""
-        before, after = self.ring, self.next_ring
-        return {node for p in range(self.layout.partitions) for node in set(after.owners(p)) - set(before.owners(p))}
-
-    def reporters(self) -> set[NodeId]:
-        """The gainers; if there are none, the members that stay, or else the last two could leave at once."""
-        return self.gainers() or {member.node for member in self.next_ring.members}
-
     def awaited(self) -> set[NodeId]:
-        """The nodes whose reports are missing: each gainer's is needed, or any one if there are no gainers."""
-        return set() if self.moved and not self.gainers() else self.reporters() - set(self.moved)
+        """The nodes that fetch partitions, and have not reported yet that they hold them."""
+        owned = ((node, p) for p in range(self.layout.partitions) for node in self.next_ring.owners(p))
+        return {node for node, partition in owned if self.must_fetch(node, partition)} - set(self.moved)
 
     def move_dead(self, record: Rumour, place: int) -> None:
         """Announce the new place of a dead node; it hears of it when it comes back."""

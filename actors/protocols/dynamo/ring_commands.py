@@ -99,6 +99,10 @@ class RingCommands(RingChanges):
         """The number of the last command that names a node; -1 if there is none."""
         return max((number for number, change in self.commands.items() if node in names_of(change)), default=-1)
 
+    def follows_settings(self, place: int) -> bool:
+        """See `RingChanges.follows_settings`; a command for this node overrides them."""
+        return super().follows_settings(place) and self.last_command(self.node.id) < 0
+
     def undone_by(self, node: NodeId) -> int | None:
         """The last command for a node, if it was done and the node has moved the other way since."""
         number = self.last_command(node)
@@ -226,7 +230,7 @@ class RingCommands(RingChanges):
         if self.settings.detector == "none":
             return "with detector: none no server hears of a change of the ring"
         if (last := next((node for node in change.leaving if self.is_last_owner(node, change)), None)) is not None:
-            return f"{name(last)} is dead, and no other server has some of its keys"
+            return f"{self.name(last)} is dead, and no other server has some of its keys"
         me, successors, reason = self.node.id, self.successors(change), None
         if me in change.coming:
             reason = self.come(next((node for node in successors if successors[node] == me), None))
@@ -235,9 +239,14 @@ class RingCommands(RingChanges):
         elif any(me in self.heirs(node) for node in change.coming):
             self.step_back()  # the node that this one was to replace is to stay
         if self.deputy() == me:
-            for node in change.leaving:
-                self.let_go(node, replaced=node in successors)
+            self.let_dead_go(change)
         return reason
+
+    def let_dead_go(self, change: ChangeMembers) -> None:
+        """Act for the dead nodes that are to leave; not for a last owner, whose heir may have stepped back just now."""
+        for node in change.leaving:
+            if not self.is_last_owner(node, change):
+                self.let_go(node, replaced=node in self.successors(change))
 
     def is_last_owner(self, node: NodeId, change: ChangeMembers) -> bool:
         """Whether a dead member has a partition whose owners are all dead and to go, so that none could send it."""
@@ -263,11 +272,11 @@ class RingCommands(RingChanges):
 
     def come(self, predecessor: NodeId | None) -> str | None:
         """Join, at this node's own seat, or at that of the member that it replaces."""
-        place, me = self.record_of(self.node.id).place, name(self.node.id)
+        place, me = self.record_of(self.node.id).place, self.name(self.node.id)
         if place == LEAVING:
             self.step_back()
         elif place == NORMAL and predecessor is not None and self.record_of(predecessor).place == NORMAL:
-            return f"{me} is a member, and can't take the place of {name(predecessor)}"
+            return f"{me} is a member, and can't take the place of {self.name(predecessor)}"
         elif place in (OUT, LEFT) and predecessor is None and not self.must_wait():
             self.describe_self(place=JOINING, seat=self.free_seat())
         elif place in (OUT, LEFT) and predecessor is not None:
@@ -279,7 +288,7 @@ class RingCommands(RingChanges):
         if self.others_change() if self.is_dead_member(predecessor) else self.must_wait():
             return None
         if not self.is_member(predecessor):
-            return f"{name(predecessor)} is no member, whose place it could take"
+            return f"{self.name(predecessor)} is no member, whose place it could take"
         self.describe_self(place=JOINING, seat=seat_of(self.record_of(predecessor)))
         return None
 
@@ -290,9 +299,14 @@ class RingCommands(RingChanges):
             self.step_back()
         elif place == NORMAL and not replaced and not self.must_wait():
             if len(self.ring.members) == 1:
-                return f"{name(self.node.id)} is the only member"
+                return f"{self.name(self.node.id)} is the only member"
             self.describe_self(place=LEAVING)
         return None
+
+    def name(self, node: NodeId) -> str:
+        """The name of a server of this ring, which may be one service among others."""
+        service = next(service for service, nodes in self.node.services.items() if node in nodes)
+        return name(node - self.node.peers[0], service)
 
     handlers: ClassVar = {**RingChanges.handlers, ChangeMembers: on_change_members}
     timers: ClassVar = {**RingChanges.timers, "commands": on_commands_due}
@@ -311,6 +325,6 @@ def names_of(change: ChangeMembers) -> set[NodeId]:
     return {*change.coming, *change.leaving}
 
 
-def name(node: NodeId) -> str:
-    """The name of a server in files."""
-    return f"n{node + 1}"
+def name(node: NodeId, service: str = "n") -> str:
+    """The name of a server in files, by its number in its service."""
+    return f"{service}{node + 1}"

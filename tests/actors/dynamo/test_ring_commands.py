@@ -13,6 +13,7 @@ from splitbrain.actors.protocols.dynamo.command_gossip import CommandExchange
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL, Exchange, Rumour
 from splitbrain.actors.settings import SECOND
+from splitbrain.experiments.checkers.commands import commands
 from splitbrain.experiments.recording import of_kinds
 
 pytestmark = pytest.mark.slow
@@ -102,3 +103,22 @@ def test_a_replaced_server_that_has_joined_again_leaves_by_itself() -> None:
     replacement = ChangeMembers(coming=(2,), leaving=(1,), command=1)
     server.on_command_exchange(0, CommandExchange(Exchange(records, answer=False), (replacement,), (1,), ()))
     assert PlaceChanged("leaving") in node.emitted()
+
+
+def test_the_only_member_waits_with_leave_after() -> None:
+    run = tell(remove(1000, "n2"), servers=2, spares=0, n=2, leavers=1, leave_after_ns=4 * SECOND, seconds=7)
+    assert members(run) == {"n1": 1}
+    assert run.actor(0).is_member(0)
+
+
+def test_a_command_that_was_done_on_one_side_and_refused_on_the_other_ends() -> None:
+    """n1, cut off, has not heard that n3 joined. Were the removal still open, n3 would be removed in its crash."""
+    cut = Line(3000, "partition", {"isolate": ("n1",)}, 7000)
+    steps = remove(1000, "n1"), cut, add(3500, "n3"), remove(6000, "n2"), remove(9000, "n3"), add(14000, "n2")
+    assert "n3" in members(tell(*steps, crash(18000, "n3", lasts=5000), servers=3, spares=1, n=2, seconds=25))
+
+
+def test_a_command_that_no_remaining_server_heard_is_held_against_none() -> None:
+    steps = crash(1500, "n1", lasts=11000), crash(1700, "n2"), add(1800, "n2"), remove(2900, "n2")
+    run = tell(*steps, servers=2, spares=0, n=2, seconds=20)
+    assert commands(run.recording, within_ns=2 * SECOND).valid == "unknown"

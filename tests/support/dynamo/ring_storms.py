@@ -8,7 +8,7 @@ from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
 from support.fabrics.scenario import Run
 
 from splitbrain.actors.node import Actor
-from splitbrain.actors.operator import CommandDone, CommandRefused
+from splitbrain.actors.operator import CommandRefused
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
 from splitbrain.actors.settings import MS, SECOND
@@ -66,15 +66,13 @@ def disorders(lines: list[Line], run: Run) -> Iterator[str]:
         yield "the servers have different rings"
     if any(server.changers() for server in servers):
         yield "a change is under way"
-    done = {one.event.command for one in of_kinds(run.recording.events, CommandDone)}
     refused = {one.event.command for one in of_kinds(run.recording.events, CommandRefused)}
     given = [line for line in lines if line.fault.endswith("_node")]
     heard = {number for server in servers for number in server.commands}  # all may have been down while one was sent
     named = {number: {*given[number].settings["nodes"], *given[number].settings.get("by", ())} for number in heard}
     for number in sorted(heard):
         line = given[number]
-        is_open = any(number in server.commands and number not in server.ended for server in servers)
-        if is_open and not (number in done and number in refused):
+        if any(number in server.commands and number not in server.ended for server in servers):
             yield f"{line} is still open on some server"
         if number in refused or any(named[number] & named[later] for later in heard if later > number):
             continue
