@@ -6,6 +6,7 @@ from splitbrain.experiments.claims.runs import Runs, stored
 from splitbrain.experiments.claims.statement import own_statement
 from splitbrain.experiments.compare import Comparison, by_point, compare_sides
 from splitbrain.experiments.compare.comparison import CHANGES, MetricRow
+from splitbrain.experiments.compare.words import assessment
 from splitbrain.experiments.judge.claims import JudgedClaim
 
 BASELINE, SLOWER, UNRELATED = "before", "slower", "unrelated"  # variants of the experiment
@@ -54,4 +55,4 @@ def _text(row: MetricRow) -> str:
     """The change of the metric with its 95% interval, as `worse: +22% (+18% to +27%)`."""
     if row.ratio is None or row.low is None or row.high is None:
         return row.word
-    return f"{row.word}: {row.ratio - 1:+z.0%} ({row.low - 1:+z.0%} to {row.high - 1:+z.0%})"
+    return f"{assessment(row)}: {row.ratio - 1:+z.0%} ({row.low - 1:+z.0%} to {row.high - 1:+z.0%})"

@@ -28,7 +28,8 @@ Word = Literal[
 
 worse, better          it changed by at least what matters, and chance alone would seldom do that
 changed                the same, for a metric where neither direction is better
-no detectable change   the interval leaves no room for a change that matters
+no detectable change   the interval leaves no room for a change that matters; people read "small change" if it
+                       excludes zero too (`words.assessment`)
 too few runs to say    the interval leaves room for one; `needed` says how many runs per side are enough
 no noise estimate      one run against one: there is a ratio, but its noise is unknown
 identical              the same digest: the same run, bit for bit

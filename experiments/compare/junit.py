@@ -36,7 +36,7 @@ def _metric(suite: ElementTree.Element, row: MetricRow) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_text(row.name))
     figures = f"{words.figure(row.a, row.unit)} before, {words.figure(row.b, row.unit)} now"
     message = ", ".join(filter(None, (figures, words.change(row), words.interval(row), words.remark(row))))
-    _ended(case, row.word, message)
+    _ended(case, words.assessment(row), message)
 
 
 def _ended(case: ElementTree.Element, word: str, message: str) -> None:

@@ -55,7 +55,7 @@ def _table(comparison: Comparison, of: str) -> Iterator[str]:
     for metric in comparison.shown:
         if metric.of == of:
             figures = (words.figure(metric.a, metric.unit), words.figure(metric.b, metric.unit))
-            assessment = "; ".join(filter(None, (_strong(metric.word), _text(words.remark(metric)))))
+            assessment = "; ".join(filter(None, (_strong(words.assessment(metric)), _text(words.remark(metric)))))
             yield _row(metric.name, *figures, words.change(metric), words.interval(metric), assessment)
 
 

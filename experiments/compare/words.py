@@ -4,10 +4,24 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import Any
 
-from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Side, Word
+from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Side
+from splitbrain.experiments.compare.estimate import ALPHA
 from splitbrain.experiments.plurals import counted, plural
 
 COMMIT_SHOWN = 10  # digits of a commit
+SMALL = "small change"
+NAMED = ("worse", "better", "changed", SMALL)  # the words whose metrics the headline names
+
+
+def assessment(row: MetricRow) -> str:
+    """A metric's word for people: "small change" where the interval excludes both zero and a change that matters.
+
+    `MetricRow.word`, which programs read, is "no detectable change" then.
+    """
+    of_differences = row.method == "differences"
+    low, high, none = (row.difference_low, row.difference_high, 0) if of_differences else (row.low, row.high, 1)
+    differs = low is not None and high is not None and not low <= none <= high
+    return SMALL if differs and row.word == "no detectable change" else row.word
 
 
 def figure(value: float | None, unit: str) -> str:
@@ -62,6 +76,8 @@ def remark(row: MetricRow) -> str:
     """A remark on a metric: what would help, or what limits its figure."""
     if row.word == "too few runs to say" and row.needed is not None:
         return "; ".join(filter(None, (f"needs {row.needed:,} runs each", row.note)))
+    if assessment(row) == SMALL and row.p_holm is not None and row.p_holm > ALPHA:
+        return "; ".join(filter(None, ("too small to matter, and it may be chance", row.note)))
     return row.note
 
 
@@ -85,19 +101,16 @@ def headline(comparison: Comparison, of: str) -> str:
     if metrics and all(row.word == "identical" for row in metrics) and not any(row.word != "same" for row in judged):
         return "identical: the same runs, bit for bit"
     parts = []
-    for word in ("worse", "better", "changed"):
+    for word in NAMED:
         names = [row.name for row in judged if row.word == word]
-        names += [f"{row.name} {change(row)}" for row in metrics if row.word == word]
+        names += [f"{row.name} {change(row)}" for row in metrics if assessment(row) == word]
         if names:
             parts.append(f"{word}: {', '.join(names)}")
     if metrics and all(row.word == "no noise estimate" for row in metrics):
         return "; ".join(
             (*parts, "one run on each side can't show whether a change is chance: run both with --repeat 8")
         )
-    rest = [(word, sum(1 for _ in rows)) for word, rows in groupby(row.word for row in metrics)]
-    quiet = [
-        f"{word} ({counted(count, 'metric')})" for word, count in rest if word not in ("worse", "better", "changed")
-    ]
+    quiet = [f"{word} ({counted(len(rows), 'metric')})" for word, rows in by_word(metrics) if word not in NAMED]
     return "; ".join((*parts, *quiet)) or "there is nothing to compare"
 
 
@@ -132,9 +145,13 @@ def value_text(path: str, value: Any) -> str:
     return ", ".join(map(str, value)) if isinstance(value, list) else str(value)
 
 
-def by_word(rows: Sequence[MetricRow]) -> list[tuple[Word, list[MetricRow]]]:
-    """Consecutive rows grouped by their word."""
-    return [(word, list(those)) for word, those in groupby(rows, key=lambda row: row.word)]
+def by_word(rows: Sequence[MetricRow]) -> list[tuple[str, list[MetricRow]]]:
+    """Consecutive rows grouped by their word for people; small changes come before the rows without one."""
+    found: list[tuple[str, list[MetricRow]]] = []
+    for _, alike in groupby(rows, key=lambda row: row.word):
+        small_first = sorted(alike, key=lambda row: assessment(row) != SMALL)
+        found += [(word, list(those)) for word, those in groupby(small_first, key=assessment)]
+    return found
 
 
 def footnote(comparison: Comparison, of: str) -> str:

@@ -70,6 +70,8 @@ def _outcome(comparison: Comparison) -> Markup:
     if all(row.word == "no noise estimate" for row in comparison.shown):
         return verdicts.banner("unsure", "One run against one: no noise estimate", lines[0], rest)
     surely = all(row.word in ("no detectable change", "identical") for row in comparison.shown)
+    if surely and any(said.assessment(row) == said.SMALL for row in comparison.shown):
+        return verdicts.banner("ok", "Only small changes", lines[0], rest)
     return verdicts.banner("ok" if surely else "unsure", "No change found" if surely else "Not known", lines[0], rest)
 
 
@@ -99,7 +101,7 @@ def _metrics(rows: Sequence[MetricRow], of: str) -> Markup:
     cells: list[list[Child]] = [
         [
             row.name,
-            [_word(row.word), h("span", said.remark(row), cls="more") if said.remark(row) else None],
+            [_word(said.assessment(row)), h("span", said.remark(row), cls="more") if said.remark(row) else None],
             said.change(row),
             said.interval(row),
             _forest(row, edge),

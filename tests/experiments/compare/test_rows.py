@@ -10,8 +10,10 @@ from hypothesis import strategies as st
 from support.stores.compared_runs import compared, side, stored
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.compare import Runs, compare_sides, words
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
+from splitbrain.experiments.compare.junit import junit
+from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.plan import WorkloadPlan
 
 BASE = [100.0, 104.0, 97.0, 101.0, 99.0, 103.0, 98.0, 102.0]
@@ -48,6 +50,25 @@ class TestWords:
         assert found.p is not None
         assert found.p < 0.001
         assert "less than the 10% that matters" in found.note
+
+    @pytest.mark.parametrize(
+        ("metric", "before", "after"),
+        [
+            ("latency_p99_ms", BASE, times(0.97)),
+            ("availability", [0.99] * 8, [0.9905, 0.9906, 0.9904, 0.9905] * 2),
+        ],
+    )
+    def test_people_read_of_a_small_change_and_programs_the_released_word(
+        self, metric: str, before: list[float], after: list[float]
+    ) -> None:
+        found = compared(metric, before, after)
+        assert words.headline(found, "b") == f"small change: {metric} {words.change(row(found))}"
+        assert [word for word, _ in words.by_word(found.shown)] == ["small change"]
+        assert "no detectable" not in markdown(found) + junit(found).decode()
+        assert (found.to_json()["metrics"][0]["word"], found.changed) == ("no detectable change", False)
+
+    def test_an_interval_around_zero_is_no_small_change(self) -> None:
+        assert words.headline(compared("latency_p99_ms", BASE, times(1.0)), "b") == "no detectable change (1 metric)"
 
     def test_a_change_that_is_sure_but_may_be_greater_than_the_least_that_matters_is_not_called_none(self) -> None:
         """+3% to +15%, and 10% matters."""
