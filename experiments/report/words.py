@@ -183,7 +183,12 @@ def what_broke(judged: Summary | Judged) -> str:
 
 
 def broken_lines(summaries: Sequence[Summary]) -> list[str]:
-    """What failed in runs of one variant: a line for each check and expectation, with a count and the first reason."""
+    """What failed in runs of one variant: a line for each check and expectation, with a count and the first reason.
+
+    The notes that this run would give by itself are added.
+    """
+    from splitbrain.experiments.report.caveats import caveats  # here: it imports this module
+
     found: dict[tuple[str, str], list[tuple[Summary, Broken]]] = {}
     for summary in summaries:
         for broken in all_broken(summary):
@@ -195,8 +200,15 @@ def broken_lines(summaries: Sequence[Summary]) -> list[str]:
         # An expectation has its own verb, so it is quoted.
         is_check = name in first.verdicts
         judged = f"{name} is {outcome}" if is_check else f'the expectation "{name}" is {outcome}'
-        lines.append(f"{judged} in {counted(len(those), 'run')}{expected} (run {first.run}: {broken.because})")
-    return lines
+        because = "; ".join((broken.because, *(() if is_check else caveats(name, first.metrics))))
+        lines.append(f"{judged} in {counted(len(those), 'run')}{expected} (run {first.run}: {because})")
+    return [*lines, *_notes([summary for summary in summaries if all_broken(summary)])]
+
+
+def _notes(summaries: Sequence[Summary]) -> list[str]:
+    """The notes of the first of these runs that has any. Those of the others differ in little but their figures."""
+    noted = [summary for summary in summaries if summary.notes]
+    return [f"note on run {first.run}: {note}" for first in noted[:1] for note in first.notes]
 
 
 def references(text: str) -> list[Any]:

@@ -1,5 +1,6 @@
 """What `run` and `show` print of several runs, in a terminal of 80 columns."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -7,6 +8,7 @@ from support.command import TWO, splitbrain, write
 from support.stores.made_store import make_run
 
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.store.index import SUMMARY
 
 FIGURES = dict.fromkeys(("availability", "uptime"), 0.5)
 FIGURES |= dict.fromkeys(("longest_outage_ms", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms"), 12345.6)
@@ -69,3 +71,15 @@ def test_a_violated_expectation_about_a_verdict_is_quoted(tmp_path: Path, monkey
     said = splitbrain("run", file, "--variant", "a", store=tmp_path / "runs")
     assert 'the expectation "linearizable is invalid" is violated in 2 runs (run ' in said.out
     assert ": the verdict is valid)" in said.out
+
+
+def test_what_broke_has_the_notes_of_a_single_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "300")
+    missed = [{"text": "availability >= 90%", "holds": False, "value": 0.5}]
+    for number in range(2):
+        metrics = {"availability": 0.5, "unsent": 40.0}
+        summary = make_run(tmp_path, number, group="g", metrics=metrics, ok=False, notes=("a host was lost",)) / SUMMARY
+        summary.write_text(json.dumps(json.loads(summary.read_text()) | {"expect": missed}))
+    text = shown(tmp_path)
+    assert "(run 00000000: it is 50%; 40 operations were never sent, as all clients were busy: with more" in text
+    assert text.count("note on run 00000000: a host was lost") == 1
