@@ -53,6 +53,7 @@ class Options(NamedTuple):
     clock_bound_ns: int = 0
     name: Callable[[int], str] | None = None
     consistency: str | None = None  # the level that transactions must keep; None: as the model says
+    within_ns: int | None = None  # the time bound of a checker that has one; None: its own
 
 
 def judge(history: Columns, model: str, options: Options) -> Verdict:
@@ -65,6 +66,8 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
     """
     if options.consistency is not None and model not in OF_LEVELS:
         raise UnusableModel(f"--consistency goes with {' and '.join(OF_LEVELS)}; {model} has no levels")
+    if options.within_ns is not None and model not in (timed := with_bound()):
+        raise UnusableModel(f"--within goes with {' and '.join(timed)}; {model} has no time bound")
     if ".py:" not in model:
         history = in_plain_words(history)
     if model in INVARIANTS:
@@ -89,11 +92,18 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
     )
 
 
+def with_bound() -> list[str]:
+    """The models that take a time bound."""
+    return [name for name in INVARIANTS if CHECKERS[name].within_ns is not None]
+
+
 def _arguments(model: str, options: Options) -> dict[str, Any]:
     """The command line's options as the checker's arguments. Raises UnusableModel for an unknown level."""
     given = {} if options.initial is UNSAID else {"initial": options.initial}
     if model in OF_LEVELS:
         given["clock_bound_ns"] = options.clock_bound_ns
+    if options.within_ns is not None:
+        given["within_ns"] = options.within_ns
     return given if options.consistency is None else given | {"consistency": options.consistency}
 
 
@@ -162,6 +172,8 @@ def assumed(history: Columns, verdict: Verdict, model: str, options: Options) ->
         notes.append("failed compares were left out; --failed observed: each found another value than it expected")
     if COMPARE_DIFFERED in errors:
         notes.append("failed compares each found another value than they expected; --failed dropped leaves them out")
+    if verdict.valid == "unknown" and "(`within`)" in verdict.reason:
+        notes.append("--within TIME sets the bound; --within 0s judges the last reads as they are")
     if verdict.valid is False and options.initial is UNSAID:
         notes += _of_initial(history, verdict, model)
     return notes

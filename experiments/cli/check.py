@@ -14,7 +14,8 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers import foreign
+from splitbrain.experiments.checkers import CHECKERS, foreign
+from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.columns import Columns, Ints, columns_of
 from splitbrain.experiments.checkers.foreign import UNSAID, Options
 from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation
@@ -26,7 +27,11 @@ from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
 from splitbrain.experiments.formats import FORMATS, Foreign, HistoryError, read_history
 from splitbrain.experiments.formats.values import freeze
 from splitbrain.experiments.judge import judge_run
+from splitbrain.experiments.judge.judge import named_checkers
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.crash_points import with_crash_points
+from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoreError, find_run, load_recording
 
 DURATION = re.compile(r"(\d+(?:\.\d+)?)(ms|s|m|min|h)?")
@@ -47,6 +52,7 @@ OF_JEPSEN = ("history.edn", "history.jsonl", "history.json", "history.txt")
     "--failed", metavar="dropped|observed", help="Whether a failed compare shows the state: observed, or dropped."
 )
 @click.option("--consistency", metavar="LEVEL", help="The level that transactions must keep: serializable, ...")
+@click.option("--within", metavar="TIME", help="The time bound of checkers that have one: convergence, staleness, ...")
 @click.option("--timeout", metavar="TIME", help="Give up after this long, reading included. Default: 60s of judging.")
 @click.option("--independent/--not-independent", default=None, help="Whether values are [key value].")
 @click.option("--lenient", is_flag=True, help="Leave out lines that can't be read, and count them.")
@@ -68,7 +74,15 @@ def check(target: str, store: Path, svg: Path | None, **asked: Any) -> Answer:
     for option in ("format_name", "initial", "failed", "independent", "consistency"):
         if asked[option] is not None:
             raise BadRequest(f"--{option.removesuffix('_name')} goes with the history in a file; {target} is a run")
-    return _judge_run(target, store)
+    return _judge_run(target, store, _bound_ns(asked["within"]))
+
+
+def _bound_ns(text: str | None) -> int | None:
+    """The value of --within, if it was given. Raises BadRequest."""
+    try:
+        return None if text is None else duration_ns("0s" if text == "0" else text)
+    except ValueError as error:
+        raise BadRequest(f"--within: {error}") from error
 
 
 def history_file(path: Path) -> Path | None:
@@ -99,7 +113,10 @@ def _judge_history(target: str, source: _File | _Run, svg: Path | None, asked: d
     initial = UNSAID if asked["initial"] is None else value_of(asked["initial"])
     limit_s = None if asked["timeout"] is None else seconds(asked["timeout"])
     options = Options(
-        initial=initial, timeout_s=TIMEOUT_S if limit_s is None else limit_s, consistency=asked["consistency"]
+        initial=initial,
+        timeout_s=TIMEOUT_S if limit_s is None else limit_s,
+        consistency=asked["consistency"],
+        within_ns=_bound_ns(asked["within"]),
     )
     began = time.perf_counter()
     read = Read(columns_of([]), options, Skipped([], 0))
@@ -308,8 +325,20 @@ def seconds(text: str) -> float:
     return float(found[1]) * UNITS_S[found[2]]
 
 
-def _judge_run(run: str, store: Path) -> Answer:
-    """Judge a run by its own plan."""
+def _bounded(plan: Plan, recording: Recording, within_ns: int | None) -> Recording:
+    """The recording with this bound for all of the run's checkers that have one. Raises BadRequest if none has."""
+    if within_ns is None:
+        return recording
+    names = dict.fromkeys((*plan.check, *named_checkers(plan)))
+    timed = [name for name in names if CHECKERS[parted(name)[0]].within_ns is not None]
+    if not timed:
+        others = " or ".join(f"--model {name}" for name in foreign.with_bound())
+        raise BadRequest(f"--within: no checker of this run has a time bound; add {others}")
+    return msgspec.structs.replace(recording, within_ns=recording.within_ns | dict.fromkeys(timed, within_ns))
+
+
+def _judge_run(run: str, store: Path, within_ns: int | None) -> Answer:
+    """Judge a run by its own plan, with another time bound if one is given."""
     try:
         stored = find_run(store, run)
     except StoreError as error:
@@ -318,7 +347,7 @@ def _judge_run(run: str, store: Path) -> Answer:
         raise
     judged = judge_run(
         stored.plan,
-        load_recording(stored.path),
+        _bounded(stored.plan, load_recording(stored.path), within_ns),
         too_small=stored.summary is not None and stored.summary.too_small,
     )
     if stored.plan.crash_points and stored.plan.fabric == "sim" and stored.state == "complete":

@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 
 import pytest
 from click.testing import CliRunner
+from support.command import SMALL, splitbrain, write
 
 from splitbrain.experiments.cli.check import check, models
 
@@ -250,3 +251,32 @@ def test_transactions_are_judged_by_one_level_and_the_next_one_is_named(tmp_path
 def test_a_level_that_can_not_be_judged_is_refused(tmp_path: Path, model: str, level: str, words: str) -> None:
     code, output = run(tmp_path, SKEW, "--model", model, "--consistency", level)
     assert (code, words in output) == (2, True)
+
+
+def test_within_is_the_bound_of_a_model_that_has_one(tmp_path: Path) -> None:
+    differing = WRITE + READ + STALE.replace('"client": 2', '"client": 3')
+    too_soon = answer(tmp_path, differing, "--model", "convergence")
+    assert too_soon["valid"] == "unknown"
+    assert "--within" in too_soon["notes"][0]
+    assert answer(tmp_path, differing, "--model", "convergence", "--within", "0s")["valid"] is False
+    assert answer(tmp_path, differing, "--model", "staleness")["valid"] is False
+    assert answer(tmp_path, differing, "--model", "staleness", "--within", "1ms")["valid"] is True
+
+
+@pytest.mark.parametrize(
+    ("model", "within", "says"),
+    [("register", "1s", "--within goes with convergence and staleness"), ("staleness", "soon", "a time such as")],
+)
+def test_a_bound_that_does_not_fit_is_refused(tmp_path: Path, model: str, within: str, says: str) -> None:
+    code, output = run(tmp_path, WRITE + READ, "--model", model, "--within", within)
+    assert code == 2
+    assert says in output
+
+
+def test_within_replaces_the_bounds_of_the_checkers_of_a_run(tmp_path: Path) -> None:
+    store = tmp_path / "runs"
+    splitbrain("run", write(tmp_path), store=store)
+    assert "no checker of this run has a time bound" in splitbrain("check", "@last", "--within", "1s", store=store).err
+    splitbrain("run", write(tmp_path, SMALL.replace("[linearizable]", "[{liveness: {within: 30s}}]")), store=store)
+    assert splitbrain("check", "@last", store=store).code == 1, "the run ends too soon to tell"
+    assert splitbrain("check", "@last", "--within", "800ms", store=store).code == 0
