@@ -1,14 +1,16 @@
 """Whether values of a type can change after they were made.
 
 The simulator passes messages by reference: if one held a list, its receiver would see the sender's later changes of it.
-On Ray it would not. So a field with a value that can change is refused before the run.
+On Ray it would not. So a field with a value that can change is refused before the run. Where a type says too
+little, as `object` does, the values are looked at when they are passed on: see `splitbrain.cluster.checked_values`.
 """
 
 import dataclasses
 import inspect
 from collections import abc, deque
 from collections.abc import Iterator, Mapping
-from typing import Any, get_args, get_origin, get_type_hints
+from functools import cache
+from typing import Any, TypeVar, get_args, get_origin, get_type_hints
 
 import msgspec
 
@@ -29,6 +31,11 @@ INSTEAD: Mapping[Any, str] = {
 }
 """Types of values that can change, with their replacements."""
 
+VAGUE = (object, Any, tuple, frozenset, abc.Hashable)
+"""Types that, without arguments, don't say whether their values can change."""
+
+PLAIN = frozenset((int, str, float, bool, bytes, type(None)))
+
 
 def changing(kind: type) -> Iterator[str]:
     """The fields with values that can change, of a message, an event or settings, each with its replacement."""
@@ -40,15 +47,63 @@ def changing_value(annotation: Any, name: str) -> Iterator[str]:
     yield from _value(annotation, name, set())
 
 
+@cache
+def vague_fields(kind: type) -> tuple[str, ...]:
+    """The fields of a class whose types allow values that can change beside others."""
+    hints = _hints(kind)
+    return tuple(field for field in _names(kind) if is_vague(hints.get(field, Any), (kind,)))
+
+
+def is_vague(annotation: Any, above: tuple[type, ...] = ()) -> bool:
+    """Whether only a value of this type tells if it can change.
+
+    Args:
+        above: the classes that it is a field of, so that a recursive class is looked at once.
+    """
+    if parts := get_args(annotation):
+        return any(is_vague(part, above) for part in parts)
+    kind = get_origin(annotation) or annotation
+    if isinstance(kind, TypeVar) or any(kind is one for one in VAGUE):
+        return True
+    if not inspect.isclass(kind) or kind in above:
+        return False
+    hints = _hints(kind)
+    return any(is_vague(hints.get(field, Any), (*above, kind)) for field in _names(kind))
+
+
+def changing_part(value: Any) -> str | None:
+    """What can change in a value, at any depth, with the remedy; None if nothing can."""
+    kind = type(value)
+    if kind in PLAIN:
+        return None
+    if isinstance(value, list | deque | set | dict | bytearray):
+        made = "frozenset" if isinstance(value, set) else "bytes" if isinstance(value, bytearray) else "tuple"
+        inside = "value.items()" if isinstance(value, dict) else "value"
+        return f"{_one(kind)}, which can change after it was passed on; pass {made}({inside}) instead"
+    if not _is_frozen(kind):
+        return f"{_one(kind)}, which can change after it was passed on; declare it with frozen=True"
+    parts = value if isinstance(value, tuple | frozenset) else (getattr(value, field) for field in _names(kind))
+    return next(filter(None, map(changing_part, parts)), None)
+
+
+def _one(kind: type) -> str:
+    return f"{'an' if kind.__name__[0] in 'aeiouAEIOU' else 'a'} {kind.__name__}"
+
+
+def _hints(kind: type) -> dict[str, Any]:
+    """Field -> its type; empty if one has a name that only a type checker knows, which msgspec reports later."""
+    try:
+        return get_type_hints(kind) if _names(kind) else {}
+    except (NameError, TypeError):
+        return {}
+
+
 def _fields(kind: type, name: str, seen: set[type]) -> Iterator[str]:
     """The same for a class and the classes of its fields; a recursive class is checked once."""
     if kind in seen:
         return
     seen.add(kind)
-    try:
-        hints = get_type_hints(kind)
-    except (NameError, TypeError):  # a name that only a type checker knows: msgspec reports it later
-        return
+    hints = _hints(kind)
     for field in _names(kind):
         yield from _value(hints.get(field), f"{name}.{field}", seen)
 
@@ -67,8 +122,7 @@ def _value(annotation: Any, name: str, seen: set[type]) -> Iterator[str]:
     if inspect.isclass(kind) and (kind in INSTEAD or issubclass(kind, dict)):
         words = [_word(part) for part in parts] or (["Key", "Item"] if "{1}" in INSTEAD.get(kind, "{1}") else ["Item"])
         instead = INSTEAD.get(kind, INSTEAD[dict]).format(*words)
-        article = "an" if _word(kind)[0] in "aeiouAEIOU" else "a"
-        yield f"{name}: {article} {_word(kind)} can change after it was passed on; use {instead}"
+        yield f"{name}: {_one(kind)} can change after it was passed on; use {instead}"
         return
     for part in parts:
         yield from _value(part, name, seen)

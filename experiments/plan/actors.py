@@ -11,6 +11,7 @@ from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Actor
 from splitbrain.actors.workload import Workload
+from splitbrain.cluster.checked_values import with_checked_values
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
@@ -50,9 +51,14 @@ def servers_of(plan: Plan) -> tuple[ActorSpec, ...]:
     """The server on each node, service after service."""
     specs: list[ActorSpec] = []
     for part in plan.parts:
-        kind = class_of(part.system)
+        kind = _on_fabric(class_of(part.system), plan)
         specs += [ActorSpec(kind, msgspec.convert(part.system.settings, kind.settings_type))] * part.servers
     return tuple(specs)
+
+
+def _on_fabric(kind: type[Actor], plan: Plan) -> type[Actor]:
+    """The class as the plan's fabric runs it: the simulator checks values whose types allow them to change."""
+    return with_checked_values(kind) if plan.fabric == "sim" else kind
 
 
 def workload_of(part: WorkloadPlan) -> Workload:
@@ -140,5 +146,5 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
             prefix=f"{plan.workloads[place].called}/" if sharing[asked[place]] > 1 else "",
             any_server=kinds[asked[place]].any_server,
         )
-        specs.append(ActorSpec(client_of(kinds[asked[place]]), client))
+        specs.append(ActorSpec(_on_fabric(client_of(kinds[asked[place]]), plan), client))
     return tuple(specs)
