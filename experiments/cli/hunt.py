@@ -23,6 +23,8 @@ from splitbrain.experiments.cli.output import (
     console,
     experiment_argument,
     store_option,
+    text,
+    warn,
 )
 from splitbrain.experiments.cli.run_view import near
 from splitbrain.experiments.hunt.hunting import Outcome, hunt, idle_in, quarry_of
@@ -31,6 +33,7 @@ from splitbrain.experiments.hunt.shrink import Progress as Shrinking
 from splitbrain.experiments.hunt.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
+from splitbrain.experiments.spec import load_spec
 
 TOLD_EVERY_S = 5.0
 SHOWN = 5  # of a kind
@@ -75,6 +78,8 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     target = quarry_of(file, sets=sets, mutant=options["mutant"])
     if (reason := idle_in(target)) is not None:
         click.echo(f"--mutant {target.mutant}: {reason} (warning)", err=True)
+    for problem in load_spec(file, sets).idle:
+        warn(text(problem))
     effort = Effort(
         runs=options["runs"],
         until_found=options["until_found"],

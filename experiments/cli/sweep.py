@@ -20,6 +20,8 @@ from splitbrain.experiments.cli.output import (
     experiment_argument,
     plain_table,
     store_option,
+    text,
+    warn,
 )
 from splitbrain.experiments.cli.run_view import near
 from splitbrain.experiments.metrics import KEY_METRICS
@@ -61,6 +63,8 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     Repeating the command continues an interrupted sweep. The result is one Parquet file with a row per run.
     """
     grid = _planned(file, options)
+    for problem in grid.warnings:
+        warn(text(problem))
     for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     write_plan(grid, store)
@@ -78,7 +82,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
 
 def _planned(file: Path, options: dict[str, Any]) -> Sweep:
     changes = Changes(seed=options["seed"], repeat=options["seeds"], sets=options["sets"])
-    axes = [axis_of(text) for text in options["axes"]]
+    axes = [axis_of(one) for one in options["axes"]]
     return plan_sweep(file, axes, sets=overrides(changes), fabric=options["fabric"])
 
 
@@ -133,6 +137,6 @@ def _side_by_side(names: list[str], room: int) -> Iterator[list[str]]:
 
 def _named(grid: Sweep) -> list[str]:
     """The metrics that the file's expectations use."""
-    lines = dict.fromkeys(text for plan in grid.plans for text in (*plan.expect, *plan.group_expect))
-    references = [reference for text in lines for reference in expect.parse(text).references]
+    lines = dict.fromkeys(line for plan in grid.plans for line in (*plan.expect, *plan.group_expect))
+    references = [reference for line in lines for reference in expect.parse(line).references]
     return [reference.name + reference.labels for reference in references]

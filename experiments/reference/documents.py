@@ -271,6 +271,11 @@ Times, rates, sizes and shares carry their unit: `150ms`, `2s`, `200/s`, `4KiB`,
 the only booleans are `true` and `false`, and JSON is YAML too. Unknown keys are errors that name the nearest right one.
 Files are in UTF-8, or in UTF-16 or UTF-32 as some editors save them.
 
+A setting that has no effect beside the others, such as `staleness` without `reads: stale`, gets a warning that names
+what it needs, from `validate`, `run`, `sweep` and `hunt`. There is none if it has an effect in some variant, at some
+point of a matrix or sweep, with a value under `hunt: vary`, or after a `configure` fault.
+`experiments/spec/setting_needs.py` lists the conditions.
+
 ## The file
 """
 

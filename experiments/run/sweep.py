@@ -17,8 +17,10 @@ from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.batch import Batch, Ended, run_batch
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.load import MAX_RUNS
+from splitbrain.experiments.spec.idle_settings import idle_settings
+from splitbrain.experiments.spec.load import MAX_RUNS, Spec
 from splitbrain.experiments.spec.points import MAX_POINTS
+from splitbrain.experiments.spec.problem import Problem, path_text
 from splitbrain.experiments.store import StoreError, Summary, runs
 from splitbrain.experiments.store.folder import write_atomically
 from splitbrain.experiments.store.tables import write_rows
@@ -37,6 +39,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     plans: tuple[Plan, ...]
     source: bytes
+    warnings: tuple[Problem, ...] = ()  # of settings that have no effect at any point
 
 
 class Row(msgspec.Struct, frozen=True, kw_only=True):
@@ -69,15 +72,24 @@ def plan_sweep(path: Path, axes: Sequence[Axis], *, sets: Mapping[str, str], fab
     if len({axis.path for axis in axes}) < len(axes):
         raise BadRequest("two --over name the same path; list all of its values behind one: path=a,b,c")
     plans: list[Plan] = []
+    specs: list[Spec] = []
     for number, values in enumerate(product(*(axis.values for axis in axes)), start=1):
         place = {axis.path: value for axis, value in zip(axes, values, strict=True)}
-        for plan in unfold(load_spec(path, {**sets, **place}), fabric=fabric):
+        specs.append(load_spec(path, {**sets, **place}))
+        for plan in unfold(specs[-1], fabric=fabric):
             plans.append(msgspec.structs.replace(plan, matrix={**plan.matrix, **place}))
         in_all = len(plans) * count // number  # estimated from the first point: each has about as many
         if in_all > MAX_RUNS:
             raise BadRequest(f"the grid makes {in_all:,} runs; {MAX_RUNS:,} are allowed")
     digest = blake2b(b"".join(map(encode, plans)), digest_size=4).hexdigest()
-    return Sweep(name=f"s{digest}", plans=tuple(plans), source=path.read_bytes())
+    return Sweep(name=f"s{digest}", plans=tuple(plans), source=path.read_bytes(), warnings=_idle_in_all(specs))
+
+
+def _idle_in_all(specs: Sequence[Spec]) -> tuple[Problem, ...]:
+    """A warning for each setting that has no effect at any point of the grid."""
+    at_some = {problem.path: problem for spec in reversed(specs) for problem in spec.idle}
+    at_all = idle_settings(point.file for spec in specs for point in spec.points) if at_some else {}
+    return tuple(at_some[text] for text in map(path_text, at_all) if text in at_some)
 
 
 def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[[int, int, Row], None]) -> list[Row]:

@@ -12,11 +12,12 @@ from splitbrain.experiments.spec.beside import beside, file_in
 from splitbrain.experiments.spec.checks import check_file
 from splitbrain.experiments.spec.document import Tree, read_tree
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
+from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.mended import found_without
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.spec.oddities import oddities
 from splitbrain.experiments.spec.points import Place, places, variant_names
-from splitbrain.experiments.spec.problem import InvalidFile, Problem
+from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
 
 MAX_EXTENDED = 8  # the longest chain of `extends`
 MAX_RUNS = 100_000
@@ -38,6 +39,7 @@ class Spec(msgspec.Struct, frozen=True, kw_only=True):
     path: Path
     points: tuple[Point, ...]
     warnings: tuple[Problem, ...] = ()  # settings that are legal but suspicious
+    idle: tuple[Problem, ...] = ()  # those of the warnings that name a setting without effect
 
 
 def load_spec(path: Path, sets: Mapping[str, str] | None = None, *, chosen: str | None = None) -> Spec:
@@ -58,6 +60,7 @@ def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | No
         tree = overrides.merged(tree, overrides.assigned(where, text))
     variants = variant_names(tree)
     points: list[Point] = []
+    trees: list[Tree] = []
     problems: list[Problem] = []
     warnings: list[Problem] = []
     for written in places(tree):
@@ -67,6 +70,7 @@ def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | No
         if file is not None:
             params = dict(sets) | place.params
             points.append(Point(variant=place.variant, matrix=place.matrix, params=params, file=file))
+            trees.append(place.tree)
             warnings += [place.tree.problem(odd, message) for odd, message in oddities(file)]
         elif len(problems) > MAX_PROBLEMS:
             break  # the same few mistakes in every place of a matrix
@@ -77,7 +81,26 @@ def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | No
         problems.append(tree.problem((), f"there are more than {MAX_PROBLEMS:,} mistakes; here are the first ones"))
     if problems:
         raise InvalidFile(problems)
-    return Spec(path=path, points=tuple(points), warnings=tuple(dict.fromkeys(warnings)))
+    idle = tuple(_idle(points, trees))
+    return Spec(path=path, points=tuple(points), warnings=(*dict.fromkeys(warnings), *idle), idle=idle)
+
+
+def _idle(points: list[Point], trees: list[Tree]) -> Iterator[Problem]:
+    """A warning for each setting without effect, at the first line that gives it."""
+    for path, message in idle_settings(point.file for point in points).items():
+        dotted = ".".join(map(str, path))
+        written = [(tree, path) for tree in trees if _has(tree, path)]
+        written += [(tree, varied) for tree in trees if _has(tree, varied := ("hunt", "vary", dotted))]
+        tree, where = written[0] if written else (trees[0], path)
+        yield msgspec.structs.replace(tree.problem(where, message), path=path_text(path))
+
+
+def _has(tree: Tree, path: tuple[str | int, ...]) -> bool:
+    """Whether a tree has a value at this path."""
+    if not path:
+        return True
+    inner: Any = dict(enumerate(tree.value)) if isinstance(tree.value, list) else tree.value
+    return isinstance(inner, dict) and path[0] in inner and _has(inner[path[0]], path[1:])
 
 
 def validate(tree: Tree, variants: tuple[str, ...]) -> tuple[ExperimentFile | None, list[Problem]]:

@@ -68,7 +68,7 @@ class DynamoSettings(SwimSettings, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
-        found = super().problems()
+        found = [one for one in super().problems() if one[0] != "probe_timeout_ns" or self.detector == "swim"]
         least_one = ("n", "batch", "partitions", "tokens", "racks", "siblings_warn", "siblings_most")
         found += [(field, "at least 1 is needed") for field in least_one if getattr(self, field) < 1]
         for field in ("r", "w"):

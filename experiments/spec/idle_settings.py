@@ -1,0 +1,116 @@
+"""Finds the settings that a file gives, and that have no effect in any of its runs. `setting_needs` has the table."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
+
+from splitbrain.actors.settings import Settings, file_key
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.spec import setting_needs
+from splitbrain.experiments.spec.fields import settings_model
+from splitbrain.experiments.spec.file_model import FileModel, Unreadable
+from splitbrain.experiments.spec.fitted import every_step, schedule_of
+from splitbrain.experiments.spec.models import MAX_NODES, ExperimentFile
+from splitbrain.experiments.spec.parts import chosen, model_of, placed, systems_of, workloads_of
+from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.setting_needs import NEEDS, RETRY, Need, Possible
+
+
+class Part(NamedTuple):
+    """A system or a workload of a file, with the needs of its settings."""
+
+    path: Path
+    model: FileModel  # what the file gives for it
+    settings: Settings
+    needs: Mapping[str, Need]
+    regions: tuple[str, ...] = ()  # of its servers
+
+
+def idle_settings(files: Iterable[ExperimentFile]) -> dict[Path, str]:
+    """Path -> a warning, for each setting that has no effect in any of those of these valid files that give it."""
+    lacking: dict[Path, Need] = {}
+    used: set[Path] = set()
+    for file in files:
+        for path, need, possible in _given_with_needs(file):
+            if need.is_met(possible):
+                used.add(path)
+            else:
+                lacking[path] = need
+    idle = {path: need for path, need in lacking.items() if path not in used}
+    outermost = (path for path in idle if path[:-1] not in idle)
+    return {path: f"it has no effect here; it needs {idle[path].text}" for path in outermost}
+
+
+def _given_with_needs(file: ExperimentFile) -> Iterator[tuple[Path, Need, Possible]]:
+    """The settings with a need that a file gives, unless it only turns them off."""
+    for part in _parts(file):
+        given = [*_given(part.model), *(one for model in _varied(file, part) for one in _given(model))]
+        keys = dict.fromkeys(key for key, value in given if key in part.needs and value)
+        possible = _possible(file, part, given) if keys else {}
+        yield from (((*part.path, *key.split(".")), part.needs[key], possible) for key in keys)
+
+
+def _parts(file: ExperimentFile) -> Iterator[Part]:
+    """Those of splitbrain's own. A user's class, also as a mutant, may read any setting."""
+    for (service, system), regions in zip(systems_of(file).items(), placed(file).values(), strict=True):
+        if ":" not in system.name + (getattr(system.settings, "mutant", None) or ""):
+            choice: Any = file.system if file.services is None else file.services[service]
+            needs = RETRY | NEEDS.get(system.name, {})
+            yield Part(system.path, model_of(choice, system.name), system.settings, needs, regions)
+    for place, workload in enumerate(workloads_of(file)):
+        if ":" not in workload.name:
+            choice = file.workload[place] if isinstance(file.workload, list) else file.workload
+            yield Part(workload.path, model_of(choice, workload.name), workload.settings, RETRY)
+
+
+def _given(model: FileModel, prefix: str = "") -> Iterator[tuple[str, Any]]:
+    """The keys and values that are written in a part of a file. The value of a mapping is the set of its keys."""
+    for name in sorted(model.model_fields_set):
+        key, value = prefix + file_key(name), getattr(model, name)
+        yield key, value.model_fields_set if isinstance(value, FileModel) else value
+        if isinstance(value, FileModel):
+            yield from _given(value, f"{key}.")
+
+
+def _values(settings: Settings, prefix: str = "") -> Iterator[tuple[str, Any]]:
+    """All keys and values of settings, nested ones too."""
+    for name in settings.__struct_fields__:
+        key, value = prefix + file_key(name), getattr(settings, name)
+        yield from _values(value, f"{key}.") if isinstance(value, Settings) else [(key, value)]
+
+
+def _varied(file: ExperimentFile, part: Part) -> Iterator[FileModel]:
+    """What each value under `hunt: vary` gives for this part. Wrong values are left out: a hunt reports them."""
+    for path, values in file.hunt.vary.items():
+        for value in values:
+            for key in reversed(path.split(".")):
+                value = {key: value}
+            for step in map(str, part.path):
+                key = "raft" if step == "multi-raft" and part.path[0] == "services" and "raft" in path else step
+                value = value.get(step, value.get(key)) if isinstance(value, dict) else None
+            try:
+                yield from [settings_model(type(part.settings)).model_validate(value)] if value else ()
+            except Unreadable:
+                continue
+
+
+def _possible(file: ExperimentFile, part: Part, given: Iterable[tuple[str, Any]]) -> Possible:
+    """The values that the settings of a part may have in some run of this file, or of a hunt with it."""
+    found: dict[str, list[Any]] = defaultdict(list)
+    steps = [step for _, step in every_step(schedule_of(file))]
+    changes = [model_of(step, "configure") for step in steps if "configure" in chosen(step, FAULTS)]
+    outside = [one for one in file.hunt.outside if isinstance(one, dict)]
+    for key, value in (*_values(part.settings), *given):
+        found[key].append(value)
+    for change in (*(one.model_dump() for one in changes), *(one.get("configure") for one in outside)):
+        if isinstance(change, dict) and isinstance(change.get("to"), int):
+            found[str(change.get("setting"))].append(change["to"])
+    varied = [path.split(".") for path in file.hunt.vary]
+    is_placed_anew = any({"nodes", "regions"} & {*path} or len(path) < len(part.path) for path in varied)
+    more = [MAX_NODES] if is_placed_anew else []
+    found[setting_needs.SERVERS] = [len(part.regions), *more]
+    found[setting_needs.REGIONS] = [len(set(part.regions)), *more]
+    named = [*(name for step in steps for name in chosen(step, FAULTS)), *(key for one in outside for key in one)]
+    is_unknown = "fault" in named or any(step.fault for step in steps) or any(path[0] == "chaos" for path in varied)
+    found[setting_needs.FAULTS] = list(FAULTS) if is_unknown else named
+    return found
