@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 import yaml
-from support.command import SMALL, splitbrain, write
+from support.command import ROOT, SMALL, splitbrain, write
 
 from splitbrain.experiments.hunt.swarm import put
 from splitbrain.experiments.hunt.trial import try_document
 from splitbrain.experiments.run.sweep import axis_of, plan_sweep
 from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import Spec, spec_of
+from splitbrain.experiments.spec.load import Spec, load_spec, spec_of
 from splitbrain.experiments.spec.parts import systems_of
 from splitbrain.experiments.spec.setting_needs import NEEDS, RETRY
 
@@ -74,6 +74,13 @@ def test_a_sweep_with_a_point_where_it_has_an_effect_does_not_warn(tmp_path: Pat
 def test_only_what_is_written_and_has_an_effect_in_no_run_is_warned_of(lines: str, idle: list[str]) -> None:
     document = yaml.safe_load(SMALL) | {"check": [], "chaos": []} | yaml.safe_load(lines)
     assert [problem.path.rpartition(".")[2] for problem in spec(document).idle] == idle
+
+
+@pytest.mark.slow
+def test_the_catalogue_has_no_setting_without_effect() -> None:
+    files = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
+    assert files
+    assert [problem for file in files for problem in load_spec(file).idle] == []
 
 
 OTHER: dict[str, Any] = {
