@@ -63,7 +63,7 @@ variants:
     duration: 8s
     hunt:
       calm: 6s
-      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_joining]
+      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_leaving, die_joining]
       vary:
         cluster.nodes: [6, 7]
         cluster.inside_region: [0.3ms, 5ms]

@@ -4,13 +4,14 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any
 
-from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
+from support.dynamo.ring_stories import Line, add, remove, replace, tell
 from support.fabrics.scenario import Run
 
 from splitbrain.actors.node import Actor
 from splitbrain.actors.operator import CommandRefused
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
+from splitbrain.actors.protocols.dynamo.ring_commands import names_of
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.checkers.commands import commands
@@ -29,13 +30,27 @@ def drawn_lines(rng: Random, names: list[str]) -> list[Line]:
         at += rng.randint(1, rng.choice(GAPS_MS))
         name = rng.choice(rng.choice((often, often, names)))
         other = rng.choice([one for one in names if one != name])
-        away, lasts = rng.choice((name, name, "n1")), rng.choice(OUTAGES_MS)
-        cut = {"isolate": (away,), "direction": rng.choice(("both", "both", "in", "out"))}
-        outages = crash(at, away, lasts=lasts), Line(at, "partition", cut, lasts)
-        outages += (Line(at, "pause", {"nodes": (away,)}, lasts),)
-        given = add(at, name), remove(at, name), replace(at, name, other), replace(at, other, name)
-        lines += rng.choices((*outages, *given), (4, 2, 1, 4, 4, 1, 1))
+        lines.append(rng.choice((_outage, _command, _command))(rng, at, name, other))
     return lines
+
+
+def _outage(rng: Random, at: int, name: str, _: str) -> Line:
+    away, lasts = rng.choice((name, name, "n1")), rng.choice(OUTAGES_MS)
+    faults = {
+        "crash": {"nodes": (away,)},
+        "partition": {"isolate": (away,), "direction": rng.choice(("both", "both", "in", "out"))},
+        "pause": {"nodes": (away,)},
+        "loss": {"nodes": ("all",), "share": 0.3},
+        "duplicate": {"nodes": ("all",), "share": 0.5},
+    }
+    (fault,) = rng.choices(list(faults), (6, 3, 1, 1, 1))
+    return Line(at, fault, faults[fault], lasts)
+
+
+def _command(rng: Random, at: int, name: str, other: str) -> Line:
+    names = rng.choice(((name,), (name,), (name,), (name, other)))
+    given = add(at, *names), remove(at, *names), replace(at, name, other), replace(at, other, name)
+    return rng.choices(given, (3, 3, 1, 1))[0]._replace(lasts=rng.choice((None, None, None, rng.choice(GAPS_MS))))
 
 
 def drawn_run(seed: int, kind: type[Actor] = Dynamo) -> tuple[list[Line], dict[str, Any], Run]:
@@ -67,18 +82,13 @@ def disorders(lines: list[Line], run: Run) -> Iterator[str]:
     if any(server.changers() for server in servers):
         yield "a change is under way"
     refused = {one.event.command for one in of_kinds(run.recording.events, CommandRefused)}
-    given = [line for line in lines if line.fault.endswith("_node")]
-    heard = {number for server in servers for number in server.commands}  # all may have been down while one was sent
-    named = {number: {*given[number].settings["nodes"], *given[number].settings.get("by", ())} for number in heard}
-    for number in sorted(heard):
-        line = given[number]
+    heard = {number: change for server in servers for number, change in server.commands.items()}
+    for number, change in sorted(heard.items()):
         if any(number in server.commands and number not in server.ended for server in servers):
-            yield f"{line} is still open on some server"
-        if number in refused or any(named[number] & named[later] for later in heard if later > number):
+            yield f"{change} is still open on some server"
+        if number in refused or any(names_of(change) & names_of(heard[later]) for later in heard if later > number):
             continue
-        coming = line.settings["nodes"] if line.fault == "add_node" else line.settings.get("by", ())
-        for name in sorted(named[number]):
-            if (servers[0].record_of(int(name[1:]) - 1).place == NORMAL) != (name in coming):
-                yield f"{line} does not hold for {name}"
+        if any((servers[0].record_of(node).place == NORMAL) != (node in change.coming) for node in names_of(change)):
+            yield f"{change} does not hold"
     if (verdict := commands(run.recording, within_ns=3 * SECOND)).valid is False:
         yield verdict.reason
