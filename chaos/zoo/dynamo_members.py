@@ -14,6 +14,7 @@ from splitbrain.actors.protocols.dynamo.hints import Hint
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, NORMAL, Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetched, Moved, WriteReplica
 from splitbrain.actors.protocols.dynamo.replica import Replica, encode
+from splitbrain.actors.protocols.dynamo.ring import seat_of
 from splitbrain.actors.protocols.dynamo.ring_commands import names_of
 from splitbrain.actors.state.fingerprint import fingerprint_of
 from splitbrain.actors.state.ring import Ring
@@ -201,6 +202,15 @@ class TimerOverrides(Dynamo):
         return True
 
 
+class WaitsForTheLeft(Dynamo):
+    """Does not believe that a leaving node has left while another joins at its seat (the ring is stuck for ever)."""
+
+    def is_being_replaced(self, record: Rumour) -> bool:
+        """See `RingView.is_being_replaced`."""
+        others = (other for other in self.records.values() if other.node != record.node)
+        return any(other.place == JOINING and seat_of(other) == seat_of(record) for other in others)
+
+
 class RemovesLastOwner(Dynamo):
     """Removes the only member, which is dead, when its successor has just stepped back (all keys are lost)."""
 
@@ -335,6 +345,7 @@ MEMBERS: dict[str, type[Actor]] = {
     "hands-nothing-over": HandsNothingOver,
     "timer-overrides": TimerOverrides,
     "removes-last-owner": RemovesLastOwner,
+    "waits-for-the-left": WaitsForTheLeft,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -369,6 +380,7 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "only-first-repeats": Fact("operators are obeyed", "this store, until a hunt found it"),
     "asks-the-removed": Fact("operators are obeyed", "this store, until a hunt found it"),
     "learns-no-commands": Fact("operators are obeyed", "this store, until it was noticed"),
+    "waits-for-the-left": Fact("operators are obeyed", "this store, until it was noticed"),
     "ignores-refusals": Fact("operators are obeyed", "this store, until it was noticed"),
     "hands-nothing-over": Fact("acknowledged writes are kept", "this store, until it was noticed"),
     "timer-overrides": Fact("acknowledged writes are kept", "this store, until it was noticed"),

@@ -200,6 +200,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "timer-overrides": Need(
             "join_after or leave_after", lambda settings, _: bool(settings.join_after_ns or settings.leave_after_ns)
         ),
+        "waits-for-the-left": RING_CHANGES,
         "removes-last-owner": RING_CHANGES,
     },
     "registers": {

@@ -59,11 +59,12 @@ variants:
     chaos:
       - {random: {between: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+      - {random: {between: 4s, heal: 200ms}, partition: {isolate: random}}
     check: [{commands: {within: 5s}}]
     duration: 8s
     hunt:
       calm: 6s
-      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_leaving, die_joining]
+      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_leaving, die_joining, replace_leaver]
       vary:
         cluster.nodes: [6, 7]
         cluster.inside_region: [0.3ms, 5ms]

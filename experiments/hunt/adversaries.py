@@ -77,6 +77,7 @@ from splitbrain.experiments.hunt.unfinished_changes import (
     miss_command,
     outdate_first,
     remove_all,
+    replace_leaver,
     take_back,
     take_back_unheard,
 )
@@ -222,7 +223,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (overtake, stall_commands),
         (reorganise, entrust, resettle, cross_changes, retire, recruit_dead, remove_dead, replace_unseen),
         (command_alone, command_anybody, command_hastily, repeat_command, recall_leader),
-        (take_back, take_back_unheard, leave_together, follow_at_once, remove_all),
+        (take_back, take_back_unheard, leave_together, follow_at_once, replace_leaver, remove_all),
         (miss_command, outdate_first, leave_to_absent, die_joining, die_leaving, die_replaced),
         (force, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),

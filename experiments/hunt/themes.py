@@ -24,6 +24,7 @@ OF_ONE_SYSTEM = (
     "miss_command",
     "outdate_first",
     "remove_all",
+    "replace_leaver",
     "leave_to_absent",
     "die_joining",
     "die_leaving",

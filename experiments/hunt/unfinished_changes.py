@@ -113,6 +113,19 @@ def outdate_first(scene: Scene) -> Iterator[Step]:
         yield _at(dead_ns, lasting({"crash": {"nodes": name}}, down_ns))
 
 
+def replace_leaver(scene: Scene) -> Iterator[Step]:
+    """Remove a member. Later remove another, and at once ask the first to replace it, while nobody hears the first."""
+    if not scene.kinds(ClusterFault) or not scene.kinds(Partition) or len(scene.servers) <= FEWEST:
+        return
+    successor, name = scene.rng.sample(scene.servers[:-1], 2)
+    at_ns, cut_ns = scene.time_ns(*AWAY_NS), scene.time_ns(*AWAY_NS)
+    if at_ns + cut_ns < scene.safety_ns:
+        yield _at(0, _removal(successor))
+        yield _at(at_ns, lasting({"partition": {"isolate": successor, "direction": "out"}}, cut_ns))
+        yield _at(at_ns, _removal(name))
+        yield _at(at_ns + scene.time_ns(*AT_ONCE_NS), {"replace_node": {"nodes": name, "by": successor}})
+
+
 def remove_all(scene: Scene) -> Iterator[Step]:
     """Remove all members, at once or in turn, and add the last server. Later one of the members is down for a while."""
     if not scene.kinds(ClusterFault) or not scene.kinds(Crash):

@@ -296,6 +296,16 @@ def test_a_dead_node_is_removed_though_its_join_is_heard_of_after_the_command(ki
     assert (actor.changers() == []) is ends
 
 
+@pytest.mark.parametrize(("kind", "changers"), [(Dynamo, [1]), (ZOO["waits-for-the-left"], [1, 2])])
+def test_a_node_that_was_leaving_has_left_though_another_joins_at_its_seat(kind: type[Actor], changers: list) -> None:
+    """n2 began before it had heard of n3, and waits for n3 to give way or to be done."""
+    actor = kind(FakeNode(0, servers=4), fast())
+    actor.start()
+    actor.hear((Rumour(2, 1, place=LEAVING, since=3), Rumour(1, 3, place=JOINING, seat=2, since=3)))
+    actor.hear((Rumour(2, 2, place=LEFT, since=4),))
+    assert actor.changers() == changers
+
+
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["learns-no-commands"], False)])
 def test_the_first_server_does_not_remove_a_dead_member_by_an_outdated_command(kind: type[Actor], stays: bool) -> None:
     run = tell(*STORIES["the first server misses that a removal was taken back, and that member dies"].steps, kind=kind)

@@ -189,10 +189,12 @@ class RingView(PhiDetector):
 
     def may_move(self, rumour: Rumour) -> bool:
         """See `Gossip.may_move`: a replaced node stays until its successor has the seat, see `vacate`."""
-        return rumour.place != LEFT or not any(
-            record.place == JOINING and record.node != rumour.node and seat_of(record) == seat_of(rumour)
-            for record in self.records.values()
-        )
+        return rumour.place != LEFT or not self.is_being_replaced(rumour)
+
+    def is_being_replaced(self, record: Rumour) -> bool:
+        """Whether another node is joining at this one's seat; not if this one was leaving by itself."""
+        joining = (other for other in self.records.values() if other.place == JOINING and other.node != record.node)
+        return self.record_of(record.node).place != LEAVING and seat_of(record) in map(seat_of, joining)
 
     def remember_rings(self) -> None:
         """Save the rings, so that a restarted node does not take former owners for present ones."""
