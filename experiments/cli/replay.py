@@ -9,6 +9,8 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.actors.message import NodeId
+from splitbrain.cluster.director import Director
+from splitbrain.cluster.sim.fabric import code_that_failed
 from splitbrain.cluster.sim.flight_replay import FlightLoop
 from splitbrain.cluster.sim.replay import (
     Around,
@@ -104,7 +106,9 @@ def replay_command(
                 return parted
         else:
             loop = ReplayLoop(setup, director, around=at, watched=watched)
-            replay(loop, director, until_ns=until_ns)
+            failed = _failure_in_replay(loop, director, until_ns)
+            if failed is not None and not looks:
+                return Answer({"failed": failed, "events": loop.reel.count}, lambda _: None, NOT_OK)
     except UnknownAttribute as error:
         raise _unknown(error, watch or "", plan) from error
     if around is not None:
@@ -117,6 +121,18 @@ def replay_command(
         return _same(loop, recorded_run(target, store))
     at_ns = loop.now_ns if until_ns is None else min(until_ns, loop.now_ns)
     return _glimpses(loop, at_ns, nodes, whole=node is not None)
+
+
+def _failure_in_replay(loop: ReplayLoop, director: Director, until_ns: int | None) -> str | None:
+    """Replay a run. If a node's code raises an error, stop there, warn of it and return it in words."""
+    try:
+        replay(loop, director, until_ns=until_ns)
+    except Exception as error:
+        if isinstance(error, UnknownAttribute) or (failed := code_that_failed(error, loop)) is None:
+            raise
+        warn(f"the run ends where a node's code failed: {failed}")
+        return failed
+    return None
 
 
 def node_of(name: str, topology: Topology) -> NodeId:

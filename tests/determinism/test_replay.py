@@ -142,6 +142,21 @@ def test_bad_options_are_named(options: tuple[str, ...], told: str, tmp_path: Pa
     assert told in done.output
 
 
+@pytest.mark.parametrize(("options", "code"), [((), 1), (("--until", "2s"), 0), (("--watch", "n1.term"), 0)])
+def test_a_replay_ends_where_a_nodes_code_failed(options: tuple[str, ...], code: int, tmp_path: Path) -> None:
+    (tmp_path / "wrong.py").write_text(
+        "from splitbrain.actors.protocols.raft.raft import Raft\n"
+        "class Wrong(Raft):\n"
+        "    def propose(self, client, command):\n"
+        "        raise ValueError('no')\n"
+    )
+    system = {"raft": {"mutant": f"{tmp_path}/wrong.py:Wrong"}}
+    document = {"name": "wrong", "cluster": {"nodes": 3}, "system": system, "duration": "2s"}
+    done = invoke(plan_of_document(document | {"workload": {"register": {}}}), tmp_path, *options)
+    assert done.exit_code == code
+    assert "the run ends where a node's code failed: ValueError: no" in done.output
+
+
 def crash_plan() -> Plan:
     """A Raft of three that loses two nodes for 300 ms, and has a slow disk for a moment that hurts nobody."""
     plan = next(
