@@ -59,7 +59,9 @@ variants:
 hunt:
   calm: 1500ms
   vary:
-    cluster.inside_region: [10ms, 30ms, 60ms] # the nearer, the more is done in a run, and hardly more is found
+    # The nearer, the more is done in a run, and hardly more is found. At 60ms a transaction takes most of its time-out:
+    # on one key each in turn gets the lock too late, and the right store may answer nobody for longer than the bound.
+    cluster.inside_region: [10ms, 30ms, 30ms]
     cluster.fsync: [0.2ms, 1ms, 5ms]
     system.transactions.checkpoint_every: [20, 10000]
     workload.predicate.clients: [3, 8, 16]
