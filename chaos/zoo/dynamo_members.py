@@ -189,9 +189,9 @@ class IgnoresRefusals(Dynamo):
 class HandsNothingOver(Dynamo):
     """Leaves without a transfer if no partition gets a new owner (those that stay lack writes, or leave as well)."""
 
-    def must_fetch(self, node: NodeId, partition: int) -> bool:
-        """See `RingChanges.must_fetch`."""
-        return node not in self.ring.owners(partition)
+    def region_loses(self, partition: int) -> bool:
+        """See `RingChanges.region_loses`."""
+        return False
 
 
 class TimerOverrides(Dynamo):

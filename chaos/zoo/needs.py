@@ -201,6 +201,11 @@ NEEDS: dict[str, dict[str, Need]] = {
             "join_after or leave_after", lambda settings, _: bool(settings.join_after_ns or settings.leave_after_ns)
         ),
         "waits-for-the-left": RING_CHANGES,
+        "keeps-lost-partitions": RING_CHANGES,
+        "drops-hints-early": RING_CHANGES,
+        "takes-any-hint": RING_CHANGES,
+        "sends-before-hearing": RING_CHANGES,
+        "ignores-regions": RING_CHANGES,
         "removes-last-owner": RING_CHANGES,
     },
     "registers": {

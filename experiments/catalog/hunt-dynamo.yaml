@@ -64,7 +64,7 @@ variants:
     duration: 8s
     hunt:
       calm: 6s
-      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_leaving, die_joining, replace_leaver]
+      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_leaving, die_joining, replace_leaver, recall_removed]
       vary:
         cluster.nodes: [6, 7]
         cluster.inside_region: [0.3ms, 5ms]
@@ -114,6 +114,47 @@ variants:
         cluster.nodes: [4, 5, 6]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [1]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.keys: [24, 40]
+        workload.siblings.rate: [20/s]
+  away: # each key has one replica, which is away during a change: a hint or a late write is the only copy
+    system.dynamo: {ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
+    duration: 8s
+    chaos:
+      - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
+    check: [writes-kept]
+    hunt:
+      themes: [change_in_absence]
+      vary:
+        cluster.nodes: [4, 5]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [1]
+        system.dynamo.quorum: [sloppy, sloppy, strict]
+        system.dynamo.partitioner: [ring, modulo]
+        system.dynamo.probe_every: [100ms, 600ms] # a change is heard of soon, or late
+        system.dynamo.hinted_handoff: [true]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [12]
+        workload.siblings.keys: [60]
+        workload.siblings.rate: [60/s]
+        workload.siblings.mix: [{get: 30%, put: 70%}]
+  regions: # a replica moves to another region, whose reads ask nobody else; nothing repairs what it has missed
+    cluster: {regions: {us-east-1: 3, us-east-2: 1}, latency: aws-2025}
+    system.dynamo: {spread: regions, r: local-quorum, w: each-quorum, ring_delay: 600ms, spares: 1, anti_entropy: none}
+    duration: 8s
+    chaos:
+      - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+    check: [writes-kept, writes-visible]
+    hunt:
+      themes: [change_in_absence]
+      vary:
+        cluster.nodes: [null]
+        system.dynamo.n: [3]
+        system.dynamo.hinted_handoff: [false]
+        system.dynamo.read_repair: [none]
         system.dynamo.tombstone_grace: [240h]
         workload.siblings.keys: [24, 40]
         workload.siblings.rate: [20/s]
@@ -217,7 +258,7 @@ variants:
       - {random: {between: 8s, heal: 300ms}, loss: {nodes: random, share: 30%}}
     check: [deletes-final]
     hunt:
-      themes: [retire]
+      themes: [retire, retire, recall_removed]
       vary:
         system.dynamo.tombstone_grace: [450ms]
         workload.siblings.clients: [6, 12]

@@ -24,6 +24,8 @@ OF_ONE_SYSTEM = (
     "miss_command",
     "outdate_first",
     "remove_all",
+    "change_in_absence",
+    "recall_removed",
     "replace_leaver",
     "leave_to_absent",
     "die_joining",

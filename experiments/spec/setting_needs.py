@@ -60,6 +60,7 @@ CALLS = Need("a service that calls others, which this one never does", lambda _:
 BUGGIFY = _fault("buggify")
 COMMANDS = _fault("members", "add_node", "remove_node", "replace_node", "force_quorum", "leave_joint")
 RING_STEPS = _fault("add_node", "remove_node", "replace_node")
+GOSSIP = _is("detector", "swim", "phi")
 JOINS = _both(_above("spares", 0), _set("join_after", "5s"))
 LEAVES = _both(_above("leavers", 0), _set("leave_after", "5s"))
 RING_CHANGES = _either(RING_STEPS, JOINS, LEAVES, text=f"join_after or leave_after, or {RING_STEPS.text}")
@@ -132,18 +133,18 @@ NEEDS: dict[str, dict[str, Need]] = {
         "tombstone_grace": _is("tombstones", "grace", "confirmed"),
         "siblings_warn": _either(SIBLINGS, _where("siblings_warn", "", lambda least: least == 1), text=SIBLINGS.text),
         "siblings_most": SIBLINGS,
-        "probe_every": _is("detector", "swim", "phi"),
+        "probe_every": GOSSIP,
         "probe_timeout": _is("detector", "swim"),
         "indirect": _is("detector", "swim"),
         "suspicion_periods": _is("detector", "swim"),
         "phi_threshold": _is("detector", "phi"),
         "tokens": _is("partitioner", "ring"),
         "racks": _is("spread", "racks", "regions"),
-        "join_after": _either(_above("spares", 0), RING_STEPS, text="spares: 1 or more"),
+        "join_after": _both(_either(_above("spares", 0), RING_STEPS, text="spares: 1 or more"), GOSSIP),
         "join_every": _both(_above("spares", 1), _set("join_after", "5s")),
         "replaces": _both(_above("spares", 0), _either(_set("join_after", "5s"), RING_STEPS, text="join_after: 5s")),
         "leavers": _set("leave_after", "5s"),
-        "leave_after": _either(_above("leavers", 0), RING_STEPS, text="leavers: 1 or more"),
+        "leave_after": _both(_either(_above("leavers", 0), RING_STEPS, text="leavers: 1 or more"), GOSSIP),
         "transfer_bytes_s": RING_CHANGES,
     },
     "event-store": REPLICATED | _of_calls(CALLS),

@@ -22,6 +22,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.chaos.zoo.dynamo_members import MEMBERS  # they have scenarios of their own
+from splitbrain.chaos.zoo.dynamo_moves import MOVES  # and so have these
 
 CALM = Weather(faults=0)
 CUTS = Weather(("isolate", "halves"))
@@ -96,7 +97,7 @@ def accused(seed: int, trap: Trap, kind: type[Actor]) -> list[str]:
     return complaints(run, trap.promises)
 
 
-@pytest.mark.parametrize("mutant", sorted(MUTANTS["dynamo"].keys() - MEMBERS.keys()))
+@pytest.mark.parametrize("mutant", sorted(MUTANTS["dynamo"].keys() - MEMBERS.keys() - MOVES.keys()))
 def test_a_storm_catches_it(mutant: str) -> None:
     trap = TRAPS[mutant]
     storms = (accused(seed, trap, MUTANTS["dynamo"][mutant]) for seed in range(trap.first, trap.first + PATIENCE))

@@ -279,9 +279,10 @@ def test_any_server_sends_an_open_command_again(kind: type[Actor], receivers: li
 
 
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["done-for-good"], False)])
-def test_a_member_that_is_to_stay_comes_back_if_its_successor_is_in_place(kind: type[Actor], stays: bool) -> None:
-    """n2 has not heard of n5's join when it reports that it stays; n5 is done by then."""
-    run = tell(replace(2000, "n2", "n5"), add(2080, "n2"), kind=kind, seconds=8, ring_delay_ns=30 * MS)
+def test_a_member_that_is_to_stay_comes_back_if_it_was_removed_meanwhile(kind: type[Actor], stays: bool) -> None:
+    """n2 is cut off when it reports that it stays; the others have removed it as dead by then."""
+    cut = Line(1000, "partition", {"isolate": ("n2",)}, 5000)
+    run = tell(cut, remove(1100, "n2", lasts=4000), kind=kind, seconds=12)
     assert ("n2" in members(run)) is stays
     assert commands(run.recording, within_ns=2 * SECOND).valid is stays
 

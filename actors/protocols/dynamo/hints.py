@@ -97,6 +97,8 @@ class HintedHandoff(Reads):
         if self.settings.storage == "disk":
             self.node.save(**{f"{HINT}{owner} {key}": hint})
         self.node.emit(Hinted(owner, 1))
+        if self.next_ring is not self.ring:
+            self.copy_for_heirs(owner, key, hint)
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
         """See `Replica.on_write_replica`; a server that was paused or down takes no hint until it knows the ring.
@@ -130,11 +132,19 @@ class HintedHandoff(Reads):
         self.expire_hints()
         for owner in sorted(self.hints):
             for key, hint in sorted(self.hints[owner].items()):
-                heirs = self.next_ring.owners(self.partition(key))
-                if owner not in heirs:
+                self.copy_for_heirs(owner, key, hint)
+                if self.has_lost(owner, self.partition(key)):
                     self.drop_hint(owner, key)
-                    for heir in heirs:
-                        self.keep_hint(heir, key, hint.clock, age_ns=self.hint_clock_ns() - hint.since_ns)
+
+    def copy_for_heirs(self, owner: NodeId, key: str, hint: Hint) -> None:
+        """Keep a hint for the next owners too, if its owner is none of them."""
+        heirs = self.next_ring.owners(self.partition(key))
+        for heir in () if owner in heirs else heirs:
+            self.keep_hint(heir, key, hint.clock, age_ns=self.hint_clock_ns() - hint.since_ns)
+
+    def has_lost(self, owner: NodeId, partition: int) -> bool:
+        """Whether a node is no owner now and after the change; until then the change may be taken back."""
+        return owner not in (*self.ring.owners(partition), *self.next_ring.owners(partition))
 
     def hinted(self, key: str) -> Clock | None:
         """The merged hints of a key for all owners, without expired ones: they could bring deleted data back."""
@@ -200,11 +210,16 @@ class HintedHandoff(Reads):
         self.node.send(owner, batch)
         self.node.emit(Background("handoff", len(batch.copies), len(encode(batch))))
 
+    def takes_hint(self, key: str) -> bool:
+        """Whether this node knows that it keeps a key: else it would forget the hint, and the keeper too."""
+        return self.keeps(self.partition(key))
+
     def on_handoff(self, keeper: NodeId, handoff: Handoff) -> None:
         """Merge the hints that another node kept for this one."""
-        for key, clock in handoff.copies:
+        mine = [(key, clock) for key, clock in handoff.copies if self.takes_hint(key)]
+        for key, clock in mine:
             self.merge(key, clock)
-        taken = tuple((key, fingerprint(clock)) for key, clock in handoff.copies)
+        taken = tuple((key, fingerprint(clock)) for key, clock in mine)
         self.node.send(keeper, HandedOff(taken, handoff.op))
 
     def on_handed_off(self, owner: NodeId, answer: HandedOff) -> None:
@@ -223,7 +238,7 @@ class HintedHandoff(Reads):
         if batch is None or batch.op != answer.op:
             return
         del self.handing[owner]
-        if owner in self.hints and self.is_up(owner):
+        if answer.keys and owner in self.hints and self.is_up(owner):
             self.hand_over(owner)
 
     handlers: ClassVar = {**Reads.handlers, Handoff: on_handoff, HandedOff: on_handed_off}

@@ -17,6 +17,7 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.membership_gossip import (
     ALIVE,
+    DEAD,
     JOINING,
     LEAVING,
     LEFT,
@@ -124,9 +125,23 @@ class RingView(PhiDetector):
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
         """See `Gossip.on_exchange`; a peer that asks is up, so ask it too."""
         super().on_exchange(peer, exchange)
-        self.away = self.away and not self.exchanged
+        if self.away and self.exchanged:
+            self.away = False
+            self.came_back()
         if self.away and exchange.answer:
             self.exchange_with(peer)
+
+    def hear(self, rumours: tuple[Rumour, ...]) -> None:
+        """See `Gossip.hear`; a node that others took for dead, or have moved, was away too."""
+        for rumour in rumours:
+            if rumour.node == self.node.id and not self.away:
+                mine = self.record_of(rumour.node)
+                if rumour.moved_after(mine) or (rumour.health == DEAD and rumour.beats(mine)):
+                    self.ask_for_ring()
+        super().hear(rumours)
+
+    def came_back(self) -> None:
+        """Called when this node knows the ring again; layers above override it."""
 
     def stood_still_ns(self) -> int:
         """See `Swim.stood_still_ns`; after a pause in which the ring may have changed, ask for it."""

@@ -2,8 +2,8 @@
 
 A node announces its change of place by gossip (joining, leaving). When all nodes must have heard of it, every node that
 gains partitions fetches them in batches: from the owner that loses the partition, which has seen whatever a quorum with
-it has seen, or from all owners if none loses it or the loser is down. If a partition gets no new owner for a lost one,
-the owners that stay fetch it. Meanwhile writes go to the old and the new owners (`ring`). Once all that fetch have
+it has seen, or from all owners if none loses it or the loser is down. If a region gets no new owner for a lost one,
+all next owners fetch from all. Meanwhile writes go to the old and the new owners (`ring`). Once all that fetch have
 reported that they are done, the changing node takes its new place, and after a while the losers forget the partitions
 that they no longer own.
 
@@ -13,6 +13,7 @@ lower number goes on. Else reads would use an intermediate ring, by which no wri
 Source: Dynamo §4.8-4.9; Cassandra's pending ranges and consistent range movement, which also lets but one node move.
 """
 
+from collections import Counter
 from typing import ClassVar
 
 import msgspec
@@ -87,8 +88,11 @@ class RingChanges(Tombstones):
         )
 
     def follows_settings(self, place: int) -> bool:
-        """Whether this node is still in this place, from which `join_after` or `leave_after` is to move it."""
-        return self.record_of(self.node.id).place == place
+        """Whether this node is still in this place, from which `join_after` or `leave_after` is to move it.
+
+        Without a detector there is no gossip: no other node would hear of the move.
+        """
+        return self.record_of(self.node.id).place == place and self.settings.detector != "none"
 
     def on_join(self) -> None:
         """Take a seat: this node's own, or that of the node it replaces. Wait while another node changes its place."""
@@ -97,10 +101,13 @@ class RingChanges(Tombstones):
         if self.others_change():
             self.node.set_timer("join", self.settings.ring_delay_ns)
             return
+        seat = self.seat_to_replace()
+        self.describe_self(place=JOINING, seat=self.free_seat() if seat is None else seat)
+
+    def seat_to_replace(self) -> NodeId | None:
+        """The seat that `replaces` gives to this node, if any."""
         peers, replaces = self.node.peers, self.settings.replaces
-        first_spare = self.rank == len(peers) - self.settings.spares
-        seat = peers[0] + replaces - 1 if first_spare and replaces else self.free_seat()
-        self.describe_self(place=JOINING, seat=seat)
+        return peers[0] + replaces - 1 if replaces and self.rank == len(peers) - self.settings.spares else None
 
     def free_seat(self) -> int:
         """This node's own number; if another node has that seat, the next number that only this node may choose."""
@@ -201,9 +208,13 @@ class RingChanges(Tombstones):
         return [p for p in after.owned_by(node) if node not in before.owners(p)]
 
     def must_fetch(self, node: NodeId, partition: int) -> bool:
-        """Whether a next owner gains a partition, or keeps it with fewer others: a quorum of these may lack a write."""
-        before = self.ring.owners(partition)
-        return node not in before or len(self.next_ring.owners(partition)) < len(before)
+        """Whether a next owner gains a partition, or keeps it with other quorums than those that took its writes."""
+        return node not in self.ring.owners(partition) or self.region_loses(partition)
+
+    def region_loses(self, partition: int) -> bool:
+        """Whether some region has fewer owners of a partition after the change."""
+        before, after, regions = self.ring.owners(partition), self.next_ring.owners(partition), self.node.regions
+        return before != after and not Counter(regions[n] for n in before) <= Counter(regions[n] for n in after)
 
     def to_fetch(self) -> list[int]:
         """The partitions that this node fetches for the change."""
@@ -228,7 +239,7 @@ class RingChanges(Tombstones):
         losers = [node for node in before if node not in after]
         gainers = [node for node in after if node not in before]
         place = gainers.index(self.node.id) if self.node.id in gainers else 0
-        if place < len(losers) and self.is_up(losers[place]):
+        if place < len(losers) and self.is_up(losers[place]) and not self.region_loses(partition):
             return [losers[place]]
         up = [node for node in before if self.is_up(node)]
         all_remain = bool(up) and all(node in up or self.is_given_up(node) for node in before)
@@ -276,8 +287,14 @@ class RingChanges(Tombstones):
         self.pulls = [*((partition, source) for source in self.sources(partition)), *rest]
         self.ask_behind("")
 
+    def writes_to(self, node: NodeId, partition: int) -> bool:
+        """Whether this node knows that another takes the writes of a partition."""
+        return any(node in ring.owners(partition) for ring in self.write_rings())
+
     def on_fetch(self, gainer: NodeId, fetch: Fetch) -> None:
-        """Send the next batch of a partition, in order of keys."""
+        """Send the next batch of a partition, in order of keys; only once this node sends the gainer its writes."""
+        if not self.writes_to(gainer, fetch.partition):
+            return
         behind = sorted(key for key in self.tree(fetch.partition) if key > fetch.after)
         batch = behind[: self.settings.batch]
         answer = Fetched(fetch.partition, self.copies(batch), len(batch) == len(behind), fetch.number)

@@ -16,9 +16,9 @@ import msgspec
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
+from splitbrain.actors.protocols.dynamo.lost_partitions import LostPartitions
 from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, JOINING, LEAVING, LEFT, NORMAL, OUT, Rumour
 from splitbrain.actors.protocols.dynamo.ring import seat_of
-from splitbrain.actors.protocols.dynamo.ring_changes import RingChanges
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import MS
 
@@ -36,11 +36,11 @@ class Heard(msgspec.Struct, frozen=True):
     done: tuple[int, ...] = ()
 
 
-class RingCommands(RingChanges):
+class RingCommands(LostPartitions):
     """Carries out operators' commands on the ring."""
 
     volatile: ClassVar = {
-        **RingChanges.volatile,
+        **LostPartitions.volatile,
         "commands": dict[int, ChangeMembers],
         "ended": list[int],
         "refusals": list[CommandRefused],
@@ -102,6 +102,11 @@ class RingCommands(RingChanges):
     def follows_settings(self, place: int) -> bool:
         """See `RingChanges.follows_settings`; a command for this node overrides them."""
         return super().follows_settings(place) and self.last_command(self.node.id) < 0
+
+    def seat_to_replace(self) -> NodeId | None:
+        """See `RingChanges.seat_to_replace`; a command for that server overrides the setting."""
+        seat = super().seat_to_replace()
+        return seat if seat is not None and self.last_command(seat) < 0 else None
 
     def undone_by(self, node: NodeId) -> int | None:
         """The last command for a node, if it was done and the node has moved the other way since."""
@@ -308,9 +313,9 @@ class RingCommands(RingChanges):
         service = next(service for service, nodes in self.node.services.items() if node in nodes)
         return name(node - self.node.peers[0], service)
 
-    handlers: ClassVar = {**RingChanges.handlers, ChangeMembers: on_change_members}
-    timers: ClassVar = {**RingChanges.timers, "commands": on_commands_due}
-    events: ClassVar[tuple[type[Event], ...]] = (*RingChanges.events, CommandDone, CommandRefused)
+    handlers: ClassVar = {**LostPartitions.handlers, ChangeMembers: on_change_members}
+    timers: ClassVar = {**LostPartitions.timers, "commands": on_commands_due}
+    events: ClassVar[tuple[type[Event], ...]] = (*LostPartitions.events, CommandDone, CommandRefused)
 
 
 def successors_in(change: ChangeMembers) -> dict[NodeId, NodeId]:

@@ -1,7 +1,7 @@
 """What an operator asks of the ring is done in the end, or refused aloud; no write is lost by it."""
 
 import pytest
-from support.dynamo.ring_stories import ENDS, STORIES, Line, add, crash, members, remove, replace, tell, undone
+from support.dynamo.ring_stories import ENDS, FOUR, STORIES, Line, add, crash, members, remove, replace, tell, undone
 from support.dynamo.ring_storms import disorders, drawn_run
 from support.dynamo.storms import complaints, fast
 from support.fabrics.scenario import FakeNode
@@ -11,7 +11,8 @@ from splitbrain.actors.node import Stored
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
 from splitbrain.actors.protocols.dynamo.command_gossip import CommandExchange
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
-from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL, Exchange, Rumour
+from splitbrain.actors.protocols.dynamo.membership_gossip import LEFT, NORMAL, Exchange, Rumour
+from splitbrain.actors.protocols.dynamo.messages import ReadReplica, ReplicaRead
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.checkers.commands import commands
 from splitbrain.experiments.recording import of_kinds
@@ -101,7 +102,9 @@ def test_a_replaced_server_that_has_joined_again_leaves_by_itself() -> None:
     server.start()
     records = Rumour(1, 5, place=NORMAL, seat=4, since=4), Rumour(2, 2, place=NORMAL, seat=1, since=2)
     replacement = ChangeMembers(coming=(2,), leaving=(1,), command=1)
-    server.on_command_exchange(0, CommandExchange(Exchange(records, answer=False), (replacement,), (1,), ()))
+    for _ in range(2):  # it asks for the ring when it hears that it was moved
+        answer = Exchange(records, answer=False, question=server.question)
+        server.on_command_exchange(0, CommandExchange(answer, (replacement,), (1,), ()))
     assert PlaceChanged("leaving") in node.emitted()
 
 
@@ -122,3 +125,24 @@ def test_a_command_that_no_remaining_server_heard_is_held_against_none() -> None
     steps = crash(1500, "n1", lasts=11000), crash(1700, "n2"), add(1800, "n2"), remove(2900, "n2")
     run = tell(*steps, servers=2, spares=0, n=2, seconds=20)
     assert commands(run.recording, within_ns=2 * SECOND).valid == "unknown"
+
+
+def test_replaces_spares_a_member_that_a_command_has_kept() -> None:
+    run = tell(add(1000, "n2"), servers=5, spares=1, replaces=2, join_after_ns=3 * SECOND, seconds=7)
+    assert members(run) == FOUR | {"n5": 5}
+
+
+def test_no_setting_moves_a_server_of_which_nobody_would_hear() -> None:
+    timed = {"join_after_ns": SECOND, "leavers": 1, "leave_after_ns": SECOND}
+    assert members(tell(detector="none", seconds=4, **timed)) == FOUR
+
+
+def test_a_server_that_has_dropped_a_partition_does_not_answer_for_it() -> None:
+    """It was removed while it was down. A coordinator that has not heard of that would take "nothing" for an answer."""
+    node = FakeNode(1, servers=3)
+    node.incarnation = 1
+    server = Dynamo(node, fast(n=3))
+    server.start()
+    server.on_exchange(0, Exchange((Rumour(1, place=LEFT, since=2),), answer=False, question=server.question))
+    server.on_read_replica(0, ReadReplica(1, "k", digest=False))
+    assert node.sent(ReplicaRead) == []

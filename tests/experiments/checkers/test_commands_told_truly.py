@@ -149,7 +149,8 @@ DONE, LEFT, NORMAL = (10, 0, CommandDone(0)), (20, 0, PlaceChanged("left")), (30
         ([ADD, DONE, LEFT, NORMAL], False),
         ([ADD, DONE, LEFT, (40, 0, CommandDone(0))], False),  # a crash swallowed the event of its return
         ([ADD, DONE, LEFT, (40, 0, CommandRefused(0, "no"))], False),
-        ([ADD, DONE, (9500, 0, PlaceChanged("left"))], False),  # it may still return
+        ([ADD, DONE, (9500, 0, PlaceChanged("leaving"))], False),  # it may still step back
+        ([ADD, DONE, (9500, 0, PlaceChanged("left"))], True),  # all have had time to hear that it is to stay
         ([ADD, DONE, LEFT, (50, 2, NodeStopped())], False),  # its return may wait for that server
         ([ADD, given(1, "remove_node"), DONE, LEFT, (20, 0, CommandDone(1))], False),
         ([REPLACE, given(1, "remove_node"), (10, 1, CommandDone(0)), (20, 1, PlaceChanged("left")),
