@@ -296,6 +296,12 @@ class AnswersByOldRing(Dynamo):
         """See `AntiEntropy.say`; this one does not ask first whether its ring is still the present one."""
         self.node.send(peer, message)
 
+    def came_back(self) -> None:
+        """A node that stays outside keeps its partitions for a while, or dropping them would hide the mistake."""
+        last = self.commands.get(self.last_command(self.node.id))
+        if last is None or self.node.id in last.coming:
+            super().came_back()
+
 
 class HintWaitsInMail(Dynamo):
     """Treats a hint as fresh although it waited in the inbox during a pause (deleted values come back)."""

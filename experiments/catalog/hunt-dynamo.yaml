@@ -53,7 +53,7 @@ variants:
     chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
     check: [{commands: {within: 2s}}]
     hunt: {vary: {cluster.nodes: [5, 6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3]}}
-  ring-with-dead: # a change waits for a dead member, is taken back, or its server dies; or two changes begin at once
+  ring-with-dead: # a change waits for a dead member, is taken back, or its server dies
     system.dynamo.ring_delay: 100ms
     system.dynamo.spares: 1
     chaos:
@@ -64,12 +64,24 @@ variants:
     duration: 8s
     hunt:
       calm: 6s
-      themes: [remove_dead, cross_changes, cross_changes, take_back, take_back, die_leaving, die_leaving, die_joining, replace_leaver, recall_removed]
+      themes: [remove_dead, take_back, die_leaving, die_leaving, die_joining, replace_leaver, recall_removed]
       vary:
         cluster.nodes: [6, 7]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [2, 3, 3, 6] # with 6 every member has all keys, and none moves when one leaves
         workload.siblings.rate: [10/s]
+  crossed: # two changes begin at once, one waits for a dead member, or two sides of a partition disagree on one
+    system.dynamo: {ring_delay: 100ms, spares: 1, anti_entropy: none}
+    chaos:
+      - {random: {between: 1s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
+    check: [{commands: {within: 5s}}]
+    duration: 8s
+    hunt:
+      calm: 6s
+      themes: [cross_changes, cross_changes, cross_changes, remove_dead, recall_removed, recall_removed]
+      vary: {cluster.nodes: [6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3], workload.siblings.rate: [2/s]}
   absent: # a server misses every copy of a command
     system.dynamo: {ring_delay: 300ms, spares: 1, anti_entropy: none}
     chaos:
@@ -108,7 +120,7 @@ variants:
         - {random: {between: 4s, heal: 200ms}, partition: {isolate: random}}
     check: [writes-kept, writes-visible]
     hunt:
-      themes: [resettle, take_back_unheard, take_back_unheard, take_back_unheard, leave_together, leave_together, follow_at_once, follow_at_once]
+      themes: [take_back_unheard, take_back_unheard, leave_together, leave_together, leave_together, follow_at_once]
       answers: [each PlaceChanged]
       vary:
         cluster.nodes: [4, 5, 6]
@@ -118,7 +130,7 @@ variants:
         workload.siblings.keys: [24, 40]
         workload.siblings.rate: [20/s]
   away: # each key has one replica, which is away during a change: a hint or a late write is the only copy
-    system.dynamo: {ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
+    system.dynamo: {quorum: sloppy, ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
     duration: 8s
     chaos:
       - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
@@ -131,9 +143,8 @@ variants:
         cluster.nodes: [4, 5]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [1]
-        system.dynamo.quorum: [sloppy, sloppy, strict]
-        system.dynamo.partitioner: [ring, modulo]
-        system.dynamo.probe_every: [100ms, 600ms] # a change is heard of soon, or late
+        system.dynamo.partitioner: [ring, modulo, modulo]
+        system.dynamo.probe_every: [100ms, 600ms, 600ms] # a change is heard of soon, or late
         system.dynamo.hinted_handoff: [true]
         system.dynamo.tombstone_grace: [240h]
         workload.siblings.clients: [12]
@@ -149,7 +160,7 @@ variants:
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
     check: [writes-kept, writes-visible]
     hunt:
-      themes: [change_in_absence]
+      themes: [change_in_absence, add_at_return]
       vary:
         cluster.nodes: [null]
         system.dynamo.n: [3]
@@ -258,7 +269,7 @@ variants:
       - {random: {between: 8s, heal: 300ms}, loss: {nodes: random, share: 30%}}
     check: [deletes-final]
     hunt:
-      themes: [retire, retire, recall_removed]
+      themes: [retire, retire, retire, retire, recall_removed]
       vary:
         system.dynamo.tombstone_grace: [450ms]
         workload.siblings.clients: [6, 12]

@@ -10,21 +10,31 @@ from splitbrain.experiments.spec.written import duration_text
 
 BEFORE_NS = (200 * MS, 1000 * MS)  # for clients to write
 AROUND_NS = (MS, 300 * MS)  # between a server's return and a command
+TAKEN_BACK = 0.4  # probability
 
 
 def change_in_absence(scene: Scene) -> Iterator[Step]:
-    """While a member is away, or as it returns, add the last server or remove a member; often only for a while."""
+    """While a member is away, add the last server or remove a member; often only for a while."""
     if (absence := _absence(scene)) is None:
         return
     outage, name, at_ns, back_ns = absence
     *members, spare = scene.servers
     others = [{"remove_node": {"nodes": member}} for member in members if member != name]
     change = scene.rng.choice([{"add_node": {"nodes": spare}}, *scene.rng.sample(others, min(1, len(others)))])
-    change_ns = scene.rng.choice((scene.rng.randrange(at_ns, back_ns), back_ns + scene.time_ns(*AROUND_NS)))
-    if scene.rng.random() < 0.4 and change_ns < back_ns:
+    change_ns = scene.rng.randrange(at_ns, back_ns)
+    if scene.rng.random() < TAKEN_BACK:
         change = lasting(change, scene.rng.randint(1, back_ns - change_ns))
     yield outage
-    yield {"at": duration_text(min(change_ns, scene.safety_ns - 1)), **change, "allow_empty": True}
+    yield {"at": duration_text(change_ns), **change, "allow_empty": True}
+
+
+def add_at_return(scene: Scene) -> Iterator[Step]:
+    """Add the last server as a member returns, which has missed writes and may be its source."""
+    if (absence := _absence(scene)) is None:
+        return
+    outage, _, _, back_ns = absence
+    yield outage
+    yield {"at": duration_text(back_ns), "add_node": {"nodes": scene.servers[-1]}, "allow_empty": True}
 
 
 def recall_removed(scene: Scene) -> Iterator[Step]:

@@ -25,6 +25,7 @@ OF_ONE_SYSTEM = (
     "outdate_first",
     "remove_all",
     "change_in_absence",
+    "add_at_return",
     "recall_removed",
     "replace_leaver",
     "leave_to_absent",
