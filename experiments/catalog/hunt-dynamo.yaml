@@ -143,8 +143,8 @@ variants:
         cluster.nodes: [4, 5]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [1]
-        system.dynamo.partitioner: [ring, modulo, modulo]
-        system.dynamo.probe_every: [100ms, 600ms, 600ms] # a change is heard of soon, or late
+        system.dynamo.partitioner: [modulo] # nearly all keys move, between all servers
+        system.dynamo.probe_every: [100ms, 600ms, 600ms, 600ms] # a change is heard of soon, or late
         system.dynamo.hinted_handoff: [true]
         system.dynamo.tombstone_grace: [240h]
         workload.siblings.clients: [12]
