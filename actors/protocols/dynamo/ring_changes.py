@@ -244,7 +244,7 @@ class RingChanges(Tombstones):
         up = [node for node in before if self.is_up(node)]
         all_remain = bool(up) and all(node in up or self.is_given_up(node) for node in before)
         if all_remain or met(self.read_needs(before, None), up):
-            return up
+            return [node for node in up if node != self.node.id]
         return list(losers[place : place + 1] or before[:1])
 
     def is_given_up(self, node: NodeId) -> bool:
