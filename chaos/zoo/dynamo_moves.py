@@ -3,6 +3,7 @@
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
+from splitbrain.actors.protocols.dynamo.membership_gossip import Rumour
 from splitbrain.chaos.zoo.fact import Fact
 
 
@@ -11,6 +12,14 @@ class KeepsLostPartitions(Dynamo):
 
     def came_back(self) -> None:
         """See `LostPartitions.came_back`."""
+
+
+class HeartbeatsWithoutRing(Dynamo):
+    """Lets a node that was cut off go by its old ring when heartbeats come again (reads miss writes)."""
+
+    def all_moved(self) -> list[Rumour]:
+        """See `RingView.all_moved`."""
+        return []
 
 
 class DropsHintsEarly(Dynamo):
@@ -47,6 +56,7 @@ class IgnoresRegions(Dynamo):
 
 MOVES: dict[str, type[Actor]] = {
     "keeps-lost-partitions": KeepsLostPartitions,
+    "heartbeats-without-ring": HeartbeatsWithoutRing,
     "drops-hints-early": DropsHintsEarly,
     "takes-any-hint": TakesAnyHint,
     "sends-before-hearing": SendsBeforeHearing,
@@ -57,6 +67,7 @@ NOTICED = "this store, until it was noticed"
 
 MOVES_FACTS: dict[str, Fact] = {
     "keeps-lost-partitions": Fact("deletes are final", NOTICED),
+    "heartbeats-without-ring": Fact("reads see acknowledged writes", NOTICED),
     "drops-hints-early": Fact("acknowledged writes are kept", NOTICED),
     "takes-any-hint": Fact("acknowledged writes are kept", NOTICED),
     "sends-before-hearing": Fact("acknowledged writes are kept", NOTICED),

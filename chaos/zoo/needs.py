@@ -206,6 +206,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "takes-any-hint": RING_CHANGES,
         "sends-before-hearing": RING_CHANGES,
         "ignores-regions": RING_CHANGES,
+        "heartbeats-without-ring": PHI,
         "removes-last-owner": RING_CHANGES,
     },
     "registers": {

@@ -276,6 +276,24 @@ variants:
         workload.siblings.rate: [80/s]
         workload.siblings.keys: [24, 40]
         workload.siblings.mix: [{get: 30%, put: 35%, delete: 35%}]
+  cut-off: # who was cut off during a change hears heartbeats again before any gossip
+    system.dynamo: {ring_delay: 600ms, spares: 1, detector: phi, probe_every: 200ms}
+    duration: 8s
+    chaos:
+      - {random: {between: 8s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
+    check: [writes-visible]
+    hunt:
+      calm: 2s
+      themes: [change_in_absence]
+      vary:
+        cluster.nodes: [5, 6]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [2, 3]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [12]
+        workload.siblings.keys: [6, 12]
+        workload.siblings.rate: [60/s]
   restarts: # one server is back again and again before what was on its way to it, and everything comes twice
     system.dynamo.detector: none
     system.dynamo.timeout: 2s

@@ -4,10 +4,13 @@ from typing import Any
 
 import pytest
 from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
-from support.dynamo.storms import complaints
+from support.dynamo.storms import complaints, fast
+from support.fabrics.scenario import FakeNode
 
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
+from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL, Rumour
+from splitbrain.actors.protocols.dynamo.phi_detector import Heartbeat
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.dynamo_moves import MOVES
 from splitbrain.experiments.hunt.trial import plan_of, try_plan
@@ -62,3 +65,16 @@ def test_a_replica_that_moves_to_another_region_has_what_a_quorum_had(mutant: st
         "check": ["writes-visible"],
     }
     assert any(try_plan(plan_of(document | {"seed": seed})).violated for seed in range(6)) is violated
+
+
+@pytest.mark.parametrize(("kind", "hears"), [(Dynamo, True), (MOVES["heartbeats-without-ring"], False)])
+def test_heartbeats_carry_the_ring_when_it_is_no_news_any_more(kind: type[Actor], hears: bool) -> None:
+    node = FakeNode(0, servers=3)
+    server = kind(node, fast(detector="phi", spares=1, n=2))
+    server.start()
+    server.hear((Rumour(2, 2, place=NORMAL, since=2),))
+    for _ in range(40):  # nobody answers
+        node.clock_ns += 300 * MS
+        server.on_heartbeat_due()
+    last = [heartbeat for to, heartbeat in node.sent(Heartbeat) if to == 1][-1]
+    assert any(rumour.node == 2 for rumour in last.rumours) is hears

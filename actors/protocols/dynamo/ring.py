@@ -132,13 +132,27 @@ class RingView(PhiDetector):
             self.exchange_with(peer)
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
-        """See `Gossip.hear`; a node that others took for dead, or have moved, was away too."""
-        for rumour in rumours:
-            if rumour.node == self.node.id and not self.away:
-                mine = self.record_of(rumour.node)
-                if rumour.moved_after(mine) or (rumour.health == DEAD and rumour.beats(mine)):
-                    self.ask_for_ring()
+        """See `Gossip.hear`; a node that hears late of a change of the ring was cut off, and so away too."""
+        if rumours and not self.away and any(map(self.is_late_news, rumours)):
+            self.ask_for_ring()
         super().hear(rumours)
+
+    def is_late_news(self, rumour: Rumour) -> bool:
+        """Whether others have moved this node, or another has come or gone while this one did not hear from it."""
+        if not rumour.since or not rumour.moved_after(known := self.record_of(rumour.node)):
+            return False
+        was_unheard = known.place not in (JOINING, LEAVING) or (known.health == DEAD and rumour.health != DEAD)
+        has_changed = (known.place in (NORMAL, LEAVING)) != (rumour.place in (NORMAL, LEAVING))
+        return (rumour.node == self.node.id or (was_unheard and has_changed)) and self.may_move(rumour)
+
+    def rumours_for(self, peer: NodeId) -> tuple[Rumour, ...]:
+        """See `Gossip.rumours_for`; a node that was cut off acts by its ring with the first heartbeat that it gets."""
+        rumours = super().rumours_for(peer)
+        return (*rumours, *self.all_moved()) if self.settings.detector == "phi" else rumours
+
+    def all_moved(self) -> list[Rumour]:
+        """The records of the nodes that have ever changed their places."""
+        return [self.records[node] for node in sorted(self.records) if self.records[node].since]
 
     def came_back(self) -> None:
         """Called when this node knows the ring again; layers above override it."""
