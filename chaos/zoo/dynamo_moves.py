@@ -31,7 +31,7 @@ class DropsHintsEarly(Dynamo):
 
 
 class TakesAnyHint(Dynamo):
-    """Takes a hint before it has heard that it gains the key, and forgets it as no owner (the write is lost)."""
+    """Takes a hint for a key that it is losing, or does not know that it gains, and forgets it (the write is lost)."""
 
     def takes_hint(self, key: str) -> bool:
         """See `HintedHandoff.takes_hint`."""

@@ -131,13 +131,15 @@ variants:
         workload.siblings.rate: [20/s]
   away: # each key has one replica, which is away during a change: a hint or a late write is the only copy
     system.dynamo: {quorum: sloppy, ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
-    duration: 8s
+    workload.siblings.settle: 9s # with rare probes, all need seconds to see that a partition is over
+    duration: 14s
     chaos:
       - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
     check: [writes-kept]
     hunt:
+      calm: 9s
       themes: [change_in_absence]
       vary:
         cluster.nodes: [4, 5]

@@ -10,6 +10,7 @@ from support.fabrics.scenario import FakeNode
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL, Rumour
+from splitbrain.actors.protocols.dynamo.messages import Handoff
 from splitbrain.actors.protocols.dynamo.phi_detector import Heartbeat
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.dynamo_moves import MOVES
@@ -78,3 +79,13 @@ def test_heartbeats_carry_the_ring_when_it_is_no_news_any_more(kind: type[Actor]
         server.on_heartbeat_due()
     last = [heartbeat for to, heartbeat in node.sent(Heartbeat) if to == 1][-1]
     assert any(rumour.node == 2 for rumour in last.rumours) is hears
+
+
+@pytest.mark.parametrize(("kind", "takes"), [(Dynamo, False), (MOVES["takes-any-hint"], True)])
+def test_a_leaving_owner_leaves_a_hint_with_its_keeper(kind: type[Actor], takes: bool) -> None:
+    """The keeper was cut off, and has not heard of the change. The next owner may have fetched the key already."""
+    server = kind(FakeNode(0, servers=3), fast(n=3))
+    server.start()
+    server.on_leave()
+    server.on_handoff(1, Handoff((("k", server.mechanism.empty),), 1))
+    assert ("k" in server.store) is takes

@@ -211,8 +211,11 @@ class HintedHandoff(Reads):
         self.node.emit(Background("handoff", len(batch.copies), len(encode(batch))))
 
     def takes_hint(self, key: str) -> bool:
-        """Whether this node knows that it keeps a key: else it would forget the hint, and the keeper too."""
-        return self.keeps(self.partition(key))
+        """Whether this node knows that it owns a key after the present change, if any.
+
+        Else the keeper must keep the hint: this node would forget it, and the next owner may have fetched already.
+        """
+        return self.node.id in self.next_ring.owners(self.partition(key))
 
     def on_handoff(self, keeper: NodeId, handoff: Handoff) -> None:
         """Merge the hints that another node kept for this one."""
