@@ -279,7 +279,8 @@ variants:
         workload.siblings.keys: [24, 40]
         workload.siblings.mix: [{get: 30%, put: 35%, delete: 35%}]
   cut-off: # who was cut off during a change hears heartbeats again before any gossip
-    system.dynamo: {ring_delay: 600ms, spares: 1, detector: phi, probe_every: 200ms}
+    # It takes the others for dead before a change can end, or else it might read by its old ring (docs/dynamo.md).
+    system.dynamo: {ring_delay: 1300ms, spares: 1, detector: phi, probe_every: 200ms, phi_threshold: 2}
     duration: 8s
     chaos:
       - {random: {between: 8s}, remove_node: {nodes: random}}
