@@ -280,8 +280,9 @@ variants:
         workload.siblings.mix: [{get: 30%, put: 35%, delete: 35%}]
   cut-off: # who was cut off during a change hears heartbeats again before any gossip
     # It takes the others for dead before a change can end, or else it might read by its old ring (docs/dynamo.md).
-    system.dynamo: {ring_delay: 1300ms, spares: 1, detector: phi, probe_every: 200ms, phi_threshold: 2}
-    duration: 8s
+    system.dynamo: {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
+    workload.siblings.settle: 1s
+    duration: 9s
     chaos:
       - {random: {between: 8s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
@@ -292,11 +293,13 @@ variants:
       vary:
         cluster.nodes: [5, 6]
         cluster.inside_region: [0.3ms, 5ms]
-        system.dynamo.n: [2, 3]
+        system.dynamo.partitioner: [modulo]
+        system.dynamo.n: [3]
         system.dynamo.tombstone_grace: [240h]
         workload.siblings.clients: [12]
-        workload.siblings.keys: [6, 12]
-        workload.siblings.rate: [60/s]
+        workload.siblings.keys: [12]
+        workload.siblings.rate: [80/s]
+        workload.siblings.mix: [{get: 75%, put: 25%}]
   restarts: # one server is back again and again before what was on its way to it, and everything comes twice
     system.dynamo.detector: none
     system.dynamo.timeout: 2s
