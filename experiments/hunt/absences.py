@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.experiments.hunt.operators import OUTAGES
-from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting, timed
 
 BEFORE_NS = (200 * MS, 1000 * MS)  # for clients to write
 AROUND_NS = (MS, 300 * MS)  # between a server's return and a command
@@ -25,7 +24,7 @@ def change_in_absence(scene: Scene) -> Iterator[Step]:
     if scene.rng.random() < TAKEN_BACK:
         change = lasting(change, scene.rng.randint(1, back_ns - change_ns))
     yield outage
-    yield {"at": duration_text(change_ns), **change, "allow_empty": True}
+    yield timed(change_ns, change)
 
 
 def add_at_return(scene: Scene) -> Iterator[Step]:
@@ -34,7 +33,7 @@ def add_at_return(scene: Scene) -> Iterator[Step]:
         return
     outage, _, _, back_ns = absence
     yield outage
-    yield {"at": duration_text(back_ns), "add_node": {"nodes": scene.servers[-1]}, "allow_empty": True}
+    yield timed(back_ns, {"add_node": {"nodes": scene.servers[-1]}})
 
 
 def recall_removed(scene: Scene) -> Iterator[Step]:
@@ -44,7 +43,7 @@ def recall_removed(scene: Scene) -> Iterator[Step]:
     outage, name, at_ns, back_ns = absence
     lasts_ns = max(1, back_ns - at_ns - scene.time_ns(*AROUND_NS))
     yield outage
-    yield {"at": duration_text(at_ns), **lasting({"remove_node": {"nodes": name}, "max_affected": "all"}, lasts_ns)}
+    yield timed(at_ns, lasting({"remove_node": {"nodes": name}, "max_affected": "all"}, lasts_ns))
 
 
 def _absence(scene: Scene) -> tuple[Step, str, int, int] | None:
@@ -54,4 +53,4 @@ def _absence(scene: Scene) -> tuple[Step, str, int, int] | None:
         return None
     name, back_ns = scene.rng.choice(scene.servers[:-1]), scene.rng.randrange(2 * at_ns, scene.safety_ns)
     outage = lasting(aimed(scene.choice(outages), name), back_ns - at_ns)
-    return {"at": duration_text(at_ns), **outage}, name, at_ns, back_ns
+    return timed(at_ns, outage), name, at_ns, back_ns

@@ -96,6 +96,11 @@ def answering(
     }
 
 
+def timed(time_ns: int, step: Step) -> Step:
+    """The step at this time of the run. It may match no server."""
+    return {"at": duration_text(time_ns), **step, "allow_empty": True}
+
+
 def lasting(step: Step, lasts_ns: int) -> Step:
     """The step with this length. It may match no server, and ignores how many servers are down."""
     kind = next(FAULTS[key] for key in step if key in FAULTS)
