@@ -11,7 +11,7 @@ then it is known which earlier entries are. Each incarnation of the service is a
 
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
-from functools import partial
+from functools import cache, partial
 from random import Random
 from typing import Any, ClassVar
 
@@ -42,6 +42,12 @@ class GroupSettings(RaftSettings, frozen=True):
     snapshot_every: int | None = 10_000
 
 
+@cache
+def _decoder(kind: Any) -> msgspec.json.Decoder[Any]:
+    """A decoder is kept, because building one for a nested type takes far longer than decoding a record."""
+    return msgspec.json.Decoder(kind)
+
+
 class Records(StateMachine):
     """The state built from the records that a service appends to its logs. An entry is one record, as JSON."""
 
@@ -49,7 +55,7 @@ class Records(StateMachine):
 
     def apply(self, command: Command, at: int = 0) -> Answer:
         """See `StateMachine.apply`. The leader appends each record once, so that none comes twice."""
-        self.add(msgspec.json.decode(str(command.value), type=self.kinds[command.function]))
+        self.add(_decoder(self.kinds[command.function]).decode(str(command.value)))
         return None, None
 
     def add(self, record: Any) -> None:
