@@ -86,6 +86,15 @@ def changing_part(value: Any) -> str | None:
     return next(filter(None, map(changing_part, parts)), None)
 
 
+def with_tuples(value: Any) -> Any:
+    """A value as it arrives on Ray where tuples are declared: its lists, at any depth, have become tuples."""
+    if isinstance(value, msgspec.Struct):
+        return msgspec.structs.replace(
+            value, **{name: with_tuples(getattr(value, name)) for name in _names(type(value))}
+        )
+    return tuple(map(with_tuples, value)) if type(value) in (list, tuple) else value
+
+
 def _one(kind: type) -> str:
     return f"{'an' if kind.__name__[0] in 'aeiouAEIOU' else 'a'} {kind.__name__}"
 

@@ -1,48 +1,51 @@
-"""Refuses a value that can change in a field of the user's own whose type, such as `object`, does not rule that out.
+"""Keeps the user's actors from sharing values that can change: the simulator passes values by reference.
 
-Only actors with such fields get the node that checks, so no other run is slower. It is for the simulator, which passes
-values by reference. On Ray a tuple in such a field arrives as a list, and may be sent on.
+Where a field's type says too little, as `object` does, such a value is refused, because on Ray a tuple there arrives as
+a list. A list in a field that is declared a tuple is copied, as on Ray. splitbrain's own actors keep their plain node.
 """
 
-import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from copy import deepcopy
 from functools import cache
-from typing import Any, cast
+from typing import Any, TypeVar, cast
+
+from msgspec import Struct
 
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.unchanging import changing_part, is_vague, vague_fields
+from splitbrain.actors.unchanging import changing_part, is_vague, vague_fields, with_tuples
+
+Passed = TypeVar("Passed")
 
 
 class CheckingNode:
-    """See `Node`. Raises TypeError for a value that can change; a run reports it with the user's line."""
+    """See `Node`. Raises TypeError for a value that is refused; a run reports it with the user's line."""
 
     def __init__(self, node: Node, logs: frozenset[str]) -> None:
         """Args:
-        logs: those whose items are to be checked.
+        logs: those with a vague type of items.
         """
         self._node = node
         self._logs = logs
+        # what handlers use most, because `__getattr__` is slow
+        self.id, self.peers, self.now_ns, self.monotonic_ns = node.id, node.peers, node.now_ns, node.monotonic_ns
+        self.set_timer, self.cancel_timer, self.fails = node.set_timer, node.cancel_timer, node.fails
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._node, name)
 
     def send(self, to: NodeId, message: Message) -> None:
-        _check_fields(message)
-        self._node.send(to, message)
+        self._node.send(to, _unshared(message))
 
     def send_unsaved(self, to: NodeId, message: Message) -> None:
-        _check_fields(message)
-        self._node.send_unsaved(to, message)
+        self._node.send_unsaved(to, _unshared(message))
 
     def emit(self, event: Event) -> None:
-        _check_fields(event)
-        self._node.emit(event)
+        self._node.emit(_unshared(event))
 
     def append(self, log: str, items: Sequence[Any]) -> None:
+        items = [_unshared(item) for item in items]
         for item in items if log in self._logs else ():
-            _check_fields(item)
             if part := changing_part(item):
                 raise TypeError(f'an item of logs["{log}"] holds {part}')
         self._node.append(log, items)
@@ -54,15 +57,24 @@ class CheckingNode:
         self._node.snapshot(_copied(state), log=log, drop=drop)
 
 
-def _check_fields(passed: Any) -> None:
+def _unshared(passed: Passed) -> Passed:
+    """A message, an event or a log's item itself, or a copy if it holds a list, a set or a dict at any depth."""
     for field in _own_vague_fields(passed.__class__):
         if part := changing_part(getattr(passed, field)):
             raise TypeError(f"{type(passed).__name__}.{field} holds {part}")
+    try:
+        hash(passed)  # the quickest search for them; the number is not used
+    except TypeError:
+        # The user's receivers may count on getting a list; clients and checkers count on tuples.
+        return deepcopy(passed) if _is_own(type(passed)) else cast(Passed, with_tuples(passed))
+    return passed
 
 
 def _copied(value: Any) -> Any:
     """A value for the disk, which copies all but instances of frozen classes."""
-    return deepcopy(value) if _own_vague_fields(value.__class__) else value
+    if _own_vague_fields(value.__class__):
+        return deepcopy(value)
+    return _unshared(value) if isinstance(value, Struct) else value
 
 
 @cache
@@ -74,14 +86,6 @@ def _is_own(kind: type) -> bool:
     return kind.__module__.partition(".")[0] != "splitbrain"
 
 
-def _passed_by(kind: type[Actor]) -> Iterator[type]:
-    """The messages and events that a class's tables name, and those in the files of it and its own bases."""
-    yield from (*kind.handlers, *kind.events)
-    for base in filter(_is_own, kind.__mro__):
-        values = getattr(sys.modules.get(base.__module__), "__dict__", {}).values()
-        yield from (one for one in values if isinstance(one, type) and issubclass(one, Message | Event))
-
-
 def _vague_logs(kind: type[Actor]) -> frozenset[str]:
     """The logs with a vague type of items, except those that a class inherits from splitbrain's."""
     inherited = next(base.logs for base in kind.__mro__ if issubclass(base, Actor) and not _is_own(base))
@@ -89,7 +93,7 @@ def _vague_logs(kind: type[Actor]) -> frozenset[str]:
 
 
 def with_checked_values(kind: type[Actor]) -> type[Actor]:
-    """The class itself or, if it is the user's and has vague fields, one that gives its actors a `CheckingNode`."""
+    """The class itself or, if it is the user's, one that gives its actors a `CheckingNode`."""
     own: Any = kind  # mypy takes no class of actors as the key of a cache
     return _checking(own) if _is_own(kind) else kind
 
@@ -97,8 +101,6 @@ def with_checked_values(kind: type[Actor]) -> type[Actor]:
 @cache
 def _checking(kind: type[Actor]) -> type[Actor]:
     logs = _vague_logs(kind)
-    if not logs and not any(map(_own_vague_fields, _passed_by(kind))):
-        return kind
 
     def made_for(node: Node, settings: Any) -> Actor:
         return kind.made_for(cast(Node, CheckingNode(node, logs)), settings)

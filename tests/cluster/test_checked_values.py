@@ -1,4 +1,4 @@
-"""A list can't hide in a field whose type says too little."""
+"""A list that an actor passes on is refused or copied, so that nobody else sees its later changes."""
 
 from pathlib import Path
 
@@ -7,7 +7,6 @@ import pytest
 import splitbrain
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.checked_values import with_checked_values
-from splitbrain.cluster.own_class import load_class
 from splitbrain.experiments.spec import InvalidFile
 
 SYSTEM = """\
@@ -78,7 +77,56 @@ def test_values_that_can_not_change_give_the_run_that_exact_types_give(tmp_path:
     assert len(digests) == 1
 
 
-def test_other_classes_keep_their_node(tmp_path: Path) -> None:
-    written(tmp_path, "tuple[int, ...]", "pass")
-    for kind in (load_class(f"{tmp_path}/shares.py:Shares"), SYSTEMS["raft"]):
-        assert with_checked_values(kind) is kind
+def test_the_systems_of_splitbrain_keep_their_node() -> None:
+    assert with_checked_values(SYSTEMS["raft"]) is SYSTEMS["raft"]
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "inner"),
+    [
+        ("tuple[int, ...]", "kept", "entries"),
+        ("tuple[tuple[int, ...], ...] | None", "(kept,)", "entries[0]"),
+        ("tuple[Reply, ...]", "(Reply(1, 1, None, kept),)", "entries[0].value"),
+    ],
+)
+def test_a_list_in_place_of_a_tuple_is_copied(tmp_path: Path, annotation: str, value: str, inner: str) -> None:
+    passes = f"kept = [1]; self.node.send(1, Log({value})); self.node.emit(Grew({value}))"
+    path = written(tmp_path, annotation, f"{passes}; self.node.append('rows', [{value}]); kept.append(2)")
+    source = (tmp_path / "shares.py").read_text().replace("import Request", "import Reply, Request")
+    looks = f"""if isinstance(message, Log):
+            (entries,) = self.node.load().logs["rows"] if self.node.id else (message.entries,)
+            assert list({inner}) == list(message.{inner}) == [1]
+            self.node.emit(Grew(message.entries))"""
+    (tmp_path / "shares.py").write_text(source.replace("        pass", f"        {looks}"))
+    runs = splitbrain.run(path, store=tmp_path / "runs")
+    grown = runs.events().filter("kind = 'Grew'").project("fields").fetchall()
+    assert len(grown) == 4
+    assert len(set(grown)) == 1
+
+
+LISTS = """\
+from splitbrain.actors.client import Reply, Request
+from splitbrain.actors.node import Actor
+
+class Lists(Actor):
+    def start(self):
+        self.lists = {}
+
+    def on_request(self, client, request):
+        command, items = request.command, self.lists.setdefault(request.command.key, [])
+        if command.function == "append":
+            items.append(command.value)
+        value = items if items and command.function == "read" else None
+        self.node.send(client, Reply(command.process, command.serial, None, value))
+
+    handlers = {Request: on_request}
+"""
+
+
+def test_a_right_store_that_answers_with_its_own_list_is_not_accused(tmp_path: Path) -> None:
+    (tmp_path / "lists.py").write_text(LISTS)
+    system = {"use": f"{tmp_path}/lists.py:Lists"}
+    experiment = {"name": "lists", "cluster": {"nodes": 1}, "system": system, "workload": {"append": {"keys": 2}}}
+    runs = splitbrain.run({**experiment, "duration": "200ms", "check": ["linearizable"]}, store=tmp_path / "runs")
+    assert runs.ok, runs.verdicts()
+    assert len(runs.history().filter("function = 'read' AND outcome = 'ok'").fetchall()) > 5
