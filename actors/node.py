@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias
 import msgspec
 
 from splitbrain.actors.fault_model import Bound
+from splitbrain.actors.layout import fields_of
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.request import Request, TimedRequest
 from splitbrain.actors.settings import Settings
@@ -158,8 +159,8 @@ class Actor:
         if "quick" not in vars(cls):
             giver = next(base for base in cls.__mro__ if "quick" in vars(base))
             own = {name for base in cls.__mro__ if base not in giver.__mro__ for name in vars(base)}  # mixins count
-            tables = frozenset(("handlers", "timers"))
-            cls.quick = {what: quick for what, quick in cls.quick.items() if not own & (quick.stands_for | tables)}
+            needed = {"handlers", "timers", *fields_of(giver)}  # compiled code would read a hidden field's empty slot
+            cls.quick = {what: quick for what, quick in cls.quick.items() if not own & (quick.stands_for | needed)}
         cls.handlers = {message: latest(handler) for message, handler in cls.handlers.items()}
         if Request in cls.handlers:
             cls.handlers.setdefault(TimedRequest, cls.handlers[Request])

@@ -35,17 +35,26 @@ def counting(method: str, counts: Counter[str]) -> type[Raft]:
     return type("Counting", (load.FirstLeads,), {method: counted})
 
 
-def calls(method: str, steps: Any) -> tuple[int, str]:
-    """How often a method was called in a short run, and the run's digest."""
-    counts: Counter[str] = Counter()
-    setup, kind = load.raft(3, window=4), counting(method, counts)
-    actors = tuple(replace(spec, kind=kind) if spec.kind is load.FirstLeads else spec for spec in setup.actors)
+def ran(kind: type[Raft], steps: Any, **settings: Any) -> str:
+    """The digest of a short run of servers of this kind."""
+    setup = load.raft(3, window=4)
+    actors = tuple(
+        replace(spec, kind=kind, settings=replace(spec.settings, **settings)) if spec.kind is load.FirstLeads else spec
+        for spec in setup.actors
+    )
     loop_kind = type("Loop", (FastLoop,), {"quick_steps": steps})
     loop = loop_kind(replace(setup, actors=actors), Journal(None, host="sim", origin_ns=0), load.Nobody())
     for node in range(len(actors)):
         loop.start(node)
     loop.run_until(END_NS, lambda _: None)
-    return counts[method], loop.hexdigest()
+    return str(loop.hexdigest())
+
+
+def calls(method: str, steps: Any) -> tuple[int, str]:
+    """How often a method was called in a short run, and the run's digest."""
+    counts: Counter[str] = Counter()
+    digest = ran(counting(method, counts), steps)
+    return counts[method], digest
 
 
 @pytest.mark.parametrize("method", METHODS)
@@ -57,6 +66,27 @@ def test_a_mixin_that_overrides_a_method_is_not_passed_by() -> None:
     mixin = type("Mixin", (), {"redirect": Raft.redirect})
     kind: Any = type("Mixed", (mixin, Raft), {})
     assert set(Raft.quick) - set(kind.quick) == {Request}
+
+
+@pytest.mark.parametrize("hiding", [{"window": 1}, {"__slots__": ("commit",)}])
+def test_a_subclass_that_hides_a_field_runs_in_python(hiding: dict[str, Any]) -> None:
+    kind: Any = type("Hiding", (load.FirstLeads,), hiding)
+    assert not kind.quick
+    assert ran(kind, QuickSteps) == ran(kind, None)
+
+
+class ForgetsCommits(load.FirstLeads):
+    """Its commit index falls behind the start of its log."""
+
+    def take_snapshot(self) -> None:
+        super().take_snapshot()
+        self.commit = 0
+
+
+def test_a_wrong_commit_index_does_what_it_does_in_python() -> None:
+    assert ForgetsCommits.quick == Raft.quick
+    compiled, plain = (ran(ForgetsCommits, steps, snapshot_every=20, trailing=2) for steps in (QuickSteps, None))
+    assert compiled == plain
 
 
 def test_the_compiled_handlers_are_there() -> None:

@@ -359,10 +359,9 @@ cdef int commit_up_to(RaftBase raft, long long index, Turn turn) except -1:
     cdef Command command
     if index <= at:
         return 0
-    for place in range(at - start, index - start):
-        if type((<Entry>entries[place]).command) is not Command:
-            (<object>raft).commit_up_to(index)
-            return 0
+    if not are_commands(entries, at - start, index - start):
+        (<object>raft).commit_up_to(index)
+        return 0
     raft.commit = index
     turn.effects.append(Committed(raft.term, raft.commit))
     while at < index:
@@ -378,6 +377,17 @@ cdef int commit_up_to(RaftBase raft, long long index, Turn turn) except -1:
     if raft.early_reads or raft.later_reads or raft.goal is not None or is_time_to_compact(raft):
         (<object>raft).after_commit(0)
     return 0
+
+
+cdef bint are_commands(list entries, long long first, long long end) except -1:
+    """Whether all of these places hold commands of clients. A faulty subclass may ask for places outside the log."""
+    cdef long long place
+    if first < 0 or end > PyList_GET_SIZE(entries):
+        return False
+    for place in range(first, end):
+        if type((<Entry>entries[place]).command) is not Command:
+            return False
+    return True
 
 
 cdef bint is_time_to_compact(RaftBase raft) except -1:
