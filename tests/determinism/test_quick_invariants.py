@@ -12,6 +12,7 @@ from support.fabrics.compiled_parts import needs_compiled
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.settings import MS
 from splitbrain.actors.state.configuration import Configuration
+from splitbrain.actors.state.log import Log
 from splitbrain.cluster.engine.invariant_checker import InvariantChecker
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.checked_loop import CheckedLoop
@@ -106,6 +107,23 @@ def test_both_report_the_same_of_spoilt_states() -> None:
         sentences |= {report[1].invariant for report in found if report != "next"}
     for words in ("can be elected", "overlap", "votes of a quorum", "only entries of its leader", "match of node"):
         assert any(words in sentence for sentence in sentences), words
+
+
+def test_a_forced_quorum_hides_no_state_that_breaks_the_check() -> None:
+    """A follower lacks a committed entry, and the last server takes more for written than its log holds."""
+    *_, peers = moments(range(1))
+    leader = next(raft for raft in peers.values() if raft.role == "leader")
+    behind, last = [raft for raft in peers.values() if raft is not leader][:2]
+    step: list[Change] = [
+        (behind, "commit", 0),
+        (behind, "log", Log()),
+        (behind, "forced", behind.configuration),
+        (last, "settings", replace(last.settings, parallel_write=True)),
+        (last, "stored", last.log.last_index + 1),
+    ]
+    found = reports(peers, [step], quick=False)
+    assert any(report[0] == leader.node.id for report in found)
+    assert reports(peers, [step], quick=True) == found
 
 
 def test_a_sound_server_is_checked_without_python() -> None:

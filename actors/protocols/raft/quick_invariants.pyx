@@ -211,12 +211,13 @@ cdef bint can_win(RaftBase raft, dict peers) except -1:
     if raft.rotten or not is_needed(raft):
         return False
     for node, peer in peers.items():
-        if peer.forced or era(peer):
-            return False
         if not peer.rotten:
             other = last_on_disk(peer)
             if other.term < last.term or (other.term == last.term and other.index <= last.index):
                 votes |= bit(node)
+    for peer in peers.values():
+        if peer.forced or era(peer):
+            return False
     return elects(configuration.voters, votes) and elects(configuration.outgoing, votes)
 
 
