@@ -115,6 +115,13 @@ cdef class Desk:
         turn.effects.append((target, self.request_for(slot, now_ns)))
         return 0
 
+    cdef int ask_next(self, Slot slot, Turn turn, long long now_ns) except -1:
+        """See `Caller.ask_next`."""
+        if slot.to == NOBODY and not slot.service:
+            return self.ask(slot, self.choose(self.route.servers, now_ns), turn, now_ns)
+        self.client.ask_next(slot)
+        return 0
+
     cdef int limit(self, Slot slot, Turn turn) except -1:
         """See `Caller.limit`."""
         cdef list deadlines = self.deadlines
@@ -136,7 +143,7 @@ cdef class Desk:
             self.route.silent, self.route.silent_ns = slot.target, now_ns
             if self.route.leader == slot.target:
                 self.route.leader = None
-            self.ask(slot, self.choose(self.route.servers, now_ns), turn, now_ns)
+            self.ask_next(slot, turn, now_ns)
         return self.plan_retry(slot, turn, now_ns)
 
     cdef object choose(self, list servers, long long now_ns):
@@ -316,12 +323,8 @@ cdef class AskAfterPause(Quick):
         cdef long long now_ns = turn.monotonic_ns()
         for _, process, serial in desk.due(desk.pauses, "pause", turn, now_ns):
             slot = desk.slot_of(process, serial)
-            if slot is None:
-                continue
-            if slot.to == NOBODY and not slot.service:
-                desk.ask(slot, desk.choose(desk.route.servers, now_ns), turn, now_ns)
-            else:
-                actor.ask_next(slot)
+            if slot is not None:
+                desk.ask_next(slot, turn, now_ns)
         return True
 
 

@@ -83,6 +83,21 @@ def test_a_run_with_compiled_clients_has_the_same_digest() -> None:
     assert ran(Client, QuickSteps) == ran(Client, None)
 
 
+class Pinned(Client):
+    """Its processes ask the first server whenever they ask again, which they do before any answer can come."""
+
+    def start(self) -> None:
+        self.waits_ns = (1_000,)
+        for slot in self.slots:
+            slot.to = 0
+        super().start()
+
+
+def test_a_command_for_one_server_goes_to_that_one_again() -> None:
+    assert Pinned.quick == Client.quick
+    assert ran(Pinned, QuickSteps) == ran(Pinned, None)
+
+
 @pytest.mark.parametrize("method", METHODS)
 def test_a_method_that_a_subclass_overrides_is_called_as_often_as_without_anything_compiled(method: str) -> None:
     assert calls(method, QuickSteps) == calls(method, None)
