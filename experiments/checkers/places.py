@@ -60,7 +60,7 @@ def moved_long_after_command(recording: Recording, within_ns: int) -> Iterator[s
     """
     orders, done_ns = _last_orders(recording), dict[int, int]()
     refusals = (seen.event for seen in of_kinds(recording.events, CommandRefused))
-    refused = {refusal.command for refusal in refusals if isinstance(refusal, CommandRefused)}
+    refused = {refusal.command for refusal in refusals if isinstance(refusal, CommandRefused) and refusal.is_final}
     for seen in of_kinds(recording.events, CommandDone, PlaceChanged):
         order, name = orders.get(seen.node), recording.topology.name(seen.node)
         match seen.event:
