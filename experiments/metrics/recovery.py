@@ -1,6 +1,6 @@
 """How long it took until the system served its clients again, fault by fault."""
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice, takewhile
@@ -29,7 +29,7 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     injected_ns: int
     recovery_ns: int
     open: bool  # no recovery before clients stopped asking; recovery_ns is the time until then
-    asked: bool = True  # False: no client sent an operation afterwards, so the recovery is unknown
+    asked: bool = True  # False: no operation was meant to start afterwards, so the recovery is unknown
 
 
 class Downtime(NamedTuple):
@@ -70,7 +70,7 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
     returns = first_returns(answers, moments)
     next_ns = dict(zip(moments, [*moments[1:], NEVER], strict=True))
     troubles = sorted(_troubles(clients, span, recording.abandoned))
-    last_ns = clients.last_begun_ns(span)
+    last_ns = _last_meant_ns(clients, span, recording.abandoned)
     unasked = list(_outside(clients.unasked(span), clients.outages(span)))
     rows = []
     for fault in recording.faults:
@@ -90,6 +90,12 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
             )
         )
     return rows
+
+
+def _last_meant_ns(clients: Served, span: Span, unsent: Sequence[Unsent]) -> int | None:
+    """When the last operation before the end was meant to start, sent or not; None if there was none."""
+    meant_ns = (clients.last_begun_ns(span), *(one.intended_ns for one in unsent))
+    return max((at_ns for at_ns in meant_ns if at_ns is not None and at_ns < span.end_ns), default=None)
 
 
 def _outside(stretches: Iterable[Span], those: Iterable[outages.Outage]) -> Iterator[Span]:
@@ -133,11 +139,17 @@ def _well_ns(fault: FaultRecord, first_ns: int | None, troubles: Sequence[Downti
 
 
 def _troubles(clients: Served, span: Span, unsent: Sequence[Unsent]) -> Iterator[Downtime]:
-    """Long outages, and times in which half or more of the operations got no answer."""
+    """Long outages, and times in which half or more of the operations got no answer.
+
+    An unsent operation shows that no client was free for it until it was given up, so the trouble lasts as long.
+    """
     for outage in clients.outages(span):
         yield Downtime(outage.begin_ns, outage.end_ns, outage.end_ns >= span.end_ns)
-    for failing in clients.failing(span, unsent):
-        yield Downtime(failing.begin_ns, failing.end_ns, span.end_ns - failing.end_ns < outages.LONG_NS)
+    ordered = sorted((one.node, one.intended_ns, one.given_up_ns) for one in unsent)
+    for node, begin_ns, last_ns in clients.failing(span, unsent):
+        its = ordered[bisect_left(ordered, (node, begin_ns, 0)) : bisect_right(ordered, (node, last_ns, NEVER))]
+        end_ns = max([last_ns, *(given_up_ns for _, _, given_up_ns in its)])
+        yield Downtime(begin_ns, end_ns, span.end_ns - end_ns < outages.LONG_NS)
 
 
 def first_returns(oks: Iterable[tuple[int, int | None]], moments: Iterable[int]) -> dict[int, int | None]:

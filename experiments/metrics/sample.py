@@ -80,7 +80,7 @@ class Sample:
 
     @cached_property
     def recoveries(self) -> list[Recovery]:
-        """The recoveries from all faults, or from one kind, after which clients sent operations."""
+        """The recoveries from all faults, or from one kind, after which clients had operations to send."""
         rows = recoveries(self.recording, self.shared) if self.recovered is None else self.recovered
         return [row for row in rows if row.asked and self.fault in (None, row.fault)]
 

@@ -144,7 +144,7 @@ class Recorder:
             case MessageSent():
                 self._messages.append(Observed(time_ns, node, item))
             case Abandoned():
-                self._abandoned.append(Unsent(node, item.intended_ns, item.workload))
+                self._abandoned.append(Unsent(node, item.intended_ns, item.workload, time_ns))
             case FaultInjected():
                 self._injected[item.number] = (time_ns, item)
             case FaultHealed():

@@ -62,6 +62,7 @@ class Unsent(msgspec.Struct, frozen=True):
     node: NodeId  # the client node
     intended_ns: int
     workload: str = ""
+    given_up_ns: int = 0  # when its client node gave it up; 0: unknown
 
 
 class KnownOf(msgspec.Struct, frozen=True):

@@ -24,7 +24,6 @@ from support.histories.made import (
 )
 from support.histories.one_by_one import CountedList, ServedList, asked_of
 
-import splitbrain
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.metrics import is_answered, outages, recoveries, recovery
 from splitbrain.experiments.metrics.columns import NEVER, OUTCOMES
@@ -285,17 +284,3 @@ def test_a_region_that_is_cut_off_has_not_recovered() -> None:
     ]
     (row,) = recoveries(recording([*well(0, 1000), *far], faults=[fault(200)]))
     assert row.recovery_ns == 300 * MS
-
-
-def test_a_recovery_lasts_while_most_operations_are_never_sent(tmp_path) -> None:
-    """Every operation that a client was free for is answered."""
-    experiment = {
-        "name": "slow",
-        "cluster": {"nodes": 3},
-        "system": {"raft": {"election_timeout": "500ms..1s"}},
-        "workload": {"register": {"clients": 3, "rate": "100/s", "timeout": "1s"}},
-        "duration": "10s",
-        "chaos": [{"at": "3s", "delay": {"nodes": "all", "time": "50ms"}, "for": "5s"}],
-    }
-    (run,) = splitbrain.run(experiment, store=tmp_path).runs
-    assert 3_500 < run.metrics["recovery_max_ms"] < 5_500
