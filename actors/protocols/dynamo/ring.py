@@ -221,8 +221,12 @@ class RingView(PhiDetector):
         return rumour.place != LEFT or not self.is_being_replaced(rumour)
 
     def is_being_replaced(self, record: Rumour) -> bool:
-        """Whether another node is joining at this one's seat; not if this one was leaving by itself."""
-        joining = (other for other in self.records.values() if other.place == JOINING and other.node != record.node)
+        """Whether a third node is joining at a member's seat; not if the member was leaving by itself.
+
+        The joining node itself knows that it has not taken the seat yet: the member has left for another reason.
+        """
+        both = (record.node, self.node.id)
+        joining = (other for other in self.records.values() if other.place == JOINING and other.node not in both)
         return self.record_of(record.node).place != LEAVING and seat_of(record) in map(seat_of, joining)
 
     def remember_rings(self) -> None:

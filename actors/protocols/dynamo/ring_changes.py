@@ -292,8 +292,11 @@ class RingChanges(Tombstones):
         return any(node in ring.owners(partition) for ring in self.write_rings())
 
     def on_fetch(self, gainer: NodeId, fetch: Fetch) -> None:
-        """Send the next batch of a partition, in order of keys; only once this node sends the gainer its writes."""
-        if not self.writes_to(gainer, fetch.partition):
+        """Send the next batch of a partition, in order of keys; only once this node sends the gainer its writes.
+
+        A former owner sends none: it may have forgotten the keys, and the gainer has missed a change.
+        """
+        if self.node.id not in self.ring.owners(fetch.partition) or not self.writes_to(gainer, fetch.partition):
             return
         behind = sorted(key for key in self.tree(fetch.partition) if key > fetch.after)
         batch = behind[: self.settings.batch]

@@ -1,0 +1,56 @@
+"""A server misses changes of the ring, or hears of them in another order: no write is lost, and no delete undone."""
+
+from typing import Any
+
+import pytest
+from support.dynamo.alone import KEY, server
+from support.dynamo.ring_stories import Line, remove, replace, tell
+from support.dynamo.storms import complaints, fast
+from support.fabrics.scenario import FakeNode
+
+from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
+from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEFT, Rumour
+from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched
+from splitbrain.actors.settings import MS, SECOND
+from splitbrain.experiments.workloads.siblings import Siblings
+
+COLLECTED = {"tombstone_grace_ns": 1000 * MS, "hint_lifetime_ns": 700 * MS}
+
+
+def cut(at: int, name: str, lasts: int) -> Line:
+    return Line(at, "partition", {"isolate": (name,)}, lasts)
+
+
+STORIES: dict[str, tuple[tuple[Line, ...], dict[str, Any]]] = {
+    "a spare that was cut off takes the seat of a member that has left": (
+        (cut(1000, "n5", 3000), remove(1100, "n2"), replace(3500, "n2", "n5")),
+        {"n": 1, "probe_every_ns": SECOND, "seed": 2},
+    ),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("story", STORIES)
+def test_writes_are_kept_and_deletes_are_final(story: str) -> None:
+    steps, settings = STORIES[story]
+    mix = {"get": 0.3, "put": 0.35, "delete": 0.35}
+    asked = Siblings(clients=12, rate=100.0, keys=80, mix=mix, timeout_ns=SECOND, settle_ns=3 * SECOND)
+    run = tell(*steps, workload=asked, servers=5, spares=1, seconds=18, **settings)
+    assert complaints(run, ("writes-kept", "deletes-final")) == []
+
+
+def test_a_node_that_has_left_sends_no_partition() -> None:
+    """It has forgotten the keys, and its successor would take the empty batch for all of them."""
+    actor, node = server(spares=1)
+    actor.describe_self(place=LEFT)
+    actor.hear((Rumour(4, 1, place=JOINING, seat=node.id, since=1),))
+    actor.on_fetch(4, Fetch(actor.partition(KEY), "", 1))
+    assert not node.sent(Fetched)
+
+
+def test_a_successor_believes_that_its_predecessor_has_left_by_itself() -> None:
+    spare = Dynamo(FakeNode(2, servers=3), fast(spares=1, n=1))
+    spare.start()
+    spare.succeed(0)
+    spare.hear((Rumour(0, 2, place=LEFT, since=2),))
+    assert [member.node for member in spare.ring.members] == [1]
