@@ -245,6 +245,8 @@ class RingChanges(Tombstones):
         all_remain = bool(up) and all(node in up or self.is_given_up(node) for node in before)
         if all_remain or met(self.read_needs(before, None), up):
             return [node for node in up if node != self.node.id]
+        if self.region_loses(partition):  # no single owner will do; those that are down first, to wait for them
+            return sorted((node for node in before if node != self.node.id), key=self.is_up)
         return list(losers[place : place + 1] or before[:1])
 
     def is_given_up(self, node: NodeId) -> bool:

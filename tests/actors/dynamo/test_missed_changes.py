@@ -12,6 +12,7 @@ from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEFT, Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched
 from splitbrain.actors.settings import MS, SECOND
+from splitbrain.experiments.hunt.trial import plan_of, try_plan
 from splitbrain.experiments.workloads.siblings import Siblings
 
 COLLECTED = {"tombstone_grace_ns": 1000 * MS, "hint_lifetime_ns": 700 * MS}
@@ -54,3 +55,26 @@ def test_a_successor_believes_that_its_predecessor_has_left_by_itself() -> None:
     spare.succeed(0)
     spare.hear((Rumour(0, 2, place=LEFT, since=2),))
     assert [member.node for member in spare.ring.members] == [1]
+
+
+@pytest.mark.slow
+def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources() -> None:
+    """Only the owner that has missed writes is up when the new one begins to fetch."""
+    levels = {"n": 3, "spread": "regions", "quorum": "strict", "r": "local-quorum", "w": "each-quorum", "spares": 1}
+    unrepaired = {"anti_entropy": "none", "hinted_handoff": False, "read_repair": "none"}
+    quick = {"ring_delay": "600ms", "probe_every": "100ms", "probe_timeout": "40ms"}
+    document = {
+        "name": "moved",
+        "cluster": {"regions": {"us-east-1": 3, "us-east-2": 1}, "latency": "aws-2025"},
+        "system": {"dynamo": levels | unrepaired | quick},
+        "workload": {"siblings": {"clients": 6, "rate": "40/s", "keys": 100, "timeout": "500ms"}},
+        "duration": "10s",
+        "seed": 0,
+        "chaos": [
+            {"at": "1s", "crash": {"nodes": "n2"}, "for": "2s"},
+            {"at": "3.2s", "crash": {"nodes": ["n1", "n3"]}, "for": "2.5s", "max_affected": "all"},
+            {"at": "3.5s", "add_node": {"nodes": "n4"}, "max_affected": "all"},
+        ],
+        "check": ["writes-visible", {"commands": {"within": "3s"}}],
+    }
+    assert not try_plan(plan_of(document)).violated
