@@ -133,8 +133,22 @@ class HintedHandoff(Reads):
         for owner in sorted(self.hints):
             for key, hint in sorted(self.hints[owner].items()):
                 self.copy_for_heirs(owner, key, hint)
-                if self.has_lost(owner, self.partition(key)):
+                if self.is_stray(owner, key):
                     self.drop_hint(owner, key)
+
+    def is_stray(self, owner: NodeId, key: str) -> bool:
+        """Whether a hint's owner has lost the key. Not by a ring that this node passes through while it catches up.
+
+        That ring may never have been in force. If it made this node the only owner, the write would be forgotten.
+        """
+        return not self.away and self.has_lost(owner, self.partition(key))
+
+    def pass_on_strays(self) -> None:
+        """Give the next owners the hints that came late for a former one, or were kept during an absence."""
+        for owner in sorted(self.hints):
+            for key in sorted(key for key in self.hints[owner] if self.is_stray(owner, key)):
+                self.copy_for_heirs(owner, key, self.hints[owner][key])
+                self.drop_hint(owner, key)
 
     def copy_for_heirs(self, owner: NodeId, key: str, hint: Hint) -> None:
         """Keep a hint for the next owners too, if its owner is none of them."""
@@ -182,6 +196,7 @@ class HintedHandoff(Reads):
     def on_handoff_due(self) -> None:
         """Send each owner that is back the next batch; drop expired hints."""
         self.expire_hints()
+        self.pass_on_strays()
         if self.hints:
             self.node.set_timer("handoff", self.settings.handoff_every_ns)
         now = self.node.monotonic_ns()

@@ -157,8 +157,8 @@ def test_a_put_that_two_servers_pass_to_each_other_does_not_go_in_circles() -> N
 
 def keeper(*, hints: int, batch: int = 1) -> Any:
     """A server that keeps hints for the key's second owner, who was down and is back."""
-    actor, node = server(quorum="sloppy", batch=batch)
-    owner = preference()[1]
+    actor, node = server(quorum="sloppy", batch=batch, partitions=1)  # so that all keys have the same owners
+    owner = preference(partitions=1)[1]
     actor.take_up(Rumour(owner, 1, health=DEAD))
     for number in range(hints):
         writer, _ = server(w=1)

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 from support.dynamo.alone import KEY, server
-from support.dynamo.ring_stories import Line, remove, replace, tell
+from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
 from support.dynamo.storms import complaints, fast
 from support.fabrics.scenario import FakeNode
 
@@ -26,6 +26,10 @@ STORIES: dict[str, tuple[tuple[Line, ...], dict[str, Any]]] = {
     "a spare that was cut off takes the seat of a member that has left": (
         (cut(1000, "n5", 3000), remove(1100, "n2"), replace(3500, "n2", "n5")),
         {"n": 1, "probe_every_ns": SECOND, "seed": 2},
+    ),
+    "the keeper of a hint hears of two changes in the wrong order, and owns the key in between": (
+        (crash(500, "n3", lasts=2500), crash(2900, "n2", lasts=7000), add(3500, "n5"), remove(6500, "n3")),
+        {"n": 1, "quorum": "sloppy", "seed": 1},
     ),
 }
 
@@ -78,3 +82,15 @@ def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources() 
         "check": ["writes-visible", {"commands": {"within": "3s"}}],
     }
     assert not try_plan(plan_of(document)).violated
+
+
+def test_a_hint_that_comes_after_a_change_has_settled_goes_to_the_present_owners() -> None:
+    """Its coordinator was cut off. The former owner would refuse it for ever, and so hold up the hints behind it."""
+    keeper, node = server(4, quorum="sloppy")
+    former = keeper.ring.owners(keeper.partition(KEY))[0]
+    keeper.take_up(Rumour(former, 2, place=LEFT, since=2))
+    node.clock_ns += 5 * SECOND
+    keeper.on_settled()
+    keeper.keep_hint(former, KEY, keeper.mechanism.empty)
+    keeper.on_handoff_due()
+    assert set(keeper.hints) == set(keeper.ring.owners(keeper.partition(KEY)))
