@@ -141,7 +141,8 @@ class RingView(PhiDetector):
         """Whether others have moved this node, or another has come or gone while this one did not hear from it."""
         if not rumour.since or not rumour.moved_after(known := self.record_of(rumour.node)):
             return False
-        was_unheard = known.place not in (JOINING, LEAVING) or (known.health == DEAD and rumour.health != DEAD)
+        was_alive = rumour.health != DEAD or known.place == JOINING  # others end a dead node's leave, but no join
+        was_unheard = known.place not in (JOINING, LEAVING) or (known.health == DEAD and was_alive)
         has_changed = (known.place in (NORMAL, LEAVING)) != (rumour.place in (NORMAL, LEAVING))
         return (rumour.node == self.node.id or (was_unheard and has_changed)) and self.may_move(rumour)
 

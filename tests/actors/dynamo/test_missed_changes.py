@@ -31,6 +31,10 @@ STORIES: dict[str, tuple[tuple[Line, ...], dict[str, Any]]] = {
         (crash(500, "n3", lasts=2500), crash(2900, "n2", lasts=7000), add(3500, "n5"), remove(6500, "n3")),
         {"n": 1, "quorum": "sloppy", "seed": 1},
     ),
+    "an owner is cut off while a node joins, which is dead when the partition ends": (
+        (add(2000, "n5"), cut(2450, "n2", 9000), crash(9000, "n5"), remove(12000, "n5")),
+        COLLECTED | {"detector": "phi", "phi_threshold": 2.0, "seed": 1},
+    ),
 }
 
 
