@@ -258,6 +258,8 @@ class RingChanges(Tombstones):
         if not self.change:
             return
         self.node.set_timer("fetch_again", FETCH_AGAIN_NS)
+        if not self.knows_ring():
+            return  # it may yet drop what it has of these partitions, see `lost_partitions`
         if self.pulls and not self.is_up(self.pulls[0][1]):
             self.ask_others()
         if self.pulls:

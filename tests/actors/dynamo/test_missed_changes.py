@@ -2,15 +2,17 @@
 
 from typing import Any
 
+import msgspec
 import pytest
 from support.dynamo.alone import KEY, server
 from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
 from support.dynamo.storms import complaints, fast
 from support.fabrics.scenario import FakeNode
 
+from splitbrain.actors.node import Stored
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
-from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEFT, Rumour
-from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched
+from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, NORMAL, Exchange, Rumour
+from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched, Moved, ReadReplica, ReplicaRead
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.hunt.trial import plan_of, try_plan
 from splitbrain.experiments.workloads.siblings import Siblings
@@ -34,6 +36,19 @@ STORIES: dict[str, tuple[tuple[Line, ...], dict[str, Any]]] = {
     "an owner is cut off while a node joins, which is dead when the partition ends": (
         (add(2000, "n5"), cut(2450, "n2", 9000), crash(9000, "n5"), remove(12000, "n5")),
         COLLECTED | {"detector": "phi", "phi_threshold": 2.0, "seed": 1},
+    ),
+    "an owner crashes just after it has lost a partition, and gains it again at its return": (
+        (add(1000, "n5"), crash(2300, "n2", lasts=6000), remove(8000, "n5")),
+        COLLECTED | {"seed": 0},
+    ),
+    "a node has fetched for a leave that is taken back in its absence, and gains the same by another": (
+        (
+            crash(900, "n3", lasts=1500),
+            remove(1000, "n4", lasts=1600),
+            crash(2300, "n2", lasts=6000),
+            remove(8000, "n1"),
+        ),
+        COLLECTED | {"n": 2, "seed": 3},
     ),
 }
 
@@ -98,3 +113,70 @@ def test_a_hint_that_comes_after_a_change_has_settled_goes_to_the_present_owners
     keeper.keep_hint(former, KEY, keeper.mechanism.empty)
     keeper.on_handoff_due()
     assert set(keeper.hints) == set(keeper.ring.owners(keeper.partition(KEY)))
+
+
+JOINED = Rumour(4, 2, place=NORMAL, since=2)
+LEAVES = Rumour(4, 3, place=LEAVING, since=3)
+
+
+def restarted(node: FakeNode) -> tuple[Dynamo, FakeNode]:
+    """The server of a node, started again with what that has saved."""
+    again = FakeNode(node.id, servers=5, disk=Stored(facts={**node.disk.facts, **msgspec.to_builtins(node.saved())}))
+    again.incarnation = node.incarnation + 1
+    actor = Dynamo(again, fast(spares=1))
+    actor.start()
+    return actor, again
+
+
+def loser() -> tuple[Dynamo, FakeNode, str]:
+    """A server that has just restarted, and a key on it that it loses when the spare joins."""
+    node = FakeNode(1, servers=5)
+    actor = Dynamo(node, fast(spares=1))
+    actor.start()
+    after = actor.ring_with((NORMAL,), ((4, NORMAL, -1),))
+    lost = set(actor.ring.owned_by(1)) - set(after.owned_by(1))
+    key = next(key for key in map(str, range(100)) if actor.partition(key) in lost)
+    actor.merge(key, actor.mechanism.empty)
+    return *restarted(node), key
+
+
+def hear_answer(actor: Dynamo, *rumours: Rumour) -> None:
+    actor.on_exchange(0, Exchange(rumours, answer=False, question=actor.question))
+
+
+def test_a_lost_partition_is_dropped_though_the_node_restarts_before_it_has_the_whole_ring() -> None:
+    actor, node, key = loser()
+    actor.hear((LEAVES,))
+    actor, node = restarted(node)
+    assert key in actor.store
+    hear_answer(actor, LEAVES)
+    assert key not in actor.store
+
+
+def test_what_was_fetched_after_a_return_outlasts_the_next_restart() -> None:
+    actor, node, key = loser()
+    hear_answer(actor, LEAVES)
+    actor.merge(key, actor.mechanism.empty)
+    actor, node = restarted(node)
+    hear_answer(actor, LEAVES)
+    assert key in actor.store
+
+
+def test_a_dropped_partition_is_not_read_after_a_restart() -> None:
+    actor, node, key = loser()
+    hear_answer(actor, JOINED)
+    actor, node = restarted(node)
+    actor.on_read_replica(0, ReadReplica(1, key, False))
+    assert not node.sent(ReplicaRead)
+
+
+def test_no_fetch_is_reported_that_the_return_would_drop() -> None:
+    """The answers to its question for the ring are lost for longer than `ring_delay`."""
+    actor, node, _ = loser()
+    actor.hear((LEAVES,))
+    actor.on_change()
+    while node.sent(Fetch):
+        ((source, fetch),) = node.sent(Fetch)
+        node.forget()
+        actor.on_fetched(source, Fetched(fetch.partition, (), True, fetch.number))
+    assert not node.sent(Moved)
