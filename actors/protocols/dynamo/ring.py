@@ -144,7 +144,16 @@ class RingView(PhiDetector):
         was_alive = rumour.health != DEAD or known.place == JOINING  # others end a dead node's leave, but no join
         was_unheard = known.place not in (JOINING, LEAVING) or (known.health == DEAD and was_alive)
         has_changed = (known.place in (NORMAL, LEAVING)) != (rumour.place in (NORMAL, LEAVING))
-        return (rumour.node == self.node.id or (was_unheard and has_changed)) and self.may_move(rumour)
+        is_late = (was_unheard and has_changed) or self.may_have_missed_end(rumour)
+        return (rumour.node == self.node.id or is_late) and self.may_move(rumour)
+
+    def may_have_missed_end(self, rumour: Rumour) -> bool:
+        """Whether a live node has moved while this one took it for dead, and a change seems to be under way.
+
+        That change may have been taken back long ago. What this node got for it must not count for the next one.
+        """
+        was_unheard = self.record_of(rumour.node).health == DEAD and rumour.health != DEAD
+        return was_unheard and self.next_ring is not self.ring
 
     def rumours_for(self, peer: NodeId) -> tuple[Rumour, ...]:
         """See `Gossip.rumours_for`; a node that was cut off acts by its ring with the first heartbeat that it gets."""
