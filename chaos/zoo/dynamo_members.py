@@ -299,7 +299,7 @@ class AnswersByOldRing(Dynamo):
     def came_back(self) -> None:
         """A node that stays outside keeps its partitions for a while, or dropping them would hide the mistake."""
         last = self.commands.get(self.last_command(self.node.id))
-        if last is None or self.node.id in last.coming:
+        if last is None or self.node.id in last.coming or self.settings.anti_entropy == "none":
             super().came_back()
 
 

@@ -3,7 +3,9 @@
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
-from splitbrain.actors.protocols.dynamo.membership_gossip import Rumour
+from splitbrain.actors.protocols.dynamo.lost_partitions import Absence
+from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, JOINING, Rumour
+from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched
 from splitbrain.chaos.zoo.fact import Fact
 
 
@@ -54,6 +56,65 @@ class IgnoresRegions(Dynamo):
         return len(self.next_ring.owners(partition)) < len(self.ring.owners(partition))
 
 
+class SendsAfterLeaving(Dynamo):
+    """Sends a successor that missed its leave the partitions that it has forgotten since, empty (keys are lost)."""
+
+    def on_fetch(self, gainer: NodeId, fetch: Fetch) -> None:
+        """See `RingChanges.on_fetch`; here a former owner answers too, with what it still has."""
+        if self.node.id in self.ring.owners(fetch.partition):
+            super().on_fetch(gainer, fetch)
+        elif self.writes_to(gainer, fetch.partition):
+            behind = sorted(key for key in self.tree(fetch.partition) if key > fetch.after)
+            self.node.send(gainer, Fetched(fetch.partition, self.copies(behind), True, fetch.number))
+
+
+class OneSourceWillDo(Dynamo):
+    """Moves a replica to another region from its losing owner alone if the others are down (reads miss writes)."""
+
+    def sources(self, partition: int) -> list[NodeId]:
+        """See `RingChanges.sources`; this one waits for no quorum of owners."""
+        sources, after = super().sources(partition), self.next_ring.owners(partition)
+        if all(map(self.is_up, sources)):
+            return sources
+        return [node for node in sources if node not in after][:1] or sources
+
+
+class HintsByPassingRing(Dynamo):
+    """Drops a hint by a ring that it passes through while it catches up, and that never was in force (it is lost)."""
+
+    def is_stray(self, owner: NodeId, key: str) -> bool:
+        """See `HintedHandoff.is_stray`."""
+        return self.has_lost(owner, self.partition(key))
+
+
+class MissesJoinOfTheDead(Dynamo):
+    """Does not notice that it was cut off during a join if the newcomer has died since (deleted values come back)."""
+
+    def is_late_news(self, rumour: Rumour) -> bool:
+        """See `RingView.is_late_news`."""
+        is_dead_joiner = rumour.health == DEAD and self.record_of(rumour.node).place == JOINING
+        return super().is_late_news(rumour) and (rumour.node == self.node.id or not is_dead_joiner)
+
+
+class MissesStepBack(Dynamo):
+    """Keeps what it got for a change that was taken back while it was cut off, for the next (deleted values return)."""
+
+    def may_have_missed_end(self, rumour: Rumour) -> bool:
+        """See `RingView.may_have_missed_end`."""
+        return False
+
+
+class DropsOnlyWhatItOwned(Dynamo):
+    """Keeps after an absence what it had just lost or was gaining, and gains it again (deleted values come back)."""
+
+    def ask_for_ring(self) -> None:
+        """See `LostPartitions.ask_for_ring`; this one notes only its partitions by the present ring."""
+        was_away = self.away
+        super().ask_for_ring()
+        if not was_away:
+            self.absence = Absence(tuple(self.ring.owned_by(self.node.id)))
+
+
 MOVES: dict[str, type[Actor]] = {
     "keeps-lost-partitions": KeepsLostPartitions,
     "heartbeats-without-ring": HeartbeatsWithoutRing,
@@ -61,6 +122,12 @@ MOVES: dict[str, type[Actor]] = {
     "takes-any-hint": TakesAnyHint,
     "sends-before-hearing": SendsBeforeHearing,
     "ignores-regions": IgnoresRegions,
+    "sends-after-leaving": SendsAfterLeaving,
+    "one-source-will-do": OneSourceWillDo,
+    "hints-by-passing-ring": HintsByPassingRing,
+    "misses-join-of-the-dead": MissesJoinOfTheDead,
+    "misses-step-back": MissesStepBack,
+    "drops-only-what-it-owned": DropsOnlyWhatItOwned,
 }
 
 NOTICED = "this store, until it was noticed"
@@ -72,4 +139,10 @@ MOVES_FACTS: dict[str, Fact] = {
     "takes-any-hint": Fact("acknowledged writes are kept", NOTICED),
     "sends-before-hearing": Fact("acknowledged writes are kept", NOTICED),
     "ignores-regions": Fact("reads see acknowledged writes", NOTICED),
+    "sends-after-leaving": Fact("acknowledged writes are kept", NOTICED),
+    "one-source-will-do": Fact("reads see acknowledged writes", NOTICED),
+    "hints-by-passing-ring": Fact("acknowledged writes are kept", NOTICED),
+    "misses-join-of-the-dead": Fact("deletes are final", NOTICED),
+    "misses-step-back": Fact("deletes are final", "this store, until a hunt found it"),
+    "drops-only-what-it-owned": Fact("deletes are final", NOTICED),
 }

@@ -20,6 +20,8 @@ class Use(NamedTuple):
 Met: TypeAlias = Callable[[Any, Use], bool]
 
 RING_STEPS = frozenset(("add_node", "remove_node", "replace_node"))
+NO_CUTS = frozenset(("crash", "restart", "delay"))
+"""Faults after which a server has lost no message, or knows that it was away."""
 
 
 class Need(NamedTuple):
@@ -39,6 +41,10 @@ def _learners(settings: RaftSettings, use: Use) -> bool:
 
 def _ring_changes(settings: DynamoSettings, use: Use) -> bool:
     return bool(settings.join_after_ns or settings.leave_after_ns or use.faults.keys() & RING_STEPS)
+
+
+def _both(first: Need, second: Need) -> Need:
+    return Need(f"{first.text}, and {second.text}", lambda *run: first.is_met(*run) and second.is_met(*run))
 
 
 def _merges_compacted(settings: MultiRaftSettings, _: Use) -> bool:
@@ -70,14 +76,18 @@ FORCED = Need("a fault `force_quorum` in chaos", lambda _, use: "force_quorum" i
 UPGRADE = Need("a fault `upgrade` in chaos", lambda _, use: "upgrade" in use.faults)
 STALE = Need("reads: stale", lambda settings, _: settings.reads == "stale")
 COMPACTED = Need("snapshot_every: 20", lambda settings, _: settings.snapshot_every is not None)
-FORCED_COMPACTED = Need(
-    f"{FORCED.text}, and {COMPACTED.text}", lambda *run: FORCED.is_met(*run) and COMPACTED.is_met(*run)
-)
+FORCED_COMPACTED = _both(FORCED, COMPACTED)
 SPLITS = Need("split_keys: 8", lambda settings, _: settings.split_keys is not None or settings.split_rate is not None)
 MERGERS = Need("merge_keys: 4", lambda settings, _: settings.merge_keys is not None)
 SIBLINGS = Need("conflicts: dvv", lambda settings, _: settings.conflicts != "lww")
 RING_CHANGES = Need("a fault `add_node`, `remove_node` or `replace_node` in chaos", _ring_changes)
 PHI = Need("detector: phi", lambda settings, _: settings.detector == "phi")
+HINTS = Need("hinted_handoff: true", lambda settings, _: settings.hinted_handoff or settings.quorum == "sloppy")
+OUTAGE = Need("a fault such as `crash` or `partition`", lambda _, use: not use.faults.keys() <= RING_STEPS)
+CUT_OFF = Need("a fault such as `partition`", lambda _, use: not use.faults.keys() <= RING_STEPS | NO_CUTS)
+MISSED_CHANGES = _both(RING_CHANGES, OUTAGE)
+HINTS_MOVE = _both(MISSED_CHANGES, HINTS)
+REPLICAS_MOVE = _both(RING_CHANGES, Need("n: 2 or more", lambda settings, _: settings.n > 1))
 ADD_WINS = Need("conflicts: add-wins-set", lambda settings, _: settings.conflicts == "add-wins-set")
 SNAPSHOTS = _level("snapshot", "serializable")
 BREAKER = Need("breaker: true", lambda settings, _: settings.breaker)
@@ -178,6 +188,8 @@ NEEDS: dict[str, dict[str, Need]] = {
         ),
         "repairs-with-older": Need("read_repair: background", lambda settings, _: settings.read_repair != "none"),
         "tree-misses-deletes": Need("anti_entropy: merkle", lambda settings, _: settings.anti_entropy == "merkle"),
+        "answers-by-old-ring": Need("anti_entropy: merkle", lambda settings, _: settings.anti_entropy != "none"),
+        "hint-waits-in-mail": Need("quorum: sloppy", lambda settings, _: settings.quorum == "sloppy"),
         "late-batch-counts": RING_CHANGES,
         "reports-before-fetching": RING_CHANGES,
         "old-news-drops-keys": RING_CHANGES,
@@ -202,11 +214,17 @@ NEEDS: dict[str, dict[str, Need]] = {
         ),
         "waits-for-the-left": RING_CHANGES,
         "keeps-lost-partitions": RING_CHANGES,
-        "drops-hints-early": RING_CHANGES,
-        "takes-any-hint": RING_CHANGES,
+        "drops-hints-early": HINTS_MOVE,
+        "takes-any-hint": HINTS_MOVE,
         "sends-before-hearing": RING_CHANGES,
-        "ignores-regions": RING_CHANGES,
-        "heartbeats-without-ring": PHI,
+        "ignores-regions": REPLICAS_MOVE,
+        "heartbeats-without-ring": _both(PHI, CUT_OFF),
+        "sends-after-leaving": MISSED_CHANGES,
+        "one-source-will-do": _both(REPLICAS_MOVE, OUTAGE),
+        "hints-by-passing-ring": HINTS_MOVE,
+        "misses-join-of-the-dead": MISSED_CHANGES,
+        "misses-step-back": MISSED_CHANGES,
+        "drops-only-what-it-owned": MISSED_CHANGES,
         "removes-last-owner": RING_CHANGES,
     },
     "registers": {

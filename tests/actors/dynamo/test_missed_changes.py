@@ -1,4 +1,7 @@
-"""A server misses changes of the ring, or hears of them in another order: no write is lost, and no delete undone."""
+"""A server misses changes of the ring, or hears of them in another order: no write is lost, and no delete undone.
+
+Each story also shows the mistake of a mutant.
+"""
 
 from typing import Any
 
@@ -9,11 +12,12 @@ from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
 from support.dynamo.storms import complaints, fast
 from support.fabrics.scenario import FakeNode
 
-from splitbrain.actors.node import Stored
+from splitbrain.actors.node import Actor, Stored
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, LEFT, NORMAL, Exchange, Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched, Moved, ReadReplica, ReplicaRead
 from splitbrain.actors.settings import MS, SECOND
+from splitbrain.chaos.zoo.dynamo_moves import MOVES
 from splitbrain.experiments.hunt.trial import plan_of, try_plan
 from splitbrain.experiments.workloads.siblings import Siblings
 
@@ -24,24 +28,29 @@ def cut(at: int, name: str, lasts: int) -> Line:
     return Line(at, "partition", {"isolate": (name,)}, lasts)
 
 
-STORIES: dict[str, tuple[tuple[Line, ...], dict[str, Any]]] = {
+STORIES: dict[str, tuple[str, tuple[Line, ...], dict[str, Any]]] = {
     "a spare that was cut off takes the seat of a member that has left": (
+        "sends-after-leaving",
         (cut(1000, "n5", 3000), remove(1100, "n2"), replace(3500, "n2", "n5")),
         {"n": 1, "probe_every_ns": SECOND, "seed": 2},
     ),
     "the keeper of a hint hears of two changes in the wrong order, and owns the key in between": (
+        "hints-by-passing-ring",
         (crash(500, "n3", lasts=2500), crash(2900, "n2", lasts=7000), add(3500, "n5"), remove(6500, "n3")),
         {"n": 1, "quorum": "sloppy", "seed": 1},
     ),
     "an owner is cut off while a node joins, which is dead when the partition ends": (
+        "misses-join-of-the-dead",
         (add(2000, "n5"), cut(2450, "n2", 9000), crash(9000, "n5"), remove(12000, "n5")),
         COLLECTED | {"detector": "phi", "phi_threshold": 2.0, "seed": 1},
     ),
     "an owner crashes just after it has lost a partition, and gains it again at its return": (
+        "drops-only-what-it-owned",
         (add(1000, "n5"), crash(2300, "n2", lasts=6000), remove(8000, "n5")),
         COLLECTED | {"seed": 0},
     ),
     "a node has fetched for a leave that is taken back in its absence, and gains the same by another": (
+        "drops-only-what-it-owned",
         (
             crash(900, "n3", lasts=1500),
             remove(1000, "n4", lasts=1600),
@@ -50,17 +59,27 @@ STORIES: dict[str, tuple[tuple[Line, ...], dict[str, Any]]] = {
         ),
         COLLECTED | {"n": 2, "seed": 3},
     ),
+    "a node is cut off while a leave is taken back, and gains the same by a join of which it hears first": (
+        "misses-step-back",
+        (remove(3000, "n4", lasts=500), cut(3450, "n2", 10000), add(13300, "n5")),
+        COLLECTED | {"detector": "phi", "phi_threshold": 2.0, "partitioner": "modulo", "seed": 5},
+    ),
 }
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("story", STORIES)
 def test_writes_are_kept_and_deletes_are_final(story: str) -> None:
-    steps, settings = STORIES[story]
+    mutant, steps, settings = STORIES[story]
     mix = {"get": 0.3, "put": 0.35, "delete": 0.35}
     asked = Siblings(clients=12, rate=100.0, keys=80, mix=mix, timeout_ns=SECOND, settle_ns=3 * SECOND)
-    run = tell(*steps, workload=asked, servers=5, spares=1, seconds=18, **settings)
-    assert complaints(run, ("writes-kept", "deletes-final")) == []
+
+    def found(kind: type[Actor]) -> list[str]:
+        run = tell(*steps, kind=kind, workload=asked, servers=5, spares=1, seconds=18, **settings)
+        return complaints(run, ("writes-kept", "deletes-final"))
+
+    assert found(Dynamo) == []
+    assert found(MOVES[mutant])
 
 
 def test_a_node_that_has_left_sends_no_partition() -> None:
@@ -81,7 +100,8 @@ def test_a_successor_believes_that_its_predecessor_has_left_by_itself() -> None:
 
 
 @pytest.mark.slow
-def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources() -> None:
+@pytest.mark.parametrize("mutant", [None, "one-source-will-do"])
+def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources(mutant: str | None) -> None:
     """Only the owner that has missed writes is up when the new one begins to fetch."""
     levels = {"n": 3, "spread": "regions", "quorum": "strict", "r": "local-quorum", "w": "each-quorum", "spares": 1}
     unrepaired = {"anti_entropy": "none", "hinted_handoff": False, "read_repair": "none"}
@@ -89,7 +109,7 @@ def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources() 
     document = {
         "name": "moved",
         "cluster": {"regions": {"us-east-1": 3, "us-east-2": 1}, "latency": "aws-2025"},
-        "system": {"dynamo": levels | unrepaired | quick},
+        "system": {"dynamo": levels | unrepaired | quick | {"mutant": mutant}},
         "workload": {"siblings": {"clients": 6, "rate": "40/s", "keys": 100, "timeout": "500ms"}},
         "duration": "10s",
         "seed": 0,
@@ -100,7 +120,7 @@ def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources() 
         ],
         "check": ["writes-visible", {"commands": {"within": "3s"}}],
     }
-    assert not try_plan(plan_of(document)).violated
+    assert try_plan(plan_of(document)).violated == ({"writes-visible"} if mutant else set())
 
 
 def test_a_hint_that_comes_after_a_change_has_settled_goes_to_the_present_owners() -> None:
