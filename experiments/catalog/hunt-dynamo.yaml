@@ -153,6 +153,30 @@ variants:
         workload.siblings.keys: [60]
         workload.siblings.rate: [60/s]
         workload.siblings.mix: [{get: 30%, put: 70%}]
+  unheard: # as `away`, but few keys move, so that changes end without the server that is away
+    system.dynamo: {quorum: sloppy, ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
+    workload.siblings.settle: 6s
+    duration: 11s
+    chaos:
+      - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
+    check: [writes-kept]
+    hunt:
+      calm: 6s
+      themes: [replace_removed, change_behind_substitute]
+      vary:
+        cluster.nodes: [4, 5]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [1]
+        system.dynamo.partitions: [16]
+        system.dynamo.probe_every: [100ms, 600ms, 600ms]
+        system.dynamo.hinted_handoff: [true]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [12]
+        workload.siblings.keys: [60]
+        workload.siblings.rate: [60/s]
+        workload.siblings.mix: [{get: 30%, put: 70%}]
   regions: # a replica moves to another region, whose reads ask nobody else; nothing repairs what it has missed
     cluster: {regions: {us-east-1: 3, us-east-2: 1}, latency: aws-2025}
     system.dynamo: {spread: regions, r: local-quorum, w: each-quorum, ring_delay: 600ms, spares: 1, anti_entropy: none}
@@ -162,7 +186,7 @@ variants:
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
     check: [writes-kept, writes-visible]
     hunt:
-      themes: [change_in_absence, add_at_return]
+      themes: [change_in_absence, add_at_return, add_to_stale]
       vary:
         cluster.nodes: [null]
         system.dynamo.n: [3]
@@ -273,11 +297,62 @@ variants:
     hunt:
       themes: [retire, retire, retire, retire, recall_removed]
       vary:
+        system.dynamo.partitions: [1, 2] # one write that it has missed makes it compare many keys
+        system.dynamo.anti_entropy_every: [50ms, 100ms]
+        system.dynamo.batch: [64]
         system.dynamo.tombstone_grace: [450ms]
         workload.siblings.clients: [6, 12]
         workload.siblings.rate: [80/s]
         workload.siblings.keys: [24, 40]
         workload.siblings.mix: [{get: 30%, put: 35%, delete: 35%}]
+  regained: # who was away gains keys of which it has copies from before the deletes that are forgotten since
+    # As in `cut-off`, it takes the others for dead before a change can end.
+    system.dynamo: {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
+    workload.siblings.settle: 2500ms
+    duration: 11s
+    chaos:
+      - {random: {between: 8s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
+      - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
+    check: [deletes-final]
+    hunt:
+      calm: 2500ms
+      themes: [undo_join]
+      vary:
+        cluster.nodes: [5]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [3]
+        system.dynamo.partitions: [16]
+        system.dynamo.batch: [64]
+        system.dynamo.tombstone_grace: [450ms]
+        workload.siblings.clients: [3]
+        workload.siblings.keys: [60]
+        workload.siblings.rate: [100/s]
+        workload.siblings.mix: [{get: 30%, put: 30%, delete: 40%}]
+  replanned: # the same, with copies that it got for a change that was taken back
+    system.dynamo: {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
+    workload.siblings.settle: 2500ms
+    duration: 11s
+    chaos:
+      - {random: {between: 8s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
+      - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
+    check: [deletes-final]
+    hunt:
+      calm: 2500ms
+      themes: [change_plans]
+      vary:
+        cluster.nodes: [5]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.partitioner: [modulo] # members gain keys by a join too
+        system.dynamo.n: [3]
+        system.dynamo.partitions: [16]
+        system.dynamo.batch: [64]
+        system.dynamo.tombstone_grace: [450ms]
+        workload.siblings.clients: [3]
+        workload.siblings.keys: [60]
+        workload.siblings.rate: [100/s]
+        workload.siblings.mix: [{get: 30%, put: 30%, delete: 40%}]
   cut-off: # who was cut off during a change hears heartbeats again before any gossip
     # It takes the others for dead before a change can end, or else it might read by its old ring (docs/dynamo.md).
     system.dynamo: {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
@@ -289,11 +364,12 @@ variants:
     check: [writes-visible]
     hunt:
       calm: 2s
-      themes: [change_in_absence]
+      themes: [change_in_absence, undo_join, undo_join]
       vary:
         cluster.nodes: [5, 6]
         cluster.inside_region: [0.3ms, 5ms]
-        system.dynamo.partitioner: [modulo]
+        system.dynamo.partitioner: [ring, ring, modulo]
+        system.dynamo.partitions: [16]
         system.dynamo.n: [3]
         system.dynamo.tombstone_grace: [240h]
         workload.siblings.clients: [12]

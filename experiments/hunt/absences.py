@@ -4,12 +4,19 @@ from collections.abc import Iterator
 
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.cluster_fault import ClusterFault
-from splitbrain.experiments.hunt.operators import OUTAGES
-from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting, timed
+from splitbrain.chaos.faults.crash import Crash
+from splitbrain.chaos.faults.partition import Partition
+from splitbrain.experiments.hunt.operators import FEWEST, OUTAGES
+from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting, removal, timed
+from splitbrain.experiments.hunt.search_space import Kind
 
 BEFORE_NS = (200 * MS, 1000 * MS)  # for clients to write
 AROUND_NS = (MS, 300 * MS)  # between a server's return and a command
 TAKEN_BACK = 0.4  # probability
+CHANGE_NS = (700 * MS, 1500 * MS)  # about as long as a change takes
+LONG_NS = (1500 * MS, 3000 * MS)  # long enough to be declared dead, or for a change to end and be forgotten
+UNDER_WAY_NS = (300 * MS, 700 * MS)  # from a command until all have heard of it
+DIES = 0.8  # probability
 
 
 def change_in_absence(scene: Scene) -> Iterator[Step]:
@@ -43,7 +50,93 @@ def recall_removed(scene: Scene) -> Iterator[Step]:
     outage, name, at_ns, back_ns = absence
     lasts_ns = max(1, back_ns - at_ns - scene.time_ns(*AROUND_NS))
     yield outage
-    yield timed(at_ns, lasting({"remove_node": {"nodes": name}, "max_affected": "all"}, lasts_ns))
+    yield timed(at_ns, lasting(removal(name), lasts_ns))
+
+
+def add_to_stale(scene: Scene) -> Iterator[Step]:
+    """Add the last server as a member returns, which has missed writes. All others are down until the calm."""
+    if (absence := _absence(scene)) is None or not scene.kinds(Crash):
+        return
+    outage, name, _, back_ns = absence
+    *members, spare = scene.servers
+    others, added_ns = [member for member in members if member != name], back_ns + scene.time_ns(*AROUND_NS)
+    if others and added_ns < scene.safety_ns:
+        yield outage
+        yield _until_calm(scene, back_ns, {"crash": {"nodes": others}})
+        yield timed(added_ns, {"add_node": {"nodes": spare}, "max_affected": "all"})
+
+
+def replace_removed(scene: Scene) -> Iterator[Step]:
+    """Remove a member while the last server is cut off. Shortly before that one returns, ask it to take the seat."""
+    if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) <= FEWEST:
+        return
+    *members, spare = scene.servers
+    name, at_ns = scene.rng.choice(members), scene.time_ns(*BEFORE_NS)
+    replaced_ns = at_ns + scene.time_ns(*LONG_NS)
+    if (back_ns := replaced_ns + scene.time_ns(*BEFORE_NS)) < scene.safety_ns:
+        yield timed(at_ns, lasting(aimed(cuts[0], spare), back_ns - at_ns))
+        yield timed(at_ns, removal(name))
+        yield timed(replaced_ns, {"replace_node": {"nodes": name, "by": spare}, "max_affected": "all"})
+
+
+def change_behind_substitute(scene: Scene) -> Iterator[Step]:
+    """Take a member away for long just after it has substituted for another. Add the last server, remove the other."""
+    if not (outages := _outages(scene)):
+        return
+    name, substitute = scene.rng.sample(scene.servers[:-1], 2)
+    away_ns = scene.time_ns(*CHANGE_NS)
+    added_ns = away_ns + scene.time_ns(*AROUND_NS)
+    if (removed_ns := added_ns + scene.time_ns(*CHANGE_NS)) < scene.safety_ns:
+        yield timed(0, lasting(aimed(scene.choice(outages), name), away_ns))
+        yield _until_calm(scene, away_ns, aimed(scene.choice(outages), substitute))
+        yield timed(added_ns, {"add_node": {"nodes": scene.servers[-1]}})
+        yield timed(removed_ns, removal(name))
+
+
+def undo_join(scene: Scene) -> Iterator[Step]:
+    """Take a member away for long while the last server joins, or just after. Remove the newcomer when it is back.
+
+    Often the newcomer has died by then.
+    """
+    if not (outages := _outages(scene)):
+        return
+    *members, spare = scene.servers
+    added_ns = scene.time_ns(*LONG_NS)
+    at_ns = added_ns + scene.time_ns(*scene.rng.choice((UNDER_WAY_NS, CHANGE_NS)))
+    removed_ns = scene.safety_ns - scene.time_ns(*AROUND_NS)
+    back_ns = removed_ns - scene.time_ns(*UNDER_WAY_NS)
+    if at_ns < (died_ns := back_ns - scene.time_ns(*CHANGE_NS)):
+        yield timed(added_ns, {"add_node": {"nodes": spare}})
+        yield timed(at_ns, lasting(aimed(scene.choice(outages), scene.rng.choice(members)), back_ns - at_ns))
+        if scene.kinds(Crash) and scene.rng.random() < DIES:
+            yield timed(died_ns, {"crash": {"nodes": spare}, "max_affected": "all"})
+        yield timed(removed_ns, removal(spare))
+
+
+def change_plans(scene: Scene) -> Iterator[Step]:
+    """Take a member away until the calm during a removal, and take that back. Begin another change as it returns."""
+    if not (outages := _outages(scene)):
+        return
+    *members, spare = scene.servers
+    name, first, second = scene.rng.sample(members, 3)
+    first_ns = scene.time_ns(*LONG_NS)
+    at_ns = first_ns + scene.time_ns(*UNDER_WAY_NS)
+    kept_ns = at_ns + scene.time_ns(*AROUND_NS)
+    if kept_ns < (second_ns := scene.safety_ns - scene.time_ns(*AROUND_NS)):
+        yield timed(first_ns, removal(first))
+        yield _until_calm(scene, at_ns, aimed(scene.choice(outages), name))
+        yield timed(kept_ns, {"add_node": {"nodes": first}})
+        yield timed(second_ns, scene.rng.choice((removal(second), {"add_node": {"nodes": spare}})))
+
+
+def _outages(scene: Scene) -> list[Kind]:
+    """The file's outages, if it has changes of members too, and enough servers for several."""
+    return scene.aimable(*OUTAGES) if scene.kinds(ClusterFault) and len(scene.servers) > FEWEST else []
+
+
+def _until_calm(scene: Scene, at_ns: int, outage: Step) -> Step:
+    """An outage that ends when the calm begins, so that few later writes cover up its effects."""
+    return timed(at_ns, lasting(outage, scene.safety_ns - at_ns))
 
 
 def _absence(scene: Scene) -> tuple[Step, str, int, int] | None:

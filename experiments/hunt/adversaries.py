@@ -23,7 +23,16 @@ from splitbrain.chaos.faults.slow_fsync import SlowFsync
 from splitbrain.chaos.operator_step import OperatorStep
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.hunt import strength
-from splitbrain.experiments.hunt.absences import add_at_return, change_in_absence, recall_removed
+from splitbrain.experiments.hunt.absences import (
+    add_at_return,
+    add_to_stale,
+    change_behind_substitute,
+    change_in_absence,
+    change_plans,
+    recall_removed,
+    replace_removed,
+    undo_join,
+)
 from splitbrain.experiments.hunt.emergencies import force, force_again, force_twice, force_unheard
 from splitbrain.experiments.hunt.incarnations import outrun, restart_newcomer
 from splitbrain.experiments.hunt.late_messages import overtake, stall_commands
@@ -227,6 +236,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (take_back, take_back_unheard, leave_together, follow_at_once, replace_leaver, remove_all),
         (miss_command, outdate_first, leave_to_absent, die_joining, die_leaving, die_replaced),
         (change_in_absence, add_at_return, recall_removed),
+        (add_to_stale, replace_removed, change_behind_substitute, undo_join, change_plans),
         (force, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )

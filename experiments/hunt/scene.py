@@ -110,6 +110,11 @@ def lasting(step: Step, lasts_ns: int) -> Step:
     return found if kind.is_momentary else {**found, "for": duration_text(lasts_ns)}
 
 
+def removal(names: str | list[str]) -> Step:
+    """The step that removes these members, however many servers are down."""
+    return {"remove_node": {"nodes": names}, "max_affected": "all"}
+
+
 def target_of(kind: Kind) -> str | None:
     """The key of the fault's target setting; None if the fault can't be aimed at any chosen server."""
     settings = kind.step[kind.fault] or {}

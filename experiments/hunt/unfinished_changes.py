@@ -9,7 +9,7 @@ from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.experiments.hunt.operators import FEWEST, STEPS_NS
-from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting, timed
+from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting, removal, timed
 from splitbrain.experiments.spec.written import duration_text
 
 UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
@@ -37,7 +37,7 @@ def take_back(scene: Scene) -> Iterator[Step]:
         at_ns += scene.time_ns(*STEPS_NS) // 2
         back_ns, down_ns = at_ns + scene.time_ns(*UNDER_WAY_NS), scene.time_ns(*DOWN_NS)
         if scene.rng.random() < 0.5:
-            change, restarts, crash_ns = _removal(name), name, back_ns + scene.time_ns(*AT_ONCE_NS)
+            change, restarts, crash_ns = removal(name), name, back_ns + scene.time_ns(*AT_ONCE_NS)
         else:
             change = {"replace_node": {"nodes": name, "by": spare}}
             restarts, crash_ns = spare, back_ns - scene.time_ns(*AT_ONCE_NS)
@@ -58,10 +58,10 @@ def take_back_unheard(scene: Scene) -> Iterator[Step]:
     back_ns = at_ns + scene.time_ns(*AT_ONCE_NS)
     crash_ns, away_ns = back_ns + scene.time_ns(*AT_ONCE_NS), scene.time_ns(*AWAY_NS)
     if crash_ns + away_ns < scene.safety_ns:
-        yield timed(at_ns, _removal(name))
+        yield timed(at_ns, removal(name))
         yield timed(back_ns, {"add_node": {"nodes": name}})
         yield timed(crash_ns, lasting({"crash": {"nodes": name}}, away_ns))
-        yield timed(crash_ns + scene.time_ns(*AT_ONCE_NS), _removal(other))
+        yield timed(crash_ns + scene.time_ns(*AT_ONCE_NS), removal(other))
 
 
 def leave_together(scene: Scene) -> Iterator[Step]:
@@ -73,8 +73,8 @@ def leave_together(scene: Scene) -> Iterator[Step]:
     cut_ns, away_ns = scene.time_ns(*SPREADS_NS), scene.time_ns(*AWAY_NS)
     if at_ns + cut_ns + away_ns < scene.safety_ns:
         yield timed(at_ns, lasting(aimed(cuts[0], other), cut_ns))
-        yield timed(at_ns, _removal(name))
-        yield timed(at_ns, _removal(other))
+        yield timed(at_ns, removal(name))
+        yield timed(at_ns, removal(other))
         yield timed(at_ns + cut_ns, lasting({"crash": {"nodes": name}}, away_ns))
         yield timed(at_ns + cut_ns, {"add_node": {"nodes": name}})
 
@@ -84,7 +84,7 @@ def miss_command(scene: Scene) -> Iterator[Step]:
     if not _can_interrupt(scene):
         return
     name, at_ns = scene.rng.choice(scene.servers), scene.time_ns(*UNDER_WAY_NS)
-    first, second = scene.rng.sample([_removal(name), {"add_node": {"nodes": name}}], 2)
+    first, second = scene.rng.sample([removal(name), {"add_node": {"nodes": name}}], 2)
     crash_ns = at_ns + scene.time_ns(*scene.rng.choice((AT_ONCE_NS, UNDER_WAY_NS)))
     missed_ns = crash_ns + scene.time_ns(*AT_ONCE_NS)
     if (back_ns := missed_ns + REPEATS_NS + scene.time_ns(*DOWN_NS)) < scene.safety_ns:
@@ -107,7 +107,7 @@ def outdate_first(scene: Scene) -> Iterator[Step]:
     back_ns = missed_ns + REPEATS_NS + scene.time_ns(*DOWN_NS)
     dead_ns, down_ns = back_ns + scene.time_ns(*scene.rng.choice((AT_ONCE_NS, QUIET_NS))), scene.time_ns(*DEAD_NS)
     if dead_ns + down_ns < scene.safety_ns:
-        yield timed(at_ns, _removal(name))
+        yield timed(at_ns, removal(name))
         yield timed(crash_ns, lasting({"crash": {"nodes": first}}, back_ns - crash_ns))
         yield timed(missed_ns, {"add_node": {"nodes": name}})
         yield timed(dead_ns, lasting({"crash": {"nodes": name}}, down_ns))
@@ -120,9 +120,9 @@ def replace_leaver(scene: Scene) -> Iterator[Step]:
     successor, name = scene.rng.sample(scene.servers[:-1], 2)
     at_ns, cut_ns = scene.time_ns(*AWAY_NS), scene.time_ns(*AWAY_NS)
     if at_ns + cut_ns < scene.safety_ns:
-        yield timed(0, _removal(successor))
+        yield timed(0, removal(successor))
         yield timed(at_ns, lasting({"partition": {"isolate": successor, "direction": "out"}}, cut_ns))
-        yield timed(at_ns, _removal(name))
+        yield timed(at_ns, removal(name))
         yield timed(at_ns + scene.time_ns(*AT_ONCE_NS), {"replace_node": {"nodes": name, "by": successor}})
 
 
@@ -138,7 +138,7 @@ def remove_all(scene: Scene) -> Iterator[Step]:
     dead_ns, down_ns = add_ns + scene.time_ns(*QUIET_NS), scene.time_ns(*DEAD_NS)
     if members and dead_ns + down_ns < scene.safety_ns:
         for at_ns, name in zip(times_ns, scene.rng.sample(members, len(members)), strict=True):
-            yield timed(start_ns + at_ns, _removal(name))
+            yield timed(start_ns + at_ns, removal(name))
         yield timed(add_ns, {"add_node": {"nodes": spare}})
         yield timed(dead_ns, lasting({"crash": {"nodes": scene.rng.choice(members)}}, down_ns))
 
@@ -153,7 +153,7 @@ def leave_to_absent(scene: Scene) -> Iterator[Step]:
     if crash_ns + away_ns < scene.safety_ns:
         yield timed(crash_ns, lasting({"crash": {"nodes": absent}}, away_ns))
         for after_ns, name in zip(times_ns, others, strict=True):
-            yield timed(crash_ns + after_ns, _removal(name))
+            yield timed(crash_ns + after_ns, removal(name))
 
 
 def die_replaced(scene: Scene) -> Iterator[Step]:
@@ -167,7 +167,7 @@ def die_replaced(scene: Scene) -> Iterator[Step]:
     if (back_ns := removed_ns + scene.time_ns(*AWAY_NS)) < scene.safety_ns:
         yield timed(at_ns, {"replace_node": {"nodes": name, "by": spare}})
         yield timed(crash_ns, lasting({"crash": {"nodes": name}}, back_ns - crash_ns))
-        yield timed(removed_ns, _removal([name, spare]))
+        yield timed(removed_ns, removal([name, spare]))
 
 
 def die_joining(scene: Scene) -> Iterator[Step]:
@@ -180,8 +180,8 @@ def die_joining(scene: Scene) -> Iterator[Step]:
     if (removed_ns := died_ns + scene.time_ns(*AT_ONCE_NS)) < scene.safety_ns:
         yield timed(at_ns, {"add_node": {"nodes": spare}})
         yield timed(died_ns, {"crash": {"nodes": spare}, "max_affected": "all"})
-        yield timed(died_ns, _removal(scene.rng.choice(members)))
-        yield timed(removed_ns, _removal(spare))
+        yield timed(died_ns, removal(scene.rng.choice(members)))
+        yield timed(removed_ns, removal(spare))
 
 
 def die_leaving(scene: Scene) -> Iterator[Step]:
@@ -191,9 +191,9 @@ def die_leaving(scene: Scene) -> Iterator[Step]:
     name, at_ns = scene.rng.choice(scene.servers[:-1]), scene.time_ns(*STEPS_NS) // 2
     died_ns = at_ns + scene.time_ns(*UNDER_WAY_NS)
     if (again_ns := died_ns + scene.time_ns(*UNDER_WAY_NS)) < scene.safety_ns:
-        yield timed(at_ns, _removal(name))
+        yield timed(at_ns, removal(name))
         yield timed(died_ns, {"crash": {"nodes": name}, "max_affected": "all"})
-        yield timed(again_ns, _removal(name))
+        yield timed(again_ns, removal(name))
 
 
 def follow_at_once(scene: Scene) -> Iterator[Step]:
@@ -205,7 +205,7 @@ def follow_at_once(scene: Scene) -> Iterator[Step]:
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) <= FEWEST:
         return
     name, other = scene.rng.sample(scene.servers[:-1], 2)
-    yield timed(scene.time_ns(scene.safety_ns // 3, scene.safety_ns // 2), _removal(name))
+    yield timed(scene.time_ns(scene.safety_ns // 3, scene.safety_ns // 2), removal(name))
     wait_ns = scene.time_ns(*ASKS_AGAIN_NS)
     replacement = {"replace_node": {"nodes": other, "by": scene.servers[-1]}, "allow_empty": True}
     asks = [step for _ in range(ASKS) for step in ({"wait": duration_text(wait_ns)}, {**replacement})]
@@ -216,7 +216,3 @@ def follow_at_once(scene: Scene) -> Iterator[Step]:
 
 def _can_interrupt(scene: Scene) -> bool:
     return bool(scene.kinds(ClusterFault) and scene.kinds(Crash)) and len(scene.servers) > FEWEST
-
-
-def _removal(names: str | list[str]) -> Step:
-    return {"remove_node": {"nodes": names}, "max_affected": "all"}
