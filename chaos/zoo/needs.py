@@ -43,6 +43,10 @@ def _ring_changes(settings: DynamoSettings, use: Use) -> bool:
     return bool(settings.join_after_ns or settings.leave_after_ns or use.faults.keys() & RING_STEPS)
 
 
+def _keeps_hints(settings: DynamoSettings, _: Use) -> bool:
+    return settings.hinted_handoff or settings.quorum == "sloppy" or settings.w == "any"
+
+
 def _both(first: Need, second: Need) -> Need:
     return Need(f"{first.text}, and {second.text}", lambda *run: first.is_met(*run) and second.is_met(*run))
 
@@ -82,7 +86,7 @@ MERGERS = Need("merge_keys: 4", lambda settings, _: settings.merge_keys is not N
 SIBLINGS = Need("conflicts: dvv", lambda settings, _: settings.conflicts != "lww")
 RING_CHANGES = Need("a fault `add_node`, `remove_node` or `replace_node` in chaos", _ring_changes)
 PHI = Need("detector: phi", lambda settings, _: settings.detector == "phi")
-HINTS = Need("hinted_handoff: true", lambda settings, _: settings.hinted_handoff or settings.quorum == "sloppy")
+HINTS = Need("hinted_handoff: true", _keeps_hints)
 OUTAGE = Need("a fault such as `crash` or `partition`", lambda _, use: not use.faults.keys() <= RING_STEPS)
 CUT_OFF = Need("a fault such as `partition`", lambda _, use: not use.faults.keys() <= RING_STEPS | NO_CUTS)
 MISSED_CHANGES = _both(RING_CHANGES, OUTAGE)

@@ -9,6 +9,7 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import CallBegan, Operation, Retried
 from splitbrain.actors.message import Event
 from splitbrain.actors.service_engine import Worked
+from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.checkers.fates import Judged
 from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.columns import columns_of
@@ -116,7 +117,8 @@ class Sample:
 
     @cached_property
     def reelections_ns(self) -> "NDArray[np.int64]":
-        return sorted_ns(reelections_ns(self.beliefs, self.recording.faults))
+        stops = {(seen.node, seen.time_ns) for seen in of_kinds(self.recording.events, NodeStopped)}
+        return sorted_ns(reelections_ns(self.beliefs, self.recording.faults, stops))
 
     @cached_property
     def siblings(self) -> Judged | None:

@@ -1,6 +1,6 @@
 """When nodes believed that they led, from their changes of role; each group of a service has leaders of its own."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
@@ -94,23 +94,34 @@ def _joined(spans: Iterable[tuple[int, int]]) -> Iterator[tuple[int, int]]:
             until_ns = end_ns
 
 
-def reelections_ns(held: Sequence[Belief], faults: Iterable[FaultRecord]) -> list[int]:
+def reelections_ns(
+    held: Sequence[Belief], faults: Iterable[FaultRecord], stops: Collection[tuple[NodeId, int]] = ()
+) -> list[int]:
     """For each fault that hit a leader: the time to the next election in a later term, by any node of its group.
 
     The leader is the node with the latest term of those that believed that they led at the injection. A fault that no
     election followed is left out: its cost shows in the recovery time.
+
+    Args:
+        stops: (node, time) of each crash. On Ray a process ends before the injection of its crash is recorded.
     """
     groups, waited = by_group(held), []
     for fault in faults:
-        at_ns = fault.injected_ns
         for group in groups:
-            present = [belief for belief in group if belief.start_ns <= at_ns <= belief.end_ns]
+            present = [belief for belief in group if _was_held_at(fault, belief, stops)]
             if not present:
                 continue
             leader = max(present, key=lambda belief: (belief.term, belief.start_ns))
             if leader.node not in fault.nodes:
                 continue
+            at_ns = min(fault.injected_ns, leader.end_ns)
             later = [belief.start_ns for belief in group if belief.term > leader.term and belief.start_ns >= at_ns]
             if later:
                 waited.append(min(later) - at_ns)
     return waited
+
+
+def _was_held_at(fault: FaultRecord, belief: Belief, stops: Collection[tuple[NodeId, int]]) -> bool:
+    """Whether a belief lasted until a fault was injected, or until a crash while that was under way."""
+    until_ns = min(fault.planned_ns, fault.injected_ns) if (belief.node, belief.end_ns) in stops else fault.injected_ns
+    return belief.start_ns <= fault.injected_ns and until_ns <= belief.end_ns

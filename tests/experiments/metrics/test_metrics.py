@@ -5,6 +5,7 @@ import math
 import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 from support.histories.made import (
     DURATION_MS,
     FAR,
@@ -172,6 +173,21 @@ def test_a_reelection_counts_from_a_fault_that_hit_the_leader_to_the_next_later_
     assert found["reelection_max_ms"] == 30.0  # of the first and the third; nobody followed the fourth
     assert found["reelection_p50_ms"] == 30.0
     assert figures(events=events)["reelection_max_ms"] is None
+
+
+@pytest.mark.parametrize(
+    ("end", "end_ms", "expected_ms"),
+    [(NodeStopped(True), 102, 28.0), (NodeStopped(True), 99, None), (RoleChanged("follower", 2), 102, None)],
+    ids=["its crash", "an earlier crash", "no crash"],
+)
+def test_a_crash_hits_a_leader_whose_process_ends_before_the_injection_is_recorded(end, end_ms, expected_ms) -> None:
+    events = [
+        Observed(10 * MS, 0, RoleChanged("leader", 1)),
+        Observed(end_ms * MS, 0, end),
+        Observed(130 * MS, 1, RoleChanged("leader", 2)),
+    ]
+    crash = replace(fault(105), planned_ns=100 * MS)
+    assert figures(events=events, faults=[crash])["reelection_max_ms"] == expected_ms
 
 
 def test_what_it_took() -> None:
