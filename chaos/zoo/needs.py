@@ -192,6 +192,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         ),
         "repairs-with-older": Need("read_repair: background", lambda settings, _: settings.read_repair != "none"),
         "tree-misses-deletes": Need("anti_entropy: merkle", lambda settings, _: settings.anti_entropy == "merkle"),
+        "hint-ages-with-first": _both(HINTS, OUTAGE),
         "answers-by-old-ring": Need("anti_entropy: merkle", lambda settings, _: settings.anti_entropy != "none"),
         "hint-waits-in-mail": Need("quorum: sloppy", lambda settings, _: settings.quorum == "sloppy"),
         "late-batch-counts": RING_CHANGES,

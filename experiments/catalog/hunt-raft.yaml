@@ -107,6 +107,24 @@ variants:
         system.raft.pre_vote: [false, false, true]
         system.raft.heartbeat: [20ms, null]
       outside: []
+  restarts: # a follower asks its leader for each read, and is back from a restart before the answer
+    chaos:
+      - {random: {between: 1s}, restart: {nodes: random, down: 10ms}}
+      - {random: {between: 2s, heal: 1s}, delay: {nodes: random, time: 60ms}}
+      - {random: {between: 2s, heal: 1s}, reorder: {nodes: random, share: 30%, time: 60ms}}
+    check: [linearizable]
+    hunt:
+      themes: [outrun]
+      vary:
+        cluster.nodes: [3]
+        system.raft.voters: [null]
+        system.raft.learners: [0]
+        system.raft.reads: [follower]
+        workload.register.read_at: [near]
+        workload.register.clients: [16, 48]
+        workload.register.keys: [1, 3]
+        workload.register.rate: [20/s]
+      outside: []
   learners: # with the leader they outnumber the voters, which may lag behind them
     check: [linearizable, invariants]
     hunt:
