@@ -149,6 +149,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "leaves-uncommitted-joint": MEMBERS,
         "voter-at-once": MEMBERS,
         "leaves-joint-to-others": MEMBERS,
+        "witness-stands": WITNESSES,
         "witness-too-soon": WITNESSES,
         "forced-quorum-returns": FORCED,
         "forced-term-comes-again": FORCED,

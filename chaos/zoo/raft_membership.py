@@ -103,6 +103,16 @@ class LeavesJointToOthers(Raft):
             super().leave_joint()
 
 
+class WitnessStands(Raft):
+    """Stands as a witness that once was a voter, and leads with a log without payloads (leader completeness)."""
+
+    def is_needed(self) -> bool:
+        """See `Elections.is_needed`; this one goes by its earlier configurations even if it is a witness now."""
+        known = max((index for index, _ in self.configurations if index <= self.commit), default=0)
+        earlier = (configuration for index, configuration in self.configurations if index >= known)
+        return super().is_needed() or any(configuration.may_lead(self.node.id) for configuration in earlier)
+
+
 class WitnessTooSoon(Raft):
     """Sends entries without payload to a server that doesn't know yet that it is a witness (liveness)."""
 

@@ -131,6 +131,19 @@ variants:
       themes: [hold_back, repeat_fault, entrust]
       vary: {cluster.nodes: [5], system.raft.voters: [3], system.raft.learners: [2]}
       outside: []
+  witnesses: # servers that have left come back as witnesses, and forget in a restart what is committed
+    chaos:
+      - {random: {between: 1s}, members: {voters: [n1, n2]}}
+      - {random: {between: 1s}, members: {voters: [n1, n2, n3], witnesses: n3}}
+      - {random: {between: 2s}, members: {voters: all, witnesses: random}}
+      - {random: {between: 2s, heal: 500ms}, crash: {nodes: all}, max_affected: all}
+      - {random: {between: 2s}, restart: {nodes: random, down: 10ms}}
+      - {random: {between: 2s, heal: 1s}, partition: {isolate: random}}
+    check: [linearizable, raft-safety, invariants]
+    hunt:
+      themes: [reorganise + cut_power, reorganise + betray, reorganise + repeat_fault]
+      vary: {cluster.nodes: [3, 4], system.raft.voters: [null], system.raft.learners: [0]}
+      outside: []
   moving: # the cluster moves to other servers while one hears nothing of it, and then it needs that one
     chaos:
       - {random: {between: 1s}, members: {voters: random 3}}

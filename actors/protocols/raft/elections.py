@@ -114,9 +114,13 @@ class Elections(RaftBase):
 
         A leader that removes itself may crash with the only log that holds the change: the others can't win without
         its vote, and get none for their shorter logs. Its own vote counts in no configuration that it is not part of.
+
+        A witness never is, though it may have been a voter: its log has no payloads, and its removal is committed.
         """
         if self.configuration.may_lead(self.node.id):
             return True
+        if self.is_witness:
+            return False
         for index, configuration in reversed(self.configurations):
             if configuration.may_lead(self.node.id):
                 return True

@@ -31,6 +31,7 @@ class Invariants(Elections, Reads, Membership):
             last_forced = max(self.forced.forced, self.configurations[-1][1].forced)
             assert configuration.forced == last_forced, "members never go back behind a forced quorum"
         assert self.rotten is None or self.role == "follower", "a server that lost entries to bit rot does not stand"
+        assert self.role == "follower" or not self.is_witness, "a witness does not stand"
         if self.role == "leader":
             self.check_leader()
             return

@@ -19,7 +19,7 @@ DEF OWN_VALUES = 4  # of `Invariants.grows`, before those of the followers
 cdef long long FORCED_TERMS = FORCED_TERMS_
 
 STANDS_FOR = (
-    *("check", "check_leader", "in_force", "is_needed", "grows"),
+    *("check", "check_leader", "in_force", "is_needed", "is_witness", "grows"),
     *("check_with_peers", "can_win", "last_on_disk", "era", "check_match"),
 )
 cdef dict COPIED = {name: getattr(Invariants, name) for name in (*STANDS_FOR, *fields_of(RaftBase))}
@@ -128,7 +128,7 @@ cdef bint is_sound(RaftBase raft) except -1:
         return False
     elif configuration.forced != max(raft.forced.forced, logged.forced):
         return False
-    if raft.rotten is not None and raft.role != "follower":
+    if raft.role != "follower" and (raft.rotten is not None or is_witness(raft)):
         return False
     if raft.role == "leader":
         return leads_soundly(raft, configuration)
@@ -161,12 +161,19 @@ cdef bint is_needed(RaftBase raft) except -1:
     cdef unsigned long long me = bit(raft.node.id)
     if may_lead(members_of(raft.configuration)) & me:
         return True
+    if is_witness(raft):
+        return False
     for index, configuration in reversed(<list?>raft.configurations):
         if may_lead(members_of(configuration)) & me:
             return True
         if <long long>index <= <long long>raft.commit:
             break
     return False
+
+
+cdef bint is_witness(RaftBase raft) except -1:
+    """See `RaftBase.is_witness`."""
+    return (bits(members_of(raft.configuration).witnesses) & bit(raft.node.id)) != 0
 
 
 # a leader and its peers

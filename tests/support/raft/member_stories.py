@@ -118,6 +118,21 @@ def a_server_joins_as_a_witness(kind: Kind) -> None:
     assert cluster.actors[0].configuration.voters == (0, 1, 2, 3)
 
 
+def a_former_voter_is_a_witness_and_restarts(kind: Kind) -> None:
+    """After a restart it does not know that its removal is committed."""
+    cluster = led(kind, 3)
+    for members in (Reconfigure((0, 1)), Reconfigure((0, 1, 2), witnesses=(2,))):
+        cluster.ask(0, members)
+        cluster.settle()
+    cluster.propose(0)
+    cluster.settle()
+    assert cluster.actors[2].is_witness
+    cluster.crash(2)
+    cluster.start(2)
+    cluster.elect(2)
+    assert cluster.leaders == [0]
+
+
 def forced(cluster: RaftCluster, *nodes: int) -> None:
     """Servers 0 and 1 are gone for good; these go on."""
     cluster.mail.clear()
