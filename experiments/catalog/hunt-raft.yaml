@@ -212,6 +212,7 @@ variants:
         - force + reorganise + betray
         - force + hold_back
         - force_twice
+        - force_without_latest
       outside: []
 hunt:
   calm: 3s

@@ -33,7 +33,7 @@ from splitbrain.experiments.hunt.absences import (
     replace_removed,
     undo_join,
 )
-from splitbrain.experiments.hunt.emergencies import force, force_again, force_twice, force_unheard
+from splitbrain.experiments.hunt.emergencies import force, force_again, force_twice, force_unheard, force_without_latest
 from splitbrain.experiments.hunt.incarnations import outrun, restart_newcomer
 from splitbrain.experiments.hunt.late_messages import overtake, stall_commands
 from splitbrain.experiments.hunt.noise import ADD_UP
@@ -237,7 +237,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (miss_command, outdate_first, leave_to_absent, die_joining, die_leaving, die_replaced),
         (change_in_absence, add_at_return, recall_removed),
         (add_to_stale, replace_removed, change_behind_substitute, undo_join, change_plans),
-        (force, force_twice, force_again, force_unheard),
+        (force, force_without_latest, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )
     for adversary in group

@@ -21,6 +21,7 @@ PARTED = 0.6  # probability of a later split into halves, in which neither may d
 AGAIN = 0.5  # probability that one or more of the remaining servers are lost, too
 UP_NS, DOWN_NS = 100 * MS, 10 * MS  # of a server that restarts before it stands for election
 HELD_UP = (4, 9)  # such restarts in a row
+SURVIVORS = 3  # the fewest of which a majority may lack one
 ONE_LOST = 0.2  # probability that one server is lost before a needless forced quorum
 
 
@@ -58,6 +59,25 @@ def force(scene: Scene) -> Iterator[Step]:
         yield from halves(scene, [*cast.left, *cast.new], comes_ns)
     if scene.rng.random() < AGAIN:
         yield from next_emergency(scene, cast, comes_ns)
+
+
+def force_without_latest(scene: Scene) -> Iterator[Step]:
+    """Force a quorum of three servers while the only one of them that is up to date is cut off from the others.
+
+    It returns to a leader whose log is still shorter than what it had committed.
+    """
+    if len(scene.servers) <= SURVIVORS or not may_force(scene):
+        return
+    shuffled = scene.rng.sample(scene.servers, len(scene.servers))
+    (latest, *deaf), lost = shuffled[:SURVIVORS], shuffled[SURVIVORS:]
+    cut_ns = scene.time_ns(*DEAF_NS)
+    at_ns = scene.time_ns(scene.safety_ns // 3, scene.safety_ns * 2 // 3)
+    forced_ns = at_ns + scene.time_ns(*NOTICES_NS)
+    if cut_ns < at_ns and forced_ns + (away_ns := scene.time_ns(*AWAY_NS)) < scene.safety_ns:
+        sides = [sorted(deaf), sorted([latest, *lost])]
+        lasts = duration_text(forced_ns + away_ns - cut_ns)
+        yield {"at": duration_text(cut_ns), "partition": {"between": sides}, "for": lasts}
+        yield from emergency(at_ns, forced_ns, lost, [latest, *deaf])
 
 
 def force_twice(scene: Scene) -> Iterator[Step]:

@@ -39,6 +39,7 @@ OF_ONE_SYSTEM = (
     "die_replaced",
     "follow_at_once",
     "force",
+    "force_without_latest",
     "force_again",
     "force_unheard",
 )
