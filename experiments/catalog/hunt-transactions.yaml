@@ -36,6 +36,18 @@ variants:
     workload.predicate.retry.attempts: 1
     chaos: [{random: {between: 1s, heal: 1s}, slow_fsync: {nodes: n1, time: 20ms}}]
     check: [{liveness: {within: 1s}}]
+  restarts: # an answer is lost, and the server is back from a restart before the client asks again
+    system.transactions.level: two-phase-locking
+    chaos:
+      - {random: {between: 300ms}, restart: {nodes: n1, down: 10ms}, max_affected: all}
+      - {random: {between: 1s, heal: 3s}, loss: {nodes: all, share: 20%}}
+    check: [strict-serializable]
+    hunt:
+      calm: 500ms
+      vary:
+        cluster.inside_region: [10ms]
+        workload.predicate.keys: [8, 16]
+        workload.predicate.longest: [1, 2]
   replicated: # by three servers: clients still reach a leader that is cut off, and ask the next one for what was under way
     system.transactions.level: two-phase-locking
     chaos:
