@@ -100,7 +100,7 @@ variants:
   late: # the smallest cluster with a third party, and messages that arrive a term late
     check: [linearizable, invariants, {commands: {within: 2500ms}}]
     hunt:
-      themes: [overtake, overtake + rush, stall_commands, command_alone, command_anybody, repeat_command, unseat + part_clocks + rush]
+      themes: [overtake, overtake + rush, stall_commands, command_alone, command_anybody, repeat_command, repeat_command, unseat + part_clocks + rush]
       vary:
         cluster.nodes: [3]
         system.raft.reads: [lease]
@@ -211,6 +211,7 @@ variants:
         - force + reorganise + betray
         - force + reorganise + betray
         - force + hold_back
+        - force_again + hold_back
         - force_twice
         - force_without_latest
       outside: []
