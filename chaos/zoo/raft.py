@@ -118,7 +118,7 @@ RAFT_FACTS: dict[str, Fact] = {
     "forced-quorum-returns": Fact("forced members stay in order", SPLITBRAIN),
     "forced-term-comes-again": Fact("election safety", SPLITBRAIN),
     "forced-quorums-share-terms": Fact("election safety", SPLITBRAIN),
-    "keeps-what-was-given-up": Fact("state machine safety", SPLITBRAIN),
+    "keeps-what-was-given-up": Fact("acknowledged entries are held", SPLITBRAIN),
     "reads-numbered-anew": Fact("linearizability", SPLITBRAIN),
     "fresh-by-hearsay": Fact("bounded staleness", SPLITBRAIN),
     "answers-before-restored": Fact("monotonic reads", SPLITBRAIN),

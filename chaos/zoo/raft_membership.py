@@ -149,7 +149,7 @@ class ForcedQuorumsShareTerms(Raft):
 
 
 class KeepsWhatWasGivenUp(Raft):
-    """Keeps committed entries that a forced quorum has dropped: its state differs (state machine safety)."""
+    """Keeps what a forced quorum has dropped, in place of entries that it acknowledges (a write is lost)."""
 
     def is_denied(self, previous: LogId, entries: tuple[Entry, ...] = ()) -> bool:
         """See `Replication.is_denied`; this one does not look."""
