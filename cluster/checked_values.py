@@ -7,15 +7,13 @@ a list. A list in a field that is declared a tuple is copied, as on Ray. splitbr
 from collections.abc import Sequence
 from copy import deepcopy
 from functools import cache
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from msgspec import Struct
 
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.unchanging import changing_part, is_vague, vague_fields, with_tuples
-
-Passed = TypeVar("Passed")
 
 
 class CheckingNode:
@@ -57,7 +55,7 @@ class CheckingNode:
         self._node.snapshot(_copied(state), log=log, drop=drop)
 
 
-def _unshared(passed: Passed) -> Passed:
+def _unshared(passed: Any) -> Any:
     """A message, an event or a log's item itself, or a copy if it holds a list, a set or a dict at any depth."""
     for field in _own_vague_fields(passed.__class__):
         if part := changing_part(getattr(passed, field)):
@@ -66,7 +64,7 @@ def _unshared(passed: Passed) -> Passed:
         hash(passed)  # the quickest search for them; the number is not used
     except TypeError:
         # The user's receivers may count on getting a list; clients and checkers count on tuples.
-        return deepcopy(passed) if _is_own(type(passed)) else cast(Passed, with_tuples(passed))
+        return deepcopy(passed) if _is_own(type(passed)) else with_tuples(passed)
     return passed
 
 
