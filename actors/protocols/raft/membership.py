@@ -44,8 +44,14 @@ class Membership(Commands):
         self.use(self.in_force())
 
     def in_force(self) -> Configuration:
-        """The latest configuration in the log, committed or not (§6), unless an operator has forced another since."""
-        return self.forced if self.forced is not None and self.is_forced() else self.configurations[-1][1]
+        """The latest configuration in the log, committed or not (§6), unless an operator has forced another since.
+
+        The witnesses are always those of the log, which may have grown or been cut since: they tell who lacks payloads.
+        """
+        logged = self.configurations[-1][1]
+        if self.forced is None or not self.is_forced():
+            return logged
+        return msgspec.structs.replace(self.forced, witnesses=logged.witnesses)
 
     def use(self, configuration: Configuration) -> None:
         """Set the configuration; a leader begins to track new members."""

@@ -103,3 +103,61 @@ def test_a_witness_stays_one_in_a_forced_quorum_and_makes_none_with_its_like():
     cluster.settle()
     assert (cluster.leaders, cluster.values(2)) == ([2], {"x": "again"})
     assert not cluster.values(3)
+
+
+def force(cluster, *nodes):
+    cluster.mail.clear()
+    cluster.invariants.forced = True
+    for node in nodes:
+        cluster.ask(node, ForceQuorum(nodes))
+
+
+def test_who_was_to_be_a_witness_and_is_a_full_member_of_a_forced_quorum_has_all_of_the_state():
+    """The change that named it a witness is cut off its log only after the command."""
+    cluster = cluster_of(3, 4)
+    cluster.ask(0, Reconfigure((0, 1, 2, 3), witnesses=(3,)))
+    cluster.settle({0, 3})
+    cluster.crash(0)
+    cluster.mail.clear()
+    cluster.elect(1)
+    cluster.propose(1, "kept")
+    cluster.settle()
+    cluster.crash(2)
+    force(cluster, 1, 3)
+    cluster.elect(1)
+    cluster.heartbeat(1)
+    assert not cluster.actors[3].is_witness
+    assert cluster.values(3) == {"x": "kept"}
+
+
+def test_a_witness_that_hears_of_its_role_only_after_a_forced_quorum_does_not_stand():
+    cluster = cluster_of(3, 4, batch=1)
+    cluster.ask(0, Reconfigure((0, 1, 2, 3), witnesses=(3,)))
+    cluster.propose(0, "kept")
+    cluster.settle({0, 1, 2})
+    cluster.crash(0)
+    force(cluster, 1, 2, 3)
+    cluster.fire(1, "election")
+    while not payloads(cluster, 3):
+        cluster.deliver(cluster.mail[0])
+    assert payloads(cluster, 3) == [None]
+    cluster.fire(3, "election")
+    assert cluster.actors[3].role == "follower"
+
+
+def test_a_leader_that_hears_of_a_witness_only_after_a_forced_quorum_keeps_it_one():
+    cluster = cluster_of(5, 6, batch=1)
+    cluster.ask(0, Reconfigure((0, 1, 2, 3, 4, 5), witnesses=(5,)))
+    cluster.propose(0, "kept")
+    cluster.settle({0, 1, 5})
+    cluster.crash(0)
+    force(cluster, 1, 2, 5)
+    cluster.fire(1, "election")
+    while not payloads(cluster, 2):
+        cluster.deliver([*cluster.letters(1, 2), *cluster.letters(2, 1)][0])
+    cluster.crash(1)
+    cluster.mail.clear()
+    cluster.elect(2)
+    cluster.heartbeat(2)
+    assert cluster.leaders == [2]
+    assert cluster.actors[5].is_witness
