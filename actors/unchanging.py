@@ -9,6 +9,7 @@ import dataclasses
 import inspect
 from collections import abc, deque
 from collections.abc import Iterator, Mapping
+from copy import deepcopy
 from functools import cache
 from typing import Any, TypeVar, get_args, get_origin, get_type_hints
 
@@ -87,12 +88,17 @@ def changing_part(value: Any) -> str | None:
 
 
 def with_tuples(value: Any) -> Any:
-    """A value as it arrives on Ray where tuples are declared: its lists, at any depth, have become tuples."""
+    """A value as it arrives on Ray where tuples are declared: its lists, at any depth, have become tuples.
+
+    All else that can change, such as a set, is copied.
+    """
+    if type(value) in PLAIN:
+        return value
     if isinstance(value, msgspec.Struct):
         return msgspec.structs.replace(
             value, **{name: with_tuples(getattr(value, name)) for name in _names(type(value))}
         )
-    return tuple(map(with_tuples, value)) if type(value) in (list, tuple) else value
+    return tuple(map(with_tuples, value)) if type(value) in (list, tuple) else deepcopy(value)
 
 
 def _one(kind: type) -> str:

@@ -72,7 +72,7 @@ def _copied(value: Any) -> Any:
     """A value for the disk, which copies all but instances of frozen classes."""
     if _own_vague_fields(value.__class__):
         return deepcopy(value)
-    return _unshared(value) if isinstance(value, Struct) else value
+    return _unshared(value) if isinstance(value, Struct) and value.__struct_config__.frozen else value
 
 
 @cache

@@ -1,12 +1,18 @@
 """A list that an actor passes on is refused or copied, so that nobody else sees its later changes."""
 
+from collections import deque
+from copy import copy
 from pathlib import Path
+from typing import Any, NamedTuple
+from unittest.mock import Mock
 
 import pytest
 
 import splitbrain
+from splitbrain.actors.client import Reply
+from splitbrain.actors.state.phi import Arrivals
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.cluster.checked_values import with_checked_values
+from splitbrain.cluster.checked_values import CheckingNode, with_checked_values
 from splitbrain.experiments.spec import InvalidFile
 
 SYSTEM = """\
@@ -130,3 +136,23 @@ def test_a_right_store_that_answers_with_its_own_list_is_not_accused(tmp_path: P
     runs = splitbrain.run({**experiment, "duration": "200ms", "check": ["linearizable"]}, store=tmp_path / "runs")
     assert runs.ok, runs.verdicts()
     assert len(runs.history().filter("function = 'read' AND outcome = 'ok'").fetchall()) > 5
+
+
+class Pair(NamedTuple):
+    first: int
+    rest: Any
+
+
+@pytest.mark.parametrize("kept", [{1}, {1: 2}, deque([1]), [1]], ids=repr)
+@pytest.mark.parametrize("around", [tuple, Pair._make], ids=["tuple", "named tuple"])
+def test_a_reply_shares_nothing_that_can_change(kept: Any, around: Any) -> None:
+    node, value = Mock(), copy(kept)
+    CheckingNode(node, frozenset()).send(1, Reply(1, 1, None, around((0, value))))
+    value.clear()
+    assert list(node.send.call_args.args[1].value[1]) == [1]
+
+
+def test_a_saved_object_that_is_not_frozen_keeps_its_lists() -> None:
+    node = Mock()
+    CheckingNode(node, frozenset()).save(heard=Arrivals(0, [1]))
+    assert node.save.call_args.kwargs["heard"].intervals == [1]
