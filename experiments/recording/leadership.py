@@ -107,8 +107,9 @@ def reelections_ns(
     """
     groups, waited = by_group(held), []
     for fault in faults:
+        hit_ns = _hit_ns(fault, stops)
         for group in groups:
-            present = [belief for belief in group if _was_held_at(fault, belief, stops)]
+            present = [belief for belief in group if belief.start_ns <= hit_ns and _lasted_until(fault, belief, stops)]
             if not present:
                 continue
             leader = max(present, key=lambda belief: (belief.term, belief.start_ns))
@@ -121,7 +122,13 @@ def reelections_ns(
     return waited
 
 
-def _was_held_at(fault: FaultRecord, belief: Belief, stops: Collection[tuple[NodeId, int]]) -> bool:
+def _hit_ns(fault: FaultRecord, stops: Collection[tuple[NodeId, int]]) -> int:
+    """The time of a fault's last crash, or else of its injection: a successor may be elected between the two."""
+    crashes = (at_ns for node, at_ns in stops if node in fault.nodes and fault.planned_ns <= at_ns <= fault.injected_ns)
+    return max(crashes, default=fault.injected_ns)
+
+
+def _lasted_until(fault: FaultRecord, belief: Belief, stops: Collection[tuple[NodeId, int]]) -> bool:
     """Whether a belief lasted until a fault was injected, or until a crash while that was under way."""
     until_ns = min(fault.planned_ns, fault.injected_ns) if (belief.node, belief.end_ns) in stops else fault.injected_ns
-    return belief.start_ns <= fault.injected_ns and until_ns <= belief.end_ns
+    return until_ns <= belief.end_ns

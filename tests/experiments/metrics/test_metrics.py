@@ -190,6 +190,16 @@ def test_a_crash_hits_a_leader_whose_process_ends_before_the_injection_is_record
     assert figures(events=events, faults=[crash])["reelection_max_ms"] == expected_ms
 
 
+def test_a_crash_hits_a_leader_whose_successor_is_elected_before_the_injection_is_recorded() -> None:
+    events = [
+        Observed(10 * MS, 0, RoleChanged("leader", 1)),
+        Observed(102 * MS, 0, NodeStopped(True)),
+        Observed(130 * MS, 1, RoleChanged("leader", 2)),
+    ]
+    crash = replace(fault(140), planned_ns=100 * MS)
+    assert figures(events=events, faults=[crash])["reelection_max_ms"] == 28.0
+
+
 def test_what_it_took() -> None:
     events = [Observed(0, 0, Committed(1, index)) for index in (1, 5, 3)]
     events += [Observed(ms * MS, 3, Retried(0, 2)) for ms in (50, 150, 250)]
