@@ -103,4 +103,7 @@ def _checking(kind: type[Actor]) -> type[Actor]:
     def made_for(node: Node, settings: Any) -> Actor:
         return kind.made_for(cast(Node, CheckingNode(node, logs)), settings)
 
-    return type(kind.__name__, (kind,), {"made_for": staticmethod(made_for), "__module__": kind.__module__})
+    try:
+        return type(kind.__name__, (kind,), {"made_for": staticmethod(made_for), "__module__": kind.__module__})
+    except TypeError:  # its `__init_subclass__` wants arguments, or allows no subclass
+        return kind

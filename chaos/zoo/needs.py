@@ -150,6 +150,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "voter-at-once": MEMBERS,
         "leaves-joint-to-others": MEMBERS,
         "witness-stands": WITNESSES,
+        "forced-keeps-witnesses": _both(FORCED, WITNESSES),
         "witness-too-soon": WITNESSES,
         "forced-quorum-returns": FORCED,
         "forced-term-comes-again": FORCED,

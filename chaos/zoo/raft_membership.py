@@ -113,6 +113,14 @@ class WitnessStands(Raft):
         return super().is_needed() or any(configuration.may_lead(self.node.id) for configuration in earlier)
 
 
+class ForcedKeepsWitnesses(Raft):
+    """Keeps the witnesses that it knew when a quorum was forced: a server without payloads becomes a full member."""
+
+    def in_force(self) -> Configuration:
+        """See `Membership.in_force`; this one ignores what its log has gained or lost since."""
+        return self.forced if self.forced is not None and self.is_forced() else super().in_force()
+
+
 class WitnessTooSoon(Raft):
     """Sends entries without payload to a server that doesn't know yet that it is a witness (liveness)."""
 

@@ -184,6 +184,17 @@ variants:
       themes: [force_again, force_unheard, force_unheard, force_unheard, force_unheard, force_unheard]
       vary: {system.raft.voters: [null], system.raft.learners: [0], system.raft.reads: [log, read-index]}
       outside: []
+  forced-witnesses: # a quorum of all servers is forced while some have not heard yet who has become a witness
+    chaos:
+      - {random: {between: 9s}, force_quorum: {nodes: all}}
+      - {random: {between: 1s}, members: {voters: all, witnesses: n4}}
+      - {random: {between: 2s, heal: 2s}, partition: {isolate: random}}
+      - {random: {between: 2s, heal: 2s}, delay: {nodes: random, time: 60ms}}
+    check: [raft-safety, invariants]
+    hunt:
+      themes: [force_again + reorganise + keep_away, force_again + reorganise + keep_behind]
+      vary: {cluster.nodes: [4], system.raft.voters: [3], system.raft.learners: [0], system.raft.snapshot_every: [null]}
+      outside: []
   forced: # a majority is lost for good now and then, and what it alone held with it
     chaos:
       - {random: {between: 9s}, force_quorum: {nodes: random}}

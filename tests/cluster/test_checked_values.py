@@ -156,3 +156,40 @@ def test_a_saved_object_that_is_not_frozen_keeps_its_lists() -> None:
     node = Mock()
     CheckingNode(node, frozenset()).save(heard=Arrivals(0, [1]))
     assert node.save.call_args.kwargs["heard"].intervals == [1]
+
+
+MACHINE = """\
+from splitbrain.actors.protocols.raft.raft import Raft
+from splitbrain.actors.state.key_value import KeyValue
+
+class Lists(KeyValue):
+    def apply(self, command, at=0):
+        items = self.values.setdefault(command.key, [])
+        if command.function == "append":
+            items.append(command.value)
+        return None, items if items and command.function == "read" else None
+
+class Mine(Raft):
+    def __init__(self, node, settings):
+        super().__init__(node, settings, Lists())
+"""
+
+CLOSED = f"""\
+{LISTS.replace("items if", "tuple(items) if")}
+class Named(Lists):
+    def __init_subclass__(cls, *, label):
+        super().__init_subclass__()
+
+class Mine(Named, label="mine"):
+    pass
+"""
+
+
+@pytest.mark.parametrize("source", [MACHINE, CLOSED], ids=["a state machine's list", "subclasses need arguments"])
+def test_other_right_classes_of_the_user_are_not_accused(tmp_path: Path, source: str) -> None:
+    (tmp_path / "mine.py").write_text(source)
+    system = {"use": f"{tmp_path}/mine.py:Mine"}
+    experiment = {"name": "mine", "cluster": {"nodes": 1}, "system": system, "workload": {"append": {"keys": 2}}}
+    runs = splitbrain.run({**experiment, "duration": "1s", "check": ["linearizable"]}, store=tmp_path / "runs")
+    assert runs.ok, runs.verdicts()
+    assert len(runs.history().filter("function = 'read' AND outcome = 'ok'").fetchall()) > 5

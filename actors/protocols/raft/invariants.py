@@ -30,6 +30,7 @@ class Invariants(Elections, Reads, Membership):
         if self.forced is not None:
             last_forced = max(self.forced.forced, self.configurations[-1][1].forced)
             assert configuration.forced == last_forced, "members never go back behind a forced quorum"
+            assert configuration.witnesses == self.configurations[-1][1].witnesses, "the log says who is a witness"
         assert self.rotten is None or self.role == "follower", "a server that lost entries to bit rot does not stand"
         assert self.role == "follower" or not self.is_witness, "a witness does not stand"
         if self.role == "leader":

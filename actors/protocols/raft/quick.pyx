@@ -14,6 +14,7 @@ from splitbrain.actors.turn cimport Quick, Turn
 from splitbrain.actors.client import Redirect, Reply
 from splitbrain.actors.protocols.raft.messages import Committed, LogChanged
 from splitbrain.actors.protocols.raft.pending import Reading
+from splitbrain.actors.unchanging import with_tuples
 
 DEF MOST_MEMBERS = 16
 DEF UNKNOWN = -1  # in place of what a majority has reached
@@ -234,7 +235,7 @@ cdef bint takes_read(RaftBase raft, object client, Command command, Turn turn) e
     if term_at(<Log>raft.log, raft.commit) != raft.term:
         return False
     if (<object>raft).holds_lease():
-        turn.effects.append((client, Reply(command.process, command.serial, None, raft.machine.peek(command.key))))
+        turn.effects.append((client, Reply(command.process, command.serial, None, unshared(raft.machine.peek(command.key)))))
     else:
         (<list>raft.unconfirmed).append(Reading(client, 0, command, raft.commit, raft.round + 1))
         turn.set_timer("confirm", 0)
@@ -372,11 +373,22 @@ cdef int commit_up_to(RaftBase raft, long long index, Turn turn) except -1:
         if waiting:
             whom = waiting.pop(number, None)
             if whom is not None:
-                post(raft, (<Waiting>whom).client, Reply(command.process, command.serial, error, value), turn)
+                post(raft, (<Waiting>whom).client, Reply(command.process, command.serial, error, unshared(value)), turn)
     raft.applied = raft.commit
     if raft.early_reads or raft.later_reads or raft.goal is not None or is_time_to_compact(raft):
         (<object>raft).after_commit(0)
     return 0
+
+
+cdef object unshared(object value):
+    """See `splitbrain.cluster.checked_values`: the user's state machine may answer with a list of its own."""
+    if value is None or type(value) is int:
+        return value
+    try:
+        hash(value)
+    except TypeError:
+        return with_tuples(value)
+    return value
 
 
 cdef bint are_commands(list entries, long long first, long long end) except -1:

@@ -128,6 +128,8 @@ cdef bint is_sound(RaftBase raft) except -1:
         return False
     elif configuration.forced != max(raft.forced.forced, logged.forced):
         return False
+    elif configuration.witnesses != logged.witnesses:
+        return False
     if raft.role != "follower" and (raft.rotten is not None or is_witness(raft)):
         return False
     if raft.role == "leader":

@@ -133,6 +133,20 @@ def a_former_voter_is_a_witness_and_restarts(kind: Kind) -> None:
     assert cluster.leaders == [0]
 
 
+def a_witness_hears_of_its_role_only_after_a_forced_quorum(kind: Kind) -> None:
+    """The change that names it is in the others' logs; the forced leader sends it on."""
+    cluster = led(kind, 4, voters=3, batch=1)
+    cluster.ask(0, Reconfigure((0, 1, 2, 3), witnesses=(3,)))
+    cluster.settle({0, 1, 2})
+    cluster.crash(0)
+    cluster.mail.clear()
+    cluster.invariants.forced = True
+    for node in (1, 2, 3):
+        cluster.ask(node, ForceQuorum((1, 2, 3)))
+    cluster.elect(1)
+    assert cluster.actors[3].is_witness
+
+
 def forced(cluster: RaftCluster, *nodes: int) -> None:
     """Servers 0 and 1 are gone for good; these go on."""
     cluster.mail.clear()

@@ -277,6 +277,7 @@ CAUGHT_BY = {
     "same-term-unseats-leader": (a_voter_learns_of_a_term_and_is_then_asked_for_its_vote_in_it, "stale read"),
     "leaves-joint-to-others": (members.a_new_leader_knows_that_a_joint_configuration_is_committed, "for ever"),
     "witness-stands": (members.a_former_voter_is_a_witness_and_restarts, "a witness does not stand"),
+    "forced-keeps-witnesses": (members.a_witness_hears_of_its_role_only_after_a_forced_quorum, "who is a witness"),
     "witness-too-soon": (members.a_server_joins_as_a_witness, "knows by name alone"),
     "forced-quorum-returns": (members.a_survivor_of_a_forced_quorum_restarts_when_that_is_long_over, "never go back"),
     "forced-term-comes-again": (members.a_lost_server_had_led_in_a_term_that_no_survivor_knows, "election safety"),
