@@ -114,7 +114,7 @@ class WitnessStands(Raft):
 
 
 class ForcedKeepsWitnesses(Raft):
-    """Keeps the witnesses that it knew when a quorum was forced: a server without payloads becomes a full member."""
+    """Keeps the witnesses that it knew when a quorum was forced (a server without payloads becomes a full member)."""
 
     def in_force(self) -> Configuration:
         """See `Membership.in_force`; this one ignores what its log has gained or lost since."""

@@ -110,7 +110,7 @@ class TracedNode:
         node, trace, call = self._node, self._trace, getattr(self._node, name)
 
         def traced(*args: Any, **facts: Any) -> Any:
-            line = _place(sys._getframe(1))
+            line = _calling_line()
             trace.add(TraceLine(node.world.now_ns, node.id, name, (*args, facts) if facts else args, line))
             return call(*args, **facts)
 
@@ -151,13 +151,13 @@ class TracedLoop(SimLoop):
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         """See `Loop.apply_rules`."""
-        self._trace.add(TraceLine(self.now_ns, NOBODY, "rules", tuple(map(_given, rules)), _fault_line()))
+        self._trace.add(TraceLine(self.now_ns, NOBODY, "rules", tuple(map(_given, rules)), _calling_line()))
         super().apply_rules(rules)
 
     def change_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
         """See `Loop.change_impairments`."""
         for node, impaired in impairments.items():
-            self._trace.add(TraceLine(self.now_ns, node, "ails", (_given(impaired),), _fault_line()))
+            self._trace.add(TraceLine(self.now_ns, node, "ails", (_given(impaired),), _calling_line()))
         super().change_impairments(impairments)
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
@@ -187,8 +187,8 @@ def _place(frame: FrameType) -> str:
     return f"{_short(frame.f_code.co_filename)}:{frame.f_lineno} in {frame.f_code.co_name}"
 
 
-def _fault_line() -> str:
-    """The line of code that called the present lever: the nearest one outside this package."""
+def _calling_line() -> str:
+    """The line of code that called the present lever or method of a node: the nearest one outside this package."""
     frame: FrameType | None = sys._getframe(2)
     while frame is not None and frame.f_code.co_filename.startswith(CLUSTER):
         frame = frame.f_back
