@@ -58,12 +58,12 @@ def transfers_whole(history: Sequence[Operation]) -> Verdict:
     )
 
 
-def transfers_kept(history: Sequence[Operation]) -> Verdict:
+def transfers_kept(history: Sequence[Operation], heals_ns: Sequence[int] = ()) -> Verdict:
     """The last read of a customer's accounts has each transfer that was acknowledged, once, and none that has failed.
 
     A transfer without an answer may have been carried out, as a whole. No account is ever below 0. A last read does not
     count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless an
-    abandoned transfer takes longer to end.
+    abandoned transfer takes longer to end. That second begins anew with each of `heals_ns`, the ends of faults.
     """
     refuse_unknown(history, (READS, MOVES), "transfers-kept")
     reads = reads_of(history)
@@ -74,7 +74,11 @@ def transfers_kept(history: Sequence[Operation]) -> Verdict:
     for one in history:
         if one.function in MOVES and (accounts := tuple(sorted(changes_of(one)))) in last:
             moves[accounts].append(one)
-    quiet = {accounts: read for accounts, read in last.items() if not any(_meets(one, read) for one in moves[accounts])}
+    quiet = {
+        accounts: read
+        for accounts, read in last.items()
+        if not any(_meets(one, read, heals_ns) for one in moves[accounts])
+    }
     possible = {accounts: outcomes(accounts, moves[accounts], read) for accounts, read in quiet.items()}
     unexplained = [
         read.finding(", which no combination of whole transfers explains")
@@ -93,11 +97,11 @@ def transfers_kept(history: Sequence[Operation]) -> Verdict:
     )
 
 
-def _meets(transfer: Operation, read: Read) -> bool:
+def _meets(transfer: Operation, read: Read, heals_ns: Sequence[int]) -> bool:
     """Whether a read may show a transfer half done, or before a part of it is undone."""
     end_ns = transfer.invoke_ns if transfer.return_ns is None else transfer.return_ns
     if transfer.outcome == "info":
-        end_ns += SETTLE_NS
+        end_ns = max([end_ns, *(at_ns for at_ns in heals_ns if at_ns <= read.operation.invoke_ns)]) + SETTLE_NS
     return transfer.invoke_ns < (read.operation.return_ns or 0) and read.operation.invoke_ns < end_ns
 
 
@@ -154,7 +158,7 @@ TRANSFERS_WHOLE = Checker(
 TRANSFERS_KEPT = Checker(
     "transfers-kept",
     transfers_kept,
-    lambda run: transfers_kept(run.history),
+    lambda run: transfers_kept(run.history, [one.healed_ns for one in run.faults if one.healed_ns is not None]),
     models=("transfers",),
     bytes_an_operation=400,
     reads_the_end=True,

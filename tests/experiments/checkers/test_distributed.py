@@ -84,3 +84,9 @@ def test_events(orders: tuple[int, ...], events: tuple[int, ...], found: dict[st
     verdict = events_told([*history, operation(30, "read", None, (orders, events))])
     assert (verdict.valid, verdict.evidence["counts"]) == (not found, found)
     assert events_told(history).valid == "unknown"
+
+
+@pytest.mark.parametrize(("healed_s", "kept"), [(5, False), (18.5, False), (19.5, "unknown"), (21, False)])
+def test_an_abandoned_transfer_has_a_second_after_the_last_fault_before_the_read(healed_s, kept) -> None:
+    history = [move(10, 5, "info"), read(20, 95, 100)]
+    assert transfers_kept(history, [int(healed_s * SECOND)]).valid == kept
