@@ -62,7 +62,7 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
         there was neither a suspicion nor a crash to judge.
     """
     topology, beliefs = recording.topology, _beliefs(recording)
-    faults = sorted([*recording.faults, *_downtimes(recording)], key=_begin_ns)
+    faults = sorted([*recording.faults, *_downtimes(recording)], key=lambda fault: fault.earliest_ns)
     episodes = _episodes(faults, recording, within_ns)
     doubts = sorted(belief for own in beliefs.values() for belief in own if belief.health != "alive")
     objections = [_objection(doubt, _episode_at(doubt.time_ns, episodes), topology) for doubt in doubts]
@@ -126,16 +126,11 @@ def _downtimes(recording: Recording) -> Iterator[FaultRecord]:
     yield from (downtime(node, None) for node in list(stopped_ns))
 
 
-def _begin_ns(fault: FaultRecord) -> int:
-    """The earliest time of a fault's effect: real processes feel it before its injection is recorded."""
-    return min(fault.planned_ns, fault.injected_ns)
-
-
 def _episodes(faults: list[FaultRecord], recording: Recording, within_ns: int) -> list[Episode]:
     """The episodes of faults that are given in order of their beginning."""
     found: list[Episode] = []
     for fault in faults:
-        last = found.pop() if found and _begin_ns(fault) <= found[-1].end_ns else Episode(0, [])
+        last = found.pop() if found and fault.earliest_ns <= found[-1].end_ns else Episode(0, [])
         last.faults.append(fault)
         found.append(Episode(max(last.end_ns, recording.fault_end_ns(fault) + within_ns), last.faults))
     return found
@@ -144,7 +139,7 @@ def _episodes(faults: list[FaultRecord], recording: Recording, within_ns: int) -
 def _episode_at(time_ns: int, episodes: list[Episode]) -> Episode:
     """The episode under way, with the faults that have begun by this time; it has none between two episodes."""
     episode = next((episode for episode in episodes if time_ns <= episode.end_ns), Episode(0, []))
-    return episode._replace(faults=[fault for fault in episode.faults if _begin_ns(fault) <= time_ns])
+    return episode._replace(faults=[fault for fault in episode.faults if fault.earliest_ns <= time_ns])
 
 
 # accuracy
@@ -199,7 +194,7 @@ def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> It
         for crash in (fault for fault in episode.faults if fault.fault in CRASHES):
             begin_ns = crash.injected_ns + within_ns
             others = (other for other in episode.faults if _disturbs(other, crash, recording, within_ns))
-            end_ns = min([recording.fault_end_ns(crash), *map(_begin_ns, others)])
+            end_ns = min([recording.fault_end_ns(crash), *(other.earliest_ns for other in others)])
             for observer, node in product(servers, crash.nodes):
                 if begin_ns < end_ns and observer not in crash.nodes and node in servers:
                     yield Duty(begin_ns, end_ns, observer, node)

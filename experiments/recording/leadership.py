@@ -130,5 +130,5 @@ def _hit_ns(fault: FaultRecord, stops: Collection[tuple[NodeId, int]]) -> int:
 
 def _lasted_until(fault: FaultRecord, belief: Belief, stops: Collection[tuple[NodeId, int]]) -> bool:
     """Whether a belief lasted until a fault was injected, or until a crash while that was under way."""
-    until_ns = min(fault.planned_ns, fault.injected_ns) if (belief.node, belief.end_ns) in stops else fault.injected_ns
+    until_ns = fault.earliest_ns if (belief.node, belief.end_ns) in stops else fault.injected_ns
     return until_ns <= belief.end_ns

@@ -47,6 +47,11 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     step: str = ""  # the step's name in the schedule, if it has one
     messages: int = 0  # that it dropped, delayed, duplicated or corrupted
 
+    @property
+    def earliest_ns(self) -> int:
+        """The earliest time of its effect: real processes feel it before its injection is recorded."""
+        return min(self.planned_ns, self.injected_ns)
+
 
 class Observed(msgspec.Struct, frozen=True, gc=False):
     """An event that a node emitted, or that the fabric recorded about it."""
