@@ -2,6 +2,9 @@
 
 A flow runs inside the handler that woke it, up to its next `await`; its sends and saves are recorded like any
 handler's. No other flow runs between two awaits. Flows resume in the order in which their promises ended.
+
+A promise keeps its failure without the traceback, whose frames refer to the promise again. Such cycles wait for the
+garbage collector, which stops a host for 100 ms when thousands of calls fail.
 """
 
 from collections import deque
@@ -76,6 +79,8 @@ class Promise(msgspec.Struct, eq=False):  # a struct, because it is built in a t
             self.done, self.value, self.why = True, value, why
             if self.waiting:
                 self.flows.wake(self)
+                if why is not None:
+                    why.__traceback__ = None
 
     def __await__(self) -> Generator["Promise", None, Any]:
         if not self.done:
@@ -204,7 +209,7 @@ class Flows:
                 except StopIteration as end:
                     flow.done, flow.value = True, end.value
                 except Failed as why:
-                    flow.done, flow.value, flow.why = True, why.value, why
+                    flow.done, flow.value, flow.why = True, why.value, why.with_traceback(None)
                 else:
                     if not isinstance(promise, Promise):
                         raise not_awaitable(promise)

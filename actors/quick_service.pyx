@@ -176,7 +176,7 @@ cdef class Desk:
         try:
             waits = PyIter_Send(<PyObject*>flow.steps, <PyObject*>None, &given)
         except Failed as why:
-            flow.done, flow.value, flow.why = True, why.value, why
+            flow.done, flow.value, flow.why = True, why.value, why.with_traceback(None)
             return True
         what = <object>given
         Py_DECREF(what)  # it was given to us, and `what` holds it too

@@ -1,6 +1,7 @@
 """Flows: what runs when, held against asyncio, which keeps the same order; failures, and the end at a crash."""
 
 import asyncio
+import gc
 from collections.abc import Sequence
 from typing import Any
 
@@ -229,3 +230,24 @@ def test_what_is_spawned_at_a_crash_never_begins():
         flows.begin(tidy(), None)
     flows.close()
     assert (log, flows.alive) == ([], {})
+
+
+@pytest.mark.parametrize("caught", [False, True])
+def test_a_failed_call_leaves_nothing_to_the_garbage_collector(caught):
+    flows = Flows(lambda _: None)
+
+    async def serve(call: Promise) -> None:
+        try:
+            await call
+        except Failed as why:
+            if caught:
+                raise Busy("no limiter") from why
+            raise
+
+    def fail() -> None:
+        flows.begin(serve(call := Promise(flows)), None)
+        call.end(None, Failed("timed-out"))
+
+    gc.collect()
+    fail()
+    assert gc.collect() == 0
