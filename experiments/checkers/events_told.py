@@ -8,16 +8,23 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
-from splitbrain.experiments.checkers.last_read import last_read
+from splitbrain.experiments.checkers.held_up import SETTLE_NS, Span, held_up_in, is_held_up, too_soon
+from splitbrain.experiments.checkers.last_read import LastRead, last_read
 from splitbrain.experiments.checkers.verdict import Verdict
 
 READS, ADDS = ("read",), ("add",)
 
 
-def events_told(history: Sequence[Operation]) -> Verdict:
+def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -> Verdict:
     """In the last read each acknowledged order is there, each order has its event, once, and no event lacks its order.
 
     Sound and complete for that read, if all orders and events in flight have been handled by then.
+
+    Unknown if events are missing during a fault or a retry between services or within a second of it, or only those of
+    the orders of the last second.
+
+    Args:
+        held_up: the times of faults, and of calls between services that got no answer.
     """
     refuse_unknown(history, (READS, ADDS), "events-told")
     seen = last_read(history, *ADDS)
@@ -35,7 +42,16 @@ def events_told(history: Sequence[Operation]) -> Verdict:
         ),
         "event-doubled": _each("the event of order {} took effect twice", events, lambda one: events[one] > 1),
     }
-    return verdict_of(found, checked=len(orders), method="the last read")
+    missing = found["event-lost"]
+    if not missing or not (is_held_up(seen, held_up) or {one["order"] for one in missing} <= _recent(seen)):
+        return verdict_of(found, checked=len(orders), method="the last read")
+    unknown = too_soon(f"the last read lacks the event of order {missing[0]['order']}")
+    return verdict_of(found, checked=len(orders), method="the last read", unknown=unknown, harmless=("event-lost",))
+
+
+def _recent(seen: LastRead) -> set[Any]:
+    """The orders whose request had not been over for a second when the read began."""
+    return {one.value for one in seen.asked if seen.invoke_ns < (one.ended_ns or one.invoke_ns) + SETTLE_NS}
 
 
 def _each(what: str, orders: Iterable[Any], is_wrong: Callable[[Any], bool]) -> list[dict[str, Any]]:
@@ -45,7 +61,7 @@ def _each(what: str, orders: Iterable[Any], is_wrong: Callable[[Any], bool]) -> 
 EVENTS_TOLD = Checker(
     "events-told",
     events_told,
-    lambda run: events_told(run.history),
+    lambda run: events_told(run.history, held_up=held_up_in(run)),
     models=("orders",),
     bytes_an_operation=400,
     reads_the_end=True,

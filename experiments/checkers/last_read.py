@@ -13,6 +13,7 @@ class LastRead(NamedTuple):
     asked: list[Operation]
     acknowledged: list[Any]  # values whose answers came before this read began
     invoke_ns: int = 0  # when it began
+    return_ns: int = 0  # when it ended
 
 
 def last_read(history: Iterable[Operation], asks: str) -> LastRead | None:
@@ -30,4 +31,4 @@ def last_read(history: Iterable[Operation], asks: str) -> LastRead | None:
     if last is None:
         return None
     acknowledged = [one.value for one in asked if one.outcome == "ok" and (one.return_ns or 0) < last.invoke_ns]
-    return LastRead(last.result, asked, acknowledged, last.invoke_ns)
+    return LastRead(last.result, asked, acknowledged, last.invoke_ns, last.return_ns or 0)

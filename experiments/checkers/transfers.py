@@ -10,6 +10,7 @@ from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.held_up import Span, held_up_in, is_held_up, too_soon
 from splitbrain.experiments.checkers.verdict import Verdict
 
 READS, MOVES = ("read",), ("transfer",)
@@ -58,12 +59,21 @@ def transfers_whole(history: Sequence[Operation]) -> Verdict:
     )
 
 
-def transfers_kept(history: Sequence[Operation], heals_ns: Sequence[int] = ()) -> Verdict:
+def transfers_kept(
+    history: Sequence[Operation], heals_ns: Sequence[int] = (), *, held_up: Sequence[Span] = ()
+) -> Verdict:
     """The last read of a customer's accounts has each transfer that was acknowledged, once, and none that has failed.
 
     A transfer without an answer may have been carried out, as a whole. No account is ever below 0. A last read does not
     count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless an
-    abandoned transfer takes longer to end. That second begins anew with each of `heals_ns`, the ends of faults.
+    abandoned transfer takes longer to end although nothing holds it up.
+
+    Unknown if a last read shows a part of an abandoned transfer, during a fault or a retry between services or within a
+    second of it.
+
+    Args:
+        heals_ns: the ends of faults whose beginnings are not known.
+        held_up: the times of faults, and of calls between services that got no answer.
     """
     refuse_unknown(history, (READS, MOVES), "transfers-kept")
     reads = reads_of(history)
@@ -74,34 +84,42 @@ def transfers_kept(history: Sequence[Operation], heals_ns: Sequence[int] = ()) -
     for one in history:
         if one.function in MOVES and (accounts := tuple(sorted(changes_of(one)))) in last:
             moves[accounts].append(one)
-    quiet = {
-        accounts: read
-        for accounts, read in last.items()
-        if not any(_meets(one, read, heals_ns) for one in moves[accounts])
-    }
+    quiet = {accounts: read for accounts, read in last.items() if not any(_meets(one, read) for one in moves[accounts])}
     possible = {accounts: outcomes(accounts, moves[accounts], read) for accounts, read in quiet.items()}
-    unexplained = [
-        read.finding(", which no combination of whole transfers explains")
-        for accounts, read in quiet.items()
-        if (known := possible[accounts]) is not None and tuple(read.balances[one] for one in accounts) not in known
-    ]
+    spans = [*held_up, *(Span(at_ns, at_ns) for at_ns in heals_ns)]
+    unexplained, unfinished = [], []
+    for accounts, read in quiet.items():
+        known, shown = possible[accounts], tuple(read.balances[one] for one in accounts)
+        if known is None or shown in known:
+            continue
+        if _has_parts_of(known, shown) and is_held_up(read.operation, spans, SETTLE_NS):
+            unfinished.append(read)
+        else:
+            unexplained.append(read.finding(", which no combination of whole transfers explains"))
     below = [read.finding() for read in reads if min(read.balances.values()) < 0]
     unknown = "" if quiet else TOO_SOON if reads else UNREAD
+    if unfinished:
+        unknown = too_soon(f"{unfinished[0]}, a part of a transfer that had no answer", SETTLE_NS)
     if None in possible.values():
         unknown = "too many transfers had no answer"
     return verdict_of(
         {"unexplained": unexplained, "below-zero": below},
-        checked=len(quiet),
+        checked=len(quiet) - len(unfinished),
         method="all outcomes of the transfers",
         unknown=unknown,
     )
 
 
-def _meets(transfer: Operation, read: Read, heals_ns: Sequence[int]) -> bool:
+def _has_parts_of(possible: set[tuple[int, ...]], shown: tuple[int, ...]) -> bool:
+    """Whether each balance by itself is possible: then unfinished transfers may explain that together they are not."""
+    return all(balance in column for balance, column in zip(shown, zip(*possible, strict=True), strict=True))
+
+
+def _meets(transfer: Operation, read: Read) -> bool:
     """Whether a read may show a transfer half done, or before a part of it is undone."""
     end_ns = transfer.invoke_ns if transfer.return_ns is None else transfer.return_ns
     if transfer.outcome == "info":
-        end_ns = max([end_ns, *(at_ns for at_ns in heals_ns if at_ns <= read.operation.invoke_ns)]) + SETTLE_NS
+        end_ns += SETTLE_NS
     return transfer.invoke_ns < (read.operation.return_ns or 0) and read.operation.invoke_ns < end_ns
 
 
@@ -158,7 +176,7 @@ TRANSFERS_WHOLE = Checker(
 TRANSFERS_KEPT = Checker(
     "transfers-kept",
     transfers_kept,
-    lambda run: transfers_kept(run.history, [one.healed_ns for one in run.faults if one.healed_ns is not None]),
+    lambda run: transfers_kept(run.history, held_up=held_up_in(run)),
     models=("transfers",),
     bytes_an_operation=400,
     reads_the_end=True,

@@ -90,3 +90,25 @@ def test_events(orders: tuple[int, ...], events: tuple[int, ...], found: dict[st
 def test_an_abandoned_transfer_has_a_second_after_the_last_fault_before_the_read(healed_s, kept) -> None:
     history = [move(10, 5, "info"), read(20, 95, 100)]
     assert transfers_kept(history, [int(healed_s * SECOND)]).valid == kept
+
+
+@pytest.mark.parametrize(
+    ("east", "west", "kept"),
+    [(95, 105, True), (95, 100, "unknown"), (90, 110, False), (105, 100, False)],
+    ids=["whole", "half", "twice", "undone twice"],
+)
+def test_a_fault_excuses_only_a_part_of_an_abandoned_transfer(east: int, west: int, kept: Any) -> None:
+    history = [move(10, 5, "info"), read(20, east, west)]
+    assert transfers_kept(history, [int(19.5 * SECOND)]).valid == kept
+
+
+def test_a_customer_that_is_judged_does_not_make_up_for_a_part_of_a_transfer() -> None:
+    other = operation(21, "read", ("east/o", "west/o"), (("east/o", 100), ("west/o", 100)))
+    assert transfers_kept([move(10, 5, "info"), read(20, 95, 100), other], [int(19.5 * SECOND)]).valid == "unknown"
+
+
+def test_an_event_has_a_second_after_its_order() -> None:
+    late = [operation(10, "add", 1), operation(30, "add", 2)]
+    assert events_told([*late, operation(30, "read", None, ((1, 2), (1,)))]).valid == "unknown"
+    assert events_told([*late, operation(30, "read", None, ((1, 2), ()))]).valid is False
+    assert events_told([*late, operation(30, "read", None, ((1, 2), (1, 1)))]).valid is False
