@@ -8,6 +8,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE_NS, Span, faults_in, is_held_up, too_soon
 from splitbrain.experiments.checkers.verdict import Verdict
 
 
@@ -53,11 +54,7 @@ def fates_of(history: Iterable[Operation]) -> Fates | None:
 
 def missing_in(history: Sequence[Operation]) -> list[int]:
     """For each read of a cart: how many items it misses that were added before it began, and are there in the end."""
-    last: dict[str, Operation] = {}
-    for one in sorted(history, key=lambda one: one.invoke_ns):
-        if one.function == "read" and _shows_cart(one):
-            last[one.key] = one
-    final = {key: _items(read) for key, read in last.items()}
+    final = {key: _items(read) for key, read in _last_reads(history).items()}
     kept: dict[str, list[Operation]] = defaultdict(list)
     for one in history:
         if one.function == "add" and one.outcome == "ok" and one.value in final.get(one.key, ()):
@@ -69,6 +66,12 @@ def missing_in(history: Sequence[Operation]) -> list[int]:
         before = (one.value for one in kept[read.key] if (one.return_ns or 0) < read.invoke_ns)
         found.append(sum(item not in there for item in before))
     return found
+
+
+def _last_reads(history: Iterable[Operation]) -> dict[str, Operation]:
+    """The last read of each cart."""
+    reads = (one for one in history if one.function == "read" and _shows_cart(one))
+    return {one.key: one for one in sorted(reads, key=lambda one: one.invoke_ns)}
 
 
 def _shows_cart(read: Operation) -> bool:
@@ -83,12 +86,17 @@ def _items(read: Operation) -> set[Any]:
     return {item for cart in versions for item in cart}
 
 
-def carts_kept(history: Sequence[Operation]) -> Verdict:
+def carts_kept(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -> Verdict:
     """The last read of each cart has all items that were added and not removed, once, and none that was removed.
 
     Each item is added once. If there are several versions of a cart, it is enough that one of them has an item. A
     remove that did not find its item may still have been carried out. Sound, if regions had time to receive all changes
     before the last reads (`settle`).
+
+    Unknown if a read during a fault, or within 3 s of it, lacks an add or a remove.
+
+    Args:
+        held_up: the times of faults.
     """
     refuse_unknown(history, (("add",), ("remove",), ("read",)), "carts-kept")
     fates = fates_of(history)
@@ -100,7 +108,14 @@ def carts_kept(history: Sequence[Operation]) -> Verdict:
         "item-doubled": _cases("item {} is in {} twice", fates.doubled),
         "item-phantom": _cases("item {} is in {}, but no client added it", fates.phantom),
     }
-    return verdict_of(found, checked=fates.certain, method="the last read of each cart")
+    soon = []
+    if fates.lost or fates.returned:
+        early = {key for key, read in _last_reads(history).items() if is_held_up(read, held_up, REGIONS_SETTLE_NS)}
+        for kind in ("item-lost", "item-returned"):
+            soon += [case["what"] for case in found[kind] if case["cart"] in early]
+            found[kind] = [case for case in found[kind] if case["cart"] not in early]
+    unknown = too_soon(soon[0], REGIONS_SETTLE_NS) if soon else ""
+    return verdict_of(found, checked=fates.certain, method="the last read of each cart", unknown=unknown)
 
 
 def _cases(what: str, items: Sequence[tuple[str, Any]]) -> list[dict[str, Any]]:
@@ -110,7 +125,7 @@ def _cases(what: str, items: Sequence[tuple[str, Any]]) -> list[dict[str, Any]]:
 CARTS_KEPT = Checker(
     "carts-kept",
     carts_kept,
-    lambda run: carts_kept(run.history),
+    lambda run: carts_kept(run.history, held_up=faults_in(run)),
     models=("carts",),
     bytes_an_operation=400,
     reads_the_end=True,

@@ -8,14 +8,20 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE_NS, Span, faults_in, is_held_up, too_soon
 from splitbrain.experiments.checkers.verdict import Verdict
 
 
-def counts_kept(history: Sequence[Operation]) -> Verdict:
+def counts_kept(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -> Verdict:
     """The last read of each counter shows the sum of all amounts that were added before it.
 
     Unanswered and concurrent additions may or may not be included. Sound, if regions had time to receive all changes
     before the last reads (`settle`).
+
+    Unknown if a read during a fault, or within 3 s of it, shows a sum that missing changes may explain.
+
+    Args:
+        held_up: the times of faults.
     """
     refuse_unknown(history, (("change",), ("read",)), "counts-kept")
     last: dict[str, tuple[int, Operation]] = {}
@@ -29,7 +35,7 @@ def counts_kept(history: Sequence[Operation]) -> Verdict:
         elif one.outcome == "ok" and (one.key not in last or one.invoke_ns >= last[one.key][1].invoke_ns):
             last[one.key] = place, one
     last = {key: read for key, read in last.items() if key not in others}
-    wrong = []
+    wrong, soon = [], []
     for key, (place, read) in last.items():
         least, most = _bounds(added[key], read.invoke_ns)
         value: Any = read.result
@@ -37,14 +43,23 @@ def counts_kept(history: Sequence[Operation]) -> Verdict:
             what = (
                 f"{named(read, place)} shows {value} in {key}, but the increments add up to between {least} and {most}"
             )
-            wrong.append({"operation": place, "what": what})
-    unknown = "" if last else "nobody read a counter"
+            if is_held_up(read, held_up, REGIONS_SETTLE_NS) and _may_lack_changes(added[key], value):
+                soon.append(what)
+            else:
+                wrong.append({"operation": place, "what": what})
+    unknown = too_soon(soon[0], REGIONS_SETTLE_NS) if soon else "" if last else "nobody read a counter"
     return verdict_of({"wrong-sum": wrong}, checked=len(last), method="the last read of each counter", unknown=unknown)
 
 
 def _is_count(value: Any) -> bool:
     operation, amount = value
     return operation == "add" and type(amount) is int
+
+
+def _may_lack_changes(changes: Sequence[Operation], value: int) -> bool:
+    """Whether a value is within the bounds of a server that has only some of the changes."""
+    least, most = _bounds(changes, 0)
+    return least <= value <= most
 
 
 def _bounds(changes: Sequence[Operation], read_ns: int) -> tuple[int, int]:
@@ -62,7 +77,7 @@ def _bounds(changes: Sequence[Operation], read_ns: int) -> tuple[int, int]:
 COUNTS_KEPT = Checker(
     "counts-kept",
     counts_kept,
-    lambda run: counts_kept(run.history),
+    lambda run: counts_kept(run.history, held_up=faults_in(run)),
     models=("changes",),
     bytes_an_operation=400,
     reads_the_end=True,

@@ -1,0 +1,95 @@
+"""Checkers of last reads do not accuse right code whose work is held up, and still accuse wrong code."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+import splitbrain
+from splitbrain.actors.settings import SECOND
+from splitbrain.experiments.checkers.held_up import held_up_in
+from splitbrain.experiments.store import load_recording
+
+REGIONS = "regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}"
+SAGA = """
+services: {bank: {saga: {SETTINGS}}, east: {accounts: {}}, west: {accounts: {}}}
+workload: {transfers: {clients: 20, rate: 60/s, customers: 10, timeout: 400ms, settle: 8s}}
+check: [transfers-kept]
+"""
+OUTBOX = """
+services: {outbox: {outbox: {SETTINGS}}, inbox: {inbox: {}}}
+workload: {orders: {clients: 20, rate: 40/s, timeout: 400ms, settle: 8s}}
+check: [events-told]
+"""
+COUNTS = """
+cluster: {latency: aws-2025}
+services: {store: {REGIONS, typed-replica: {type: counter}}}
+workload: {changes: {type: counter, clients: 6, rate: 30/s, settle: 8s}}
+check: [counts-kept]
+"""
+CARTS = """
+cluster: {latency: aws-2025}
+services: {store: {REGIONS, carts: {conflicts: add-wins-set, SETTINGS}}}
+workload: {carts: {clients: 6, rate: 30/s, settle: 8s}}
+check: [carts-kept]
+"""
+CUT = "{at: 1s, partition: {between: [bank, east]}, for: %s}"
+ALONE = "{at: 1s, partition: {isolate: store2}, for: %s}"
+
+
+def verdict_on(text: str, settings: str, chaos: str, store: Path) -> Any:
+    """The verdict on a run of 10 s, whose writes end at 2 s."""
+    text = text.replace("REGIONS", REGIONS).replace("SETTINGS", settings)
+    document = yaml.safe_load(f"name: held-up\nseed: 1\nduration: 10s\nchaos: [{chaos}]{text}")
+    (verdict,) = splitbrain.run(document, store=store).runs[0].verdicts.values()
+    return verdict
+
+
+HELD_UP = {
+    "a saga, by a fault without an end": (SAGA, "", "{at: 1s, loss: {nodes: east, share: 70%}}"),
+    "a saga, by a fault that ends with the run": (SAGA, "", "{at: 1s, loss: {nodes: east, share: 70%}, for: 8900ms}"),
+    "a saga, by its pause after a timeout": (SAGA, "", CUT % "7500ms"),
+    "a saga, whose calls are not recorded": (f"{SAGA}record: history", "", CUT % "7500ms"),
+    "a saga, by a long timeout": (SAGA, "timeout: 10s", CUT % "1s"),
+    "an outbox, by a fault without an end": (OUTBOX, "", "{at: 1s, loss: {nodes: inbox, share: 70%}}"),
+    "an outbox, by a long timeout": (OUTBOX, "timeout: 10s", "{at: 1s, partition: {isolate: inbox}, for: 1s}"),
+    "counters, by a fault without an end": (COUNTS, "", "{at: 1s, partition: {isolate: store2}}"),
+    "counters, by a fault that has just ended": (COUNTS, "", ALONE % "8900ms"),
+    "carts, by a fault without an end": (CARTS, "", "{at: 1s, partition: {isolate: store2}}"),
+    "carts, by a fault that has just ended": (CARTS, "", ALONE % "8900ms"),
+}
+
+
+@pytest.mark.parametrize(("text", "settings", "chaos"), HELD_UP.values(), ids=HELD_UP)
+def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str, tmp_path: Path) -> None:
+    verdict = verdict_on(text, settings, chaos, tmp_path)
+    assert (verdict.valid, "end all faults earlier" in verdict.reason) == ("unknown", True)
+
+
+@pytest.mark.parametrize(("text", "chaos"), [(SAGA, CUT % "1s"), (COUNTS, ALONE % "1s"), (CARTS, ALONE % "1s")])
+def test_the_remedy_helps(text: str, chaos: str, tmp_path: Path) -> None:
+    assert verdict_on(text, "", chaos, tmp_path).valid is True
+
+
+@pytest.mark.parametrize(
+    "lasting",
+    [
+        "{at: 0s, clock_jump: {nodes: bank, by: 1s}}",
+        "{at: 0s, duplicate: {nodes: all, share: 10%}}",
+        "{at: 3s, configure: {nodes: bank, setting: tries, to: 2}}",
+    ],
+)
+def test_a_lasting_fault_that_delays_nothing_excuses_nothing(lasting: str, tmp_path: Path) -> None:
+    chaos = f"{lasting}, {{at: 500ms, half_open: {{nodes: east1}}, for: 900ms}}"
+    assert verdict_on(SAGA, "timeout: 100ms, tries: 1, mutant: unanswered-kept", chaos, tmp_path).valid is False
+
+
+def test_the_calls_of_a_leader_end_when_it_steps_down(tmp_path: Path) -> None:
+    group = SAGA.replace("{saga:", "{nodes: 3, saga:")
+    chaos = "{at: 1s, partition: {isolate: east}, for: 1s}, {at: 1500ms, pause: {nodes: leader of bank}, for: 1s}"
+    document = yaml.safe_load(f"name: held-up\nseed: 1\nduration: 10s\nchaos: [{chaos}]{group}")
+    document["services"]["bank"]["saga"] = {"timeout": "3s"}
+    splitbrain.run(document, store=tmp_path)
+    plan = next(tmp_path.rglob("plan.json"))
+    assert 2 * SECOND < max(span.end_ns for span in held_up_in(load_recording(plan.parent))) < 7 * SECOND
