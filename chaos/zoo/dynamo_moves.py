@@ -6,6 +6,7 @@ from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.lost_partitions import Absence
 from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, JOINING, Rumour
 from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched
+from splitbrain.actors.protocols.dynamo.ring import RingView
 from splitbrain.chaos.zoo.fact import Fact
 
 
@@ -115,6 +116,21 @@ class DropsOnlyWhatItOwned(Dynamo):
             self.absence = Absence(tuple(self.ring.owned_by(self.node.id)))
 
 
+class KeepsLateHints(Dynamo):
+    """Keeps a hint that comes late for a former owner, which refuses it for ever (the writes behind it are lost)."""
+
+    def pass_on_strays(self) -> None:
+        """See `HintedHandoff.pass_on_strays`; this one passes hints on only when it learns of a change."""
+
+
+class ForgetsAbsence(Dynamo):
+    """Takes the rings that it heard of while it caught up for those before its absence (deleted values come back)."""
+
+    def remember_rings(self) -> None:
+        """See `LostPartitions.remember_rings`; this one saves only the rings, so a restart ends its absence."""
+        RingView.remember_rings(self)
+
+
 MOVES: dict[str, type[Actor]] = {
     "keeps-lost-partitions": KeepsLostPartitions,
     "heartbeats-without-ring": HeartbeatsWithoutRing,
@@ -128,6 +144,8 @@ MOVES: dict[str, type[Actor]] = {
     "misses-join-of-the-dead": MissesJoinOfTheDead,
     "misses-step-back": MissesStepBack,
     "drops-only-what-it-owned": DropsOnlyWhatItOwned,
+    "keeps-late-hints": KeepsLateHints,
+    "forgets-absence": ForgetsAbsence,
 }
 
 NOTICED = "this store, until it was noticed"
@@ -145,4 +163,6 @@ MOVES_FACTS: dict[str, Fact] = {
     "misses-join-of-the-dead": Fact("deletes are final", NOTICED),
     "misses-step-back": Fact("deletes are final", "this store, until a hunt found it"),
     "drops-only-what-it-owned": Fact("deletes are final", NOTICED),
+    "keeps-late-hints": Fact("acknowledged writes are kept", NOTICED),
+    "forgets-absence": Fact("deletes are final", NOTICED),
 }

@@ -232,6 +232,8 @@ NEEDS: dict[str, dict[str, Need]] = {
         "misses-join-of-the-dead": MISSED_CHANGES,
         "misses-step-back": MISSED_CHANGES,
         "drops-only-what-it-owned": MISSED_CHANGES,
+        "keeps-late-hints": HINTS_MOVE,
+        "forgets-absence": MISSED_CHANGES,
         "removes-last-owner": RING_CHANGES,
     },
     "registers": {

@@ -130,10 +130,10 @@ variants:
         workload.siblings.keys: [24, 40]
         workload.siblings.rate: [20/s]
   away: # each key has one replica, which is away during a change: a hint or a late write is the only copy
-    system.dynamo: {quorum: sloppy, ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
+    system.dynamo: &lasting-hints {quorum: sloppy, ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
     workload.siblings.settle: 9s # with rare probes, all need seconds to see that a partition is over
     duration: 14s
-    chaos:
+    chaos: &short-outages
       - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
@@ -153,14 +153,35 @@ variants:
         workload.siblings.keys: [60]
         workload.siblings.rate: [60/s]
         workload.siblings.mix: [{get: 30%, put: 70%}]
+  late-hints: # as `away`, but writes to a former owner time out after the change, and other hints wait behind theirs
+    system.dynamo: *lasting-hints
+    workload.siblings.settle: 4s
+    duration: 9s
+    chaos: *short-outages
+    check: [writes-kept]
+    hunt:
+      calm: 4s
+      themes: [fail_after_join]
+      vary:
+        cluster.nodes: [4, 5]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [1]
+        system.dynamo.partitioner: [modulo]
+        system.dynamo.partitions: [24]
+        system.dynamo.probe_every: [100ms, 200ms]
+        system.dynamo.timeout: [1500ms]
+        system.dynamo.batch: [1, 2]
+        system.dynamo.hinted_handoff: [true]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [12]
+        workload.siblings.keys: [60]
+        workload.siblings.rate: [60/s]
+        workload.siblings.mix: [{get: 30%, put: 70%}]
   unheard: # as `away`, but few keys move, so that changes end without the server that is away
-    system.dynamo: {quorum: sloppy, ring_delay: 600ms, spares: 1, anti_entropy: none, hint_lifetime: 1h, tombstone_grace: 240h}
+    system.dynamo: *lasting-hints
     workload.siblings.settle: 6s
     duration: 11s
-    chaos:
-      - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
-      - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
-      - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
+    chaos: *short-outages
     check: [writes-kept]
     hunt:
       calm: 6s
@@ -307,10 +328,10 @@ variants:
         workload.siblings.mix: [{get: 30%, put: 35%, delete: 35%}]
   regained: # who was away gains keys of which it has copies from before the deletes that are forgotten since
     # As in `cut-off`, it takes the others for dead before a change can end.
-    system.dynamo: {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
+    system.dynamo: &quick-phi {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
     workload.siblings.settle: 2500ms
     duration: 11s
-    chaos:
+    chaos: &long-outages
       - {random: {between: 8s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
@@ -330,13 +351,10 @@ variants:
         workload.siblings.rate: [100/s]
         workload.siblings.mix: [{get: 30%, put: 30%, delete: 40%}]
   replanned: # the same, with copies that it got for a change that was taken back
-    system.dynamo: {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
+    system.dynamo: *quick-phi
     workload.siblings.settle: 2500ms
     duration: 11s
-    chaos:
-      - {random: {between: 8s}, remove_node: {nodes: random}}
-      - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
-      - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
+    chaos: *long-outages
     check: [deletes-final]
     hunt:
       calm: 2500ms
@@ -345,6 +363,30 @@ variants:
         cluster.nodes: [5]
         cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.partitioner: [modulo] # members gain keys by a join too
+        system.dynamo.n: [3]
+        system.dynamo.partitions: [16]
+        system.dynamo.batch: [64]
+        system.dynamo.tombstone_grace: [450ms]
+        workload.siblings.clients: [3]
+        workload.siblings.keys: [60]
+        workload.siblings.rate: [100/s]
+        workload.siblings.mix: [{get: 30%, put: 30%, delete: 40%}]
+  returns-twice: # the same, with a restart before anybody has answered its question for the ring
+    system.dynamo: *quick-phi
+    workload.siblings.settle: 2500ms
+    duration: 11s
+    chaos:
+      - {random: {between: 8s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
+      - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
+      - {random: {between: 8s, heal: 300ms}, delay: {nodes: random, time: 100ms}}
+    check: [deletes-final]
+    hunt:
+      calm: 2500ms
+      themes: [restart_at_return]
+      vary:
+        cluster.nodes: [5]
+        cluster.inside_region: [0.3ms, 5ms]
         system.dynamo.n: [3]
         system.dynamo.partitions: [16]
         system.dynamo.batch: [64]

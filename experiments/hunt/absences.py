@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.faults.crash import Crash
+from splitbrain.chaos.faults.delay import Delay
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.experiments.hunt.operators import FEWEST, OUTAGES
 from splitbrain.experiments.hunt.scene import Scene, Step, aimed, lasting, removal, timed
@@ -16,6 +17,7 @@ TAKEN_BACK = 0.4  # probability
 CHANGE_NS = (700 * MS, 1500 * MS)  # about as long as a change takes
 LONG_NS = (1500 * MS, 3000 * MS)  # long enough to be declared dead, or for a change to end and be forgotten
 UNDER_WAY_NS = (300 * MS, 700 * MS)  # from a command until all have heard of it
+FIRST_NEWS_NS = (100 * MS, 280 * MS)  # from a server's return until a delayed heartbeat has reached it
 DIES = 0.8  # probability
 
 
@@ -111,6 +113,36 @@ def undo_join(scene: Scene) -> Iterator[Step]:
         if scene.kinds(Crash) and scene.rng.random() < DIES:
             yield timed(died_ns, {"crash": {"nodes": spare}, "max_affected": "all"})
         yield timed(removed_ns, removal(spare))
+
+
+def fail_after_join(scene: Scene) -> Iterator[Step]:
+    """Add the last server. Take a member away until the calm, while it still gets writes of keys that it has lost."""
+    if not (outages := _outages(scene)):
+        return
+    *members, spare = scene.servers
+    added_ns = scene.time_ns(*BEFORE_NS)
+    if (at_ns := added_ns + scene.time_ns(*CHANGE_NS)) < scene.safety_ns:
+        yield timed(added_ns, {"add_node": {"nodes": spare}})
+        yield _until_calm(scene, at_ns, aimed(scene.choice(outages), scene.rng.choice(members)))
+
+
+def restart_at_return(scene: Scene) -> Iterator[Step]:
+    """Take a member away for long while the last server joins. It returns while that one leaves, and soon restarts.
+
+    Its messages are slow then, so that it restarts before its first questions are answered.
+    """
+    if not (outages := _outages(scene)) or not scene.kinds(Crash) or not (delays := scene.aimable(Delay)):
+        return
+    *members, spare = scene.servers
+    name, added_ns = scene.rng.choice(members), scene.time_ns(*LONG_NS)
+    at_ns = added_ns + scene.time_ns(*UNDER_WAY_NS)
+    back_ns = scene.safety_ns - scene.time_ns(*UNDER_WAY_NS)
+    if at_ns < (removed_ns := back_ns - scene.time_ns(*AROUND_NS)):
+        yield timed(added_ns, {"add_node": {"nodes": spare}})
+        yield timed(at_ns, lasting(aimed(scene.choice(outages), name), back_ns - at_ns))
+        yield timed(removed_ns, removal(spare))
+        yield _until_calm(scene, removed_ns, aimed(delays[0], name))
+        yield timed(back_ns + scene.time_ns(*FIRST_NEWS_NS), lasting({"crash": {"nodes": name}}, MS))
 
 
 def change_plans(scene: Scene) -> Iterator[Step]:

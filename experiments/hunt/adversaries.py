@@ -29,8 +29,10 @@ from splitbrain.experiments.hunt.absences import (
     change_behind_substitute,
     change_in_absence,
     change_plans,
+    fail_after_join,
     recall_removed,
     replace_removed,
+    restart_at_return,
     undo_join,
 )
 from splitbrain.experiments.hunt.emergencies import force, force_again, force_twice, force_unheard, force_without_latest
@@ -235,7 +237,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (command_alone, command_anybody, command_hastily, repeat_command, recall_leader),
         (take_back, take_back_unheard, leave_together, follow_at_once, replace_leaver, remove_all),
         (miss_command, outdate_first, leave_to_absent, die_joining, die_leaving, die_replaced),
-        (change_in_absence, add_at_return, recall_removed),
+        (change_in_absence, add_at_return, recall_removed, fail_after_join, restart_at_return),
         (add_to_stale, replace_removed, change_behind_substitute, undo_join, change_plans),
         (force, force_without_latest, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),

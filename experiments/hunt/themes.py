@@ -31,6 +31,8 @@ OF_ONE_SYSTEM = (
     "replace_removed",
     "change_behind_substitute",
     "undo_join",
+    "fail_after_join",
+    "restart_at_return",
     "change_plans",
     "replace_leaver",
     "leave_to_absent",

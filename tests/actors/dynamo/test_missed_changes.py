@@ -123,32 +123,33 @@ def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources(mu
     assert try_plan(plan_of(document)).violated == ({"writes-visible"} if mutant else set())
 
 
-def test_a_hint_that_comes_after_a_change_has_settled_goes_to_the_present_owners() -> None:
+@pytest.mark.parametrize("kind", [Dynamo, MOVES["keeps-late-hints"]])
+def test_a_hint_that_comes_after_a_change_has_settled_goes_to_the_present_owners(kind: type[Dynamo]) -> None:
     """Its coordinator was cut off. The former owner would refuse it for ever, and so hold up the hints behind it."""
-    keeper, node = server(4, quorum="sloppy")
+    keeper, node = server(4, kind=kind, quorum="sloppy")
     former = keeper.ring.owners(keeper.partition(KEY))[0]
     keeper.take_up(Rumour(former, 2, place=LEFT, since=2))
     node.clock_ns += 5 * SECOND
     keeper.on_settled()
     keeper.keep_hint(former, KEY, keeper.mechanism.empty)
     keeper.on_handoff_due()
-    assert set(keeper.hints) == set(keeper.ring.owners(keeper.partition(KEY)))
+    assert (set(keeper.hints) == set(keeper.ring.owners(keeper.partition(KEY)))) == (kind is Dynamo)
 
 
 JOINED = Rumour(4, 2, place=NORMAL, since=2)
 LEAVES = Rumour(4, 3, place=LEAVING, since=3)
 
 
-def restarted(node: FakeNode) -> tuple[Dynamo, FakeNode]:
+def restarted(node: FakeNode, kind: type[Dynamo] = Dynamo) -> tuple[Dynamo, FakeNode]:
     """The server of a node, started again with what that has saved."""
     again = FakeNode(node.id, servers=5, disk=Stored(facts={**node.disk.facts, **msgspec.to_builtins(node.saved())}))
     again.incarnation = node.incarnation + 1
-    actor = Dynamo(again, fast(spares=1))
+    actor = kind(again, fast(spares=1))
     actor.start()
     return actor, again
 
 
-def loser() -> tuple[Dynamo, FakeNode, str]:
+def loser(kind: type[Dynamo] = Dynamo) -> tuple[Dynamo, FakeNode, str]:
     """A server that has just restarted, and a key on it that it loses when the spare joins."""
     node = FakeNode(1, servers=5)
     actor = Dynamo(node, fast(spares=1))
@@ -157,20 +158,21 @@ def loser() -> tuple[Dynamo, FakeNode, str]:
     lost = set(actor.ring.owned_by(1)) - set(after.owned_by(1))
     key = next(key for key in map(str, range(100)) if actor.partition(key) in lost)
     actor.merge(key, actor.mechanism.empty)
-    return *restarted(node), key
+    return *restarted(node, kind), key
 
 
 def hear_answer(actor: Dynamo, *rumours: Rumour) -> None:
     actor.on_exchange(0, Exchange(rumours, answer=False, question=actor.question))
 
 
-def test_a_lost_partition_is_dropped_though_the_node_restarts_before_it_has_the_whole_ring() -> None:
-    actor, node, key = loser()
+@pytest.mark.parametrize("kind", [Dynamo, MOVES["forgets-absence"]])
+def test_a_lost_partition_is_dropped_though_the_node_restarts_before_it_has_the_whole_ring(kind: type[Dynamo]) -> None:
+    actor, node, key = loser(kind)
     actor.hear((LEAVES,))
-    actor, node = restarted(node)
+    actor, node = restarted(node, kind)
     assert key in actor.store
     hear_answer(actor, LEAVES)
-    assert key not in actor.store
+    assert (key not in actor.store) == (kind is Dynamo)
 
 
 def test_what_was_fetched_after_a_return_outlasts_the_next_restart() -> None:
