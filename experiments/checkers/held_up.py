@@ -1,11 +1,14 @@
 """The times in which work may be held up, so that a last read then or soon after does not show the final state."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Set
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.errors import meaning_of
+from splitbrain.actors.events.members import HealthChanged
+from splitbrain.actors.events.replicas import Configured
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
+from splitbrain.actors.message import NodeId
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.last_read import LastRead
@@ -22,6 +25,8 @@ UNSEEN_CALLS_NS = 2_000_000_000
 """How long calls that are not recorded may go on after a fault, with the default `timeout` and the longest pause."""
 
 DELAY_NOTHING = ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "duplicate", "leap_second")
+CUTS = ("bursty_loss", "flapping", "half_open", "loss", "partition", "pause", "region_cut", "swizzle_clog")
+OUTAGES = ("crash", "region_outage", "restart", "restart_loop", "rolling_restart")
 ENDS_WORK = ("do", "undo", "commit", "take")  # the calls that a service repeats until they are answered
 
 Call: TypeAlias = tuple[str, str, str]
@@ -61,6 +66,35 @@ def faults_in(run: Recording) -> list[Span]:
     """The spans of the faults that can delay work."""
     run = run.whole or run
     return [Span(one.earliest_ns, _end_ns(one, run)) for one in run.faults if one.fault not in DELAY_NOTHING]
+
+
+def replicas_apart_in(run: Recording) -> list[Span]:
+    """The spans in which a read may miss the replicas that hold a write: they are cut off, or not caught up yet.
+
+    Empty for a store whose read quorums meet its write quorums. A server that stays down has lost what it alone held.
+    """
+    run = run.whole or run
+    stores = [one.event for one in of_kinds(run.events, Configured) if isinstance(one.event, Configured)]
+    if stores and all(store.strict and store.r + store.w > store.n for store in stores):
+        return []
+    outages = [one for one in run.faults if one.fault in OUTAGES]
+    lasting = [one for one in outages if run.fault_end_ns(one) >= run.asked_until_ns]
+    apart = [one for one in run.faults if one.fault in CUTS or (one in outages and one not in lasting)]
+    spans = [Span(one.earliest_ns, run.fault_end_ns(one)) for one in apart]
+    return [*spans, *_suspicions(run, gone={node for one in lasting for node in one.nodes})] if spans else []
+
+
+def _suspicions(run: Recording, gone: Set[NodeId]) -> Iterator[Span]:
+    """The times in which a server takes another for down, and sends it neither reads nor hints."""
+    since_ns: dict[tuple[NodeId, NodeId], int] = {}  # by who suspects whom
+    for one in of_kinds(run.events, HealthChanged, NodeStopped):
+        if not isinstance(event := one.event, HealthChanged):
+            yield from [Span(since_ns.pop(pair), one.time_ns) for pair in [*since_ns] if pair[0] == one.node]
+        elif event.health != "alive" and event.node not in gone:
+            since_ns.setdefault((one.node, event.node), one.time_ns)
+        elif (one.node, event.node) in since_ns:
+            yield Span(since_ns.pop((one.node, event.node)), one.time_ns)
+    yield from (Span(at_ns, run.end_ns) for at_ns in since_ns.values())
 
 
 def _end_ns(fault: FaultRecord, run: Recording) -> int:

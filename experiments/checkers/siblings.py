@@ -15,7 +15,8 @@ stands for two events, and a write that saw one of them replaces that one alone.
 siblings nor as resurrected.
 
 A last read right after the last write does not prove a loss: the missing value may still be on its way, for example to
-another continent. So it gives unknown, not invalid.
+another continent. So it gives unknown, not invalid. So does a last read while replicas are cut off from each other, if
+read quorums need not meet write quorums.
 
 Sound: each finding names operations that no store with this guarantee could have answered so.
 """
@@ -41,6 +42,7 @@ from splitbrain.experiments.checkers.fates import (
     shown_by,
     value_of,
 )
+from splitbrain.experiments.checkers.held_up import Span, is_held_up, replicas_apart_in, too_soon
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed, of_kinds
 from splitbrain.experiments.recording.long_history import by_key
@@ -51,12 +53,17 @@ SETTLE_NS = 1_000_000_000
 
 
 def acknowledged_kept(
-    history: Sequence[Operation], name: Callable[[int], str], events: Iterable[Observed] = ()
+    history: Sequence[Operation],
+    name: Callable[[int], str],
+    events: Iterable[Observed] = (),
+    *,
+    held_up: Sequence[Span] = (),
 ) -> Verdict:
     """No confirmed write is lost: the last read of its key shows it, or a write that had read it and replaced it.
 
     Args:
         events: the run's; the store's configuration and stops of nodes are read from them.
+        held_up: the times in which a read may miss the replicas that hold a write.
 
     Returns: unknown if no key has a read after its last write, or if the read that misses a value came too soon.
     """
@@ -65,7 +72,7 @@ def acknowledged_kept(
         "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, and no "
         "later write had read {value}, so none was allowed to replace it"
     )
-    return _last_verdict(history, judged, _but_forgotten(judged.lost, events), text, name)
+    return _last_verdict(history, judged, _but_forgotten(judged.lost, events), text, name, held_up)
 
 
 def _but_forgotten(found: list[Finding], events: Iterable[Observed]) -> list[Finding]:
@@ -87,11 +94,15 @@ def _but_forgotten(found: list[Finding], events: Iterable[Observed]) -> list[Fin
 
 
 def no_resurrection(
-    history: Sequence[Operation], name: Callable[[int], str], events: Iterable[Observed] = ()
+    history: Sequence[Operation],
+    name: Callable[[int], str],
+    events: Iterable[Observed] = (),
+    *,
+    held_up: Sequence[Span] = (),
 ) -> Verdict:
     """A deleted value does not come back: the last read of its key does not show it."""
     judged = judge_siblings(history, events)
-    return _last_verdict(history, judged, _but_forgotten(judged.resurrected, events), BACK, name)
+    return _last_verdict(history, judged, _but_forgotten(judged.resurrected, events), BACK, name, held_up)
 
 
 def deletes_visible(
@@ -108,12 +119,16 @@ def deletes_visible(
 
 
 def no_false_siblings(
-    history: Sequence[Operation], name: Callable[[int], str], events: Iterable[Observed] = ()
+    history: Sequence[Operation],
+    name: Callable[[int], str],
+    events: Iterable[Observed] = (),
+    *,
+    held_up: Sequence[Span] = (),
 ) -> Verdict:
     """The last read of a key shows no value that a confirmed write had replaced."""
     judged = judge_siblings(history, events)
     text = "{key}: {writer} replaced {value}, but the last read, {reader}, still returns it as a sibling"
-    return _last_verdict(history, judged, _but_forgotten(judged.false_siblings, events), text, name)
+    return _last_verdict(history, judged, _but_forgotten(judged.false_siblings, events), text, name, held_up)
 
 
 def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
@@ -175,22 +190,30 @@ def context_sessions(history: Sequence[Operation], name: Callable[[int], str]) -
     )
 
 
-def conclusive(judged: Judged, found: list[Finding]) -> list[Finding]:
-    """The findings whose last read began at least SETTLE_NS after the key's last write."""
-    return [one for one in found if judged.settled_ns[one.key] >= SETTLE_NS]
+def conclusive(judged: Judged, found: list[Finding], held_up: Sequence[Span] = ()) -> list[Finding]:
+    """The findings whose last read began at least SETTLE_NS after the key's last write, and after each of the spans."""
+    return [one for one in found if judged.settled_ns[one.key] >= SETTLE_NS and not is_held_up(one.read, held_up)]
 
 
 def _last_verdict(
-    history: Sequence[Operation], judged: Judged, found: list[Finding], text: str, name: Callable[[int], str]
+    history: Sequence[Operation],
+    judged: Judged,
+    found: list[Finding],
+    text: str,
+    name: Callable[[int], str],
+    held_up: Sequence[Span],
 ) -> Verdict:
     """The verdict by last reads; those that came too soon give unknown, not invalid."""
-    wrong = conclusive(judged, found)
+    wrong = conclusive(judged, found, held_up)
     verdict = _verdict(history, judged, wrong, text, name)
     if wrong or not found:
         return verdict
     after = f"that read came {judged.settled_ns[found[0].key] / 1e9:.3f} s after the key's last write"
     remedy = f"give the workload a settle time above {SETTLE_NS / 1e9:g} s, in which it only reads"
-    reason = f"{_sentences(history, found[:1], text, name)[0]}. But {after}, too soon to tell: {remedy}"
+    (what,) = _sentences(history, found[:1], text, name)
+    reason = (
+        too_soon(what) if is_held_up(found[0].read, held_up) else f"{what}. But {after}, too soon to tell: {remedy}"
+    )
     return msgspec.structs.replace(verdict, valid="unknown", reason=reason, evidence={"too_soon": len(found)})
 
 
@@ -243,7 +266,7 @@ CONTEXT_SESSIONS = Checker(
 DELETES_FINAL = Checker(
     "deletes-final",
     no_resurrection,
-    lambda run: no_resurrection(run.history, run.topology.name, run.events),
+    lambda run: no_resurrection(run.history, run.topology.name, run.events, held_up=replicas_apart_in(run)),
     models=SIBLINGS,
     reads_the_end=True,
     finds=("resurrection",),
@@ -264,7 +287,7 @@ DELETES_VISIBLE = Checker(
 NO_FALSE_SIBLINGS = Checker(
     "no-false-siblings",
     no_false_siblings,
-    lambda run: no_false_siblings(run.history, run.topology.name, run.events),
+    lambda run: no_false_siblings(run.history, run.topology.name, run.events, held_up=replicas_apart_in(run)),
     models=SIBLINGS,
     reads_the_end=True,
     finds=("false-sibling",),
@@ -275,7 +298,7 @@ NO_FALSE_SIBLINGS = Checker(
 WRITES_KEPT = Checker(
     "writes-kept",
     acknowledged_kept,
-    lambda run: acknowledged_kept(run.history, run.topology.name, run.events),
+    lambda run: acknowledged_kept(run.history, run.topology.name, run.events, held_up=replicas_apart_in(run)),
     models=SIBLINGS,
     reads_the_end=True,
     finds=("lost-write", "lost-update"),

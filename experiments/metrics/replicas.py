@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.experiments.checkers.fates import Finding, Judged
+from splitbrain.experiments.checkers.held_up import replicas_apart_in
 from splitbrain.experiments.checkers.membership import detections
 from splitbrain.experiments.checkers.siblings import conclusive
 from splitbrain.experiments.metrics import replication
@@ -19,10 +20,17 @@ def _of_siblings(figure: Callable[[Judged], float | None]) -> Callable[[Sample],
     return lambda sample: None if sample.siblings is None else figure(sample.siblings)
 
 
-def _certain(judged: Judged, found: list[Finding]) -> int | None:
+def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], int | None]:
     """The number of findings; None where their checker says unknown: the last reads are missing, or came too soon."""
-    certain = conclusive(judged, found)
-    return len(certain) if certain or (judged.last_reads and not found) else None
+
+    def count(sample: Sample) -> int | None:
+        if (judged := sample.siblings) is None:
+            return None
+        if not (found := findings(judged)):
+            return 0 if judged.last_reads else None
+        return len(conclusive(judged, found, replicas_apart_in(sample.recording))) or None
+
+    return count
 
 
 def _of_events(figure: Callable[[Sequence[Observed]], float | None]) -> Callable[[Sample], float | None]:
@@ -71,24 +79,25 @@ REPLICAS = (
         "writes_lost",
         "count",
         "confirmed puts that the key's last read misses",
-        _of_siblings(lambda found: _certain(found, found.lost)),
+        _certain(lambda found: found.lost),
         "lower",
         more="As in the checker `writes-kept`, a last read proves a loss only if it began a second or more after the "
-        "key's last write. There is no value if only earlier reads miss a put, or if no key was read after its last "
-        "write: give the workload a `settle` time.",
+        "key's last write. Unless the quorums are strict and overlap, it must also begin a second after the last "
+        "partition, loss or outage, and after the servers have noticed its end. There is no value if only earlier "
+        "reads miss a put, or if no key was read after its last write: give the workload a `settle` time.",
     ),
     Metric(
         "siblings_false",
         "count",
         "values that another write had replaced and the key's last read still shows",
-        _of_siblings(lambda found: _certain(found, found.false_siblings)),
+        _certain(lambda found: found.false_siblings),
         "lower",
     ),
     Metric(
         "resurrected",
         "count",
         "deleted values that the key's last read shows",
-        _of_siblings(lambda found: _certain(found, found.resurrected)),
+        _certain(lambda found: found.resurrected),
         "lower",
     ),
     Metric(

@@ -34,6 +34,13 @@ services: {store: {REGIONS, carts: {conflicts: add-wins-set, SETTINGS}}}
 workload: {carts: {clients: 6, rate: 30/s, settle: 8s}}
 check: [carts-kept]
 """
+STORE = """
+cluster: {nodes: 3}
+system: {dynamo: {r: 1, w: 1, SETTINGS}}
+workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
+check: [writes-kept]
+"""
+APART = "{at: 500ms, partition: {isolate: n2}, for: %s}"
 CUT = "{at: 1s, partition: {between: [bank, east]}, for: %s}"
 ALONE = "{at: 1s, partition: {isolate: store2}, for: %s}"
 
@@ -58,6 +65,9 @@ HELD_UP = {
     "counters, by a fault that has just ended": (COUNTS, "", ALONE % "8900ms"),
     "carts, by a fault without an end": (CARTS, "", "{at: 1s, partition: {isolate: store2}}"),
     "carts, by a fault that has just ended": (CARTS, "", ALONE % "8900ms"),
+    "a store, by a fault without an end": (STORE, "", "{at: 500ms, partition: {isolate: n2}}"),
+    "a store, by a fault that has just ended": (STORE, "quorum: strict", APART % "9400ms"),
+    "a store, whose servers have not noticed that yet": (STORE.replace("3}", "5}"), "", APART % "7500ms"),
 }
 
 
@@ -67,7 +77,9 @@ def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str, t
     assert (verdict.valid, "end all faults earlier" in verdict.reason) == ("unknown", True)
 
 
-@pytest.mark.parametrize(("text", "chaos"), [(SAGA, CUT % "1s"), (COUNTS, ALONE % "1s"), (CARTS, ALONE % "1s")])
+@pytest.mark.parametrize(
+    ("text", "chaos"), [(SAGA, CUT % "1s"), (COUNTS, ALONE % "1s"), (CARTS, ALONE % "1s"), (STORE, APART % "1s")]
+)
 def test_the_remedy_helps(text: str, chaos: str, tmp_path: Path) -> None:
     assert verdict_on(text, "", chaos, tmp_path).valid is True
 
@@ -83,6 +95,16 @@ def test_the_remedy_helps(text: str, chaos: str, tmp_path: Path) -> None:
 def test_a_lasting_fault_that_delays_nothing_excuses_nothing(lasting: str, tmp_path: Path) -> None:
     chaos = f"{lasting}, {{at: 500ms, half_open: {{nodes: east1}}, for: 900ms}}"
     assert verdict_on(SAGA, "timeout: 100ms, tries: 1, mutant: unanswered-kept", chaos, tmp_path).valid is False
+
+
+def test_a_write_whose_only_copy_is_down_for_good_is_lost(tmp_path: Path) -> None:
+    chaos = "{at: 500ms, partition: {isolate: n2}, for: 1500ms}, {at: 2s, crash: {nodes: n2}}"
+    assert verdict_on(STORE, "probe_every: 100ms, probe_timeout: 40ms", chaos, tmp_path).valid is False
+
+
+def test_a_partition_excuses_no_store_whose_quorums_overlap(tmp_path: Path) -> None:
+    text = STORE.replace("r: 1, w: 1", "quorum: strict, conflicts: lww")
+    assert verdict_on(text, "", "{at: 500ms, partition: {isolate: n2}}", tmp_path).valid is False
 
 
 def test_the_calls_of_a_leader_end_when_it_steps_down(tmp_path: Path) -> None:
