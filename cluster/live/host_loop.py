@@ -12,6 +12,7 @@ from collections import defaultdict
 from collections.abc import Callable
 from functools import partial
 from queue import SimpleQueue
+from typing import Any
 
 import zmq
 
@@ -19,7 +20,7 @@ from splitbrain.actors.layout import compiled
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.cluster.engine.buckets import Buckets
 from splitbrain.cluster.engine.drive import DrivenNode, Effect
-from splitbrain.cluster.engine.due import DELIVER, SYNCED
+from splitbrain.cluster.engine.due import DELIVER, SYNCED, Due
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NOBODY, WITH_MESSAGES, HostClock, Journal, Traffic
@@ -87,6 +88,7 @@ class HostLoop(DurableLoop):
         self._record_traffic_ns = TELL_TRAFFIC_EVERY_NS
         self._running = self._woken = True
         self._due_ns = 0
+        self._served_late_ns = 0  # while the end of a modelled CPU's work is handled: by how much that is late
         self._started_ns = 0  # what came while the disk was read is not late: the nodes were still down
         self._quick = None if HostTurn is None else HostTurn()
         self._far = far
@@ -357,6 +359,17 @@ class HostLoop(DurableLoop):
     def due_ns(self) -> int:
         """See `Loop.due_ns`."""
         return self._due_ns
+
+    def _served(self, node: DrivenNode, core: int, *, incarnation: int) -> bool:
+        self._served_late_ns = self.now_ns - self._due_ns
+        handled = super()._served(node, core, incarnation=incarnation)
+        self._served_late_ns = 0
+        return handled
+
+    def _begun(self, node: DrivenNode, what: Any) -> Due:
+        """A modelled CPU takes a waiting message when the last one was due to end: late turns cost it no capacity."""
+        due = super()._begun(node, what)
+        return (due[0] - self._served_late_ns, *due[1:])
 
     def release(self, node: DrivenNode, effects: list[Effect]) -> None:
         """See `Loop.release`: what a link does to most messages, a delay from its table, is done here."""
