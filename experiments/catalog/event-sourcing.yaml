@@ -40,7 +40,7 @@ claim:
     because: "a replay reads the events after the last snapshot: at most 99, however large n is"
   - {id: C13, says: "with a snapshot every 100 events, a replay reads at most 99", metric: snapshots.replayed_max, figure: 99, within: 0%}
 expect:
-  - "no-snapshots: replayed_max >= 200"
+  - "no-snapshots: replayed_max > 100" # all events so far; their number depends on the conflicts between tellers
   - "unchecked: overdrawn >= 1"
   - "no-snapshots: ledger is valid"
   - "snapshots: ledger is valid"
