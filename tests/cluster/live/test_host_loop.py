@@ -5,6 +5,7 @@ import threading
 import time
 from collections.abc import Iterator
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from random import Random
 
@@ -27,6 +28,7 @@ from splitbrain.cluster.live.file_disk import FileDisk
 from splitbrain.cluster.live.host_loop import HostLoop
 from splitbrain.cluster.live.host_plan import Home, HostPlan
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Keys, Outbox, new_keys
+from splitbrain.cluster.models.cpu import CpuModel
 
 SETUP = small_setup([ActorSpec(Beacon, Settings())] * 2, duration_ns=SECOND)
 
@@ -105,6 +107,26 @@ def test_malformed_frames_are_counted_and_dropped(pair: Pair) -> None:
     entries = entries_of(SETUP, pair.folder)
     assert sum(e.item.malformed for e in entries if isinstance(e.item, Traffic)) == len(GARBAGE)
     assert {beat.sender for beat in heard_by(pair, 0)} == {1}
+
+
+def test_late_turns_cost_a_modelled_cpu_no_capacity(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Turns are always a little late. If the next message began only then, a server would be slower than its model."""
+    ends_ns, begun = list[int](), HostLoop._begun
+
+    def noted(loop: HostLoop, node, what):
+        due = begun(loop, node, what)
+        if node.id == 0 and what.incarnation == LAST:
+            ends_ns.append(due[0])
+        return due
+
+    monkeypatch.setattr(HostLoop, "_begun", noted)
+    pair = Pair(msgspec.structs.replace(SETUP, cpu=CpuModel(message_ns=MS)), tmp_path)
+    insider = pair.insider()
+    assert insider.send(msgspec.msgpack.encode([(0, 1, 0, ["Beat", LAST, number, 0]) for number in range(20)]))
+    until(lambda: len(ends_ns) == 20, "all beats")
+    pair.stop()
+    pair.context.destroy(linger=0)
+    assert {later - earlier for earlier, later in pairwise(ends_ns)} == {MS}
 
 
 def test_a_turn_that_makes_too_large_a_frame_sends_several(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
