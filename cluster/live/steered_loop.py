@@ -114,7 +114,7 @@ class SteeredLoop(HostLoop):
         if waiting is None or place is None:
             return False
         _, _, kind, node, sender, what = waiting.pop(place)
-        self.now_ns = turn.time_ns
+        self.now_ns = self._due_ns = turn.time_ns  # by the script's clock nothing is late
         if kind == DELIVER:
             self._messages += 1
             self._alike += fingerprint(what) == turn.content

@@ -18,17 +18,21 @@ from support.fabrics.witnesses import Beacon, Beat, Heard
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.actors.settings import MS, SECOND, Settings
+from splitbrain.chaos.controller import Controller, Step
+from splitbrain.chaos.faults.slow_cpu import SlowCpu
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.due import DELIVER
 from splitbrain.cluster.fabric import ActorSpec, Setup
-from splitbrain.cluster.journal import FaultTouched, NodeResumed, Traffic
+from splitbrain.cluster.journal import FaultTouched, NodeResumed, Steered, Traffic
 from splitbrain.cluster.live import fabric, host_loop, socket
 from splitbrain.cluster.live.event_forwarder import COPY_HEADER
 from splitbrain.cluster.live.file_disk import FileDisk
 from splitbrain.cluster.live.host_loop import HostLoop
 from splitbrain.cluster.live.host_plan import Home, HostPlan
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Keys, Outbox, new_keys
+from splitbrain.cluster.live.steered_loop import SteeredLoop
 from splitbrain.cluster.models.cpu import CpuModel
+from splitbrain.cluster.sim.script import script_of
 
 SETUP = small_setup([ActorSpec(Beacon, Settings())] * 2, duration_ns=SECOND)
 
@@ -37,12 +41,13 @@ class Pair:
     """Two hosts with a beacon each, and a socket of somebody who has the run's key."""
 
     def __init__(self, setup: Setup, folder: Path, began_ago_ns: int = 0) -> None:
+        kind = HostLoop if setup.script is None else SteeredLoop
         (folder / "journal").mkdir(exist_ok=True)
         self.folder = folder
         self.context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
         self.keys: Keys = new_keys()
         self.observer = Inbox(self.context, self.keys)
-        self.loops = [HostLoop(setup, self.plan(number), self.context) for number in range(2)]
+        self.loops = [kind(setup, self.plan(number), self.context) for number in range(2)]
         for number, loop in enumerate(self.loops):
             loop.starts = {number: 0}
         addresses = {loop.host: loop.inbox.address for loop in self.loops}
@@ -127,6 +132,17 @@ def test_late_turns_cost_a_modelled_cpu_no_capacity(tmp_path: Path, monkeypatch:
     pair.stop()
     pair.context.destroy(linger=0)
     assert {later - earlier for earlier, later in pairwise(ends_ns)} == {MS}
+
+
+def test_a_steered_host_keeps_the_turns_of_a_busy_modelled_cpu(tmp_path: Path) -> None:
+    setup = msgspec.structs.replace(SETUP, drain_ns=0)
+    slow = Step("slow_cpu", SlowCpu(nodes=("n1",), time_ns=20 * MS), at_ns=100 * MS, for_ns=100 * MS)
+    script = script_of(setup, Controller((slow,), seed=1, duration_ns=SECOND))
+    pair = Pair(msgspec.structs.replace(setup, script=script), tmp_path)
+    pair.stop()
+    pair.context.destroy(linger=0)
+    reports = [entry.item for entry in entries_of(setup, tmp_path) if isinstance(entry.item, Steered)]
+    assert [report.missed for report in reports] == [(), ()]
 
 
 def test_a_turn_that_makes_too_large_a_frame_sends_several(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
