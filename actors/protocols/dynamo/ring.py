@@ -124,7 +124,9 @@ class RingView(PhiDetector):
 
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
         """See `Gossip.on_exchange`; a peer that asks is up, so ask it too."""
+        self.hear_from_heir(peer, exchange.rumours)
         super().on_exchange(peer, exchange)
+        self.ask_heirs(exchange.rumours)
         if self.away and self.exchanged:
             self.away = False
             self.came_back()
@@ -229,6 +231,32 @@ class RingView(PhiDetector):
     def may_move(self, rumour: Rumour) -> bool:
         """See `Gossip.may_move`: a replaced node stays until its successor has the seat, see `vacate`."""
         return rumour.place != LEFT or not self.is_being_replaced(rumour)
+
+    def ask_heirs(self, records: tuple[Rumour, ...]) -> None:
+        """If a peer says that a member has left while a node still joins at its seat, ask that node."""
+        for record in records:
+            if record.place == LEFT and record.moved_after(self.record_of(record.node)) and not self.may_move(record):
+                for heir in map(self.record_of, self.others):
+                    if heir.place == JOINING and seat_of(heir) == seat_of(record):
+                        self.exchange_with(heir.node)
+
+    def hear_from_heir(self, peer: NodeId, records: tuple[Rumour, ...]) -> None:
+        """Believe a peer that is still joining if it says that its seat is empty: this node has missed a leave.
+
+        Otherwise the two would see different changes, and the peer would wait for this node's report for ever.
+        """
+        if self.record_of(peer).place != JOINING:
+            return
+        seats = [seat_of(record) for record in records if (record.node, record.place) == (peer, JOINING)]
+        for record in records:
+            known = self.record_of(record.node)
+            if seat_of(record) in seats and record.moved_after(known) and not self.may_move(record):
+                if not self.away:
+                    self.ask_for_ring()
+                if record.node == self.node.id:
+                    self.hear_of_self(record, known, moved=True)
+                else:
+                    self.take_up(known.moved_as(record))
 
     def is_being_replaced(self, record: Rumour) -> bool:
         """Whether a third node is joining at a member's seat; not if the member was leaving by itself.

@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 import pytest
 from support.dynamo.alone import KEY, server
-from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
+from support.dynamo.ring_stories import Line, add, crash, members, remove, replace, tell, undone
 from support.dynamo.storms import complaints, fast
 from support.fabrics.scenario import FakeNode
 
@@ -97,6 +97,29 @@ def test_a_successor_believes_that_its_predecessor_has_left_by_itself() -> None:
     spare.succeed(0)
     spare.hear((Rumour(0, 2, place=LEFT, since=2),))
     assert [member.node for member in spare.ring.members] == [1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [1, 2])
+def test_a_member_that_missed_a_leave_does_not_stall_the_join_at_that_seat(seed: int) -> None:
+    """n3 hears of the join first, and takes it for a replacement. By this layout it has to fetch for the join."""
+    steps = (Line(1000, "partition", {"isolate": ("n3", "n8")}, 4000), remove(1100, "n2"), replace(4000, "n2", "n8"))
+    asked = Siblings(clients=6, rate=40.0, keys=40, timeout_ns=SECOND, settle_ns=3 * SECOND)
+    layout: dict[str, Any] = {"partitioner": "hash", "partitions": 64, "racks": 2}
+    run = tell(*steps, workload=asked, servers=8, spares=1, seconds=18, seed=seed, **layout)
+    assert (undone(run), complaints(run, ("writes-kept", "deletes-final"))) == ([], [])
+    assert members(run)["n8"] == 2
+
+
+@pytest.mark.parametrize("me", [0, 1])
+@pytest.mark.parametrize(("sender", "believed"), [(4, True), (2, False)])
+def test_only_the_joining_node_can_tell_that_its_seat_was_left(me: int, sender: int, believed: bool) -> None:
+    """Any other may have heard of the end of a replacement before it heard of its beginning."""
+    actor, _ = server(me, spares=1)
+    joins = Rumour(4, 1, place=JOINING, seat=1, since=1)
+    actor.hear((joins,))
+    actor.on_exchange(sender, Exchange((Rumour(1, 2, place=LEFT, since=2), joins), answer=False))
+    assert (actor.record_of(1).place == LEFT) == believed
 
 
 @pytest.mark.slow
