@@ -24,9 +24,10 @@ REGIONS_SETTLE_NS = 3_000_000_000
 UNSEEN_CALLS_NS = 2_000_000_000
 """How long calls that are not recorded may go on after a fault, with the default `timeout` and the longest pause."""
 
+UNSEEN_SUSPICIONS_NS = 10_000_000_000
+"""How long suspicions that are not recorded may outlast a fault; ten servers with default timings can need 7 s."""
+
 DELAY_NOTHING = ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "duplicate", "leap_second")
-CUTS = ("bursty_loss", "flapping", "half_open", "loss", "partition", "pause", "region_cut", "swizzle_clog")
-OUTAGES = ("crash", "region_outage", "restart", "restart_loop", "rolling_restart")
 ENDS_WORK = ("do", "undo", "commit", "take")  # the calls that a service repeats until they are answered
 
 Call: TypeAlias = tuple[str, str, str]
@@ -69,32 +70,58 @@ def faults_in(run: Recording) -> list[Span]:
 
 
 def replicas_apart_in(run: Recording) -> list[Span]:
-    """The spans in which a read may miss the replicas that hold a write: they are cut off, or not caught up yet.
+    """The spans in which a read may miss the replicas that hold a write: they are cut off, slow, or not caught up yet.
 
     Empty for a store whose read quorums meet its write quorums. A server that stays down has lost what it alone held.
     """
+    servers = _servers_without_overlap(run)
     run = run.whole or run
-    stores = [one.event for one in of_kinds(run.events, Configured) if isinstance(one.event, Configured)]
-    if stores and all(store.strict and store.r + store.w > store.n for store in stores):
-        return []
-    outages = [one for one in run.faults if one.fault in OUTAGES]
-    lasting = [one for one in outages if run.fault_end_ns(one) >= run.asked_until_ns]
-    apart = [one for one in run.faults if one.fault in CUTS or (one in outages and one not in lasting)]
-    spans = [Span(one.earliest_ns, run.fault_end_ns(one)) for one in apart]
-    return [*spans, *_suspicions(run, gone={node for one in lasting for node in one.nodes})] if spans else []
+    faults = [one for one in run.faults if _keeps_apart(one) and not servers.isdisjoint(one.nodes)]
+    spans = [Span(one.earliest_ns, run.fault_end_ns(one)) for one in faults]
+    down_ns: dict[NodeId, int] = {}  # since when
+    for one in of_kinds(run.events, NodeStopped, NodeStarted):
+        if one.node in servers and isinstance(one.event, NodeStopped):
+            down_ns.setdefault(one.node, one.time_ns)
+        elif one.node in down_ns and one.time_ns < run.asked_until_ns:
+            spans.append(Span(down_ns.pop(one.node), one.time_ns))
+    if run.system_events is not None and HealthChanged not in run.system_events:
+        return [Span(begin_ns, end_ns + UNSEEN_SUSPICIONS_NS) for begin_ns, end_ns in spans]
+    for node, span in _suspicions(run, servers) if spans else ():
+        if span.begin_ns < (end_ns := min(span.end_ns, down_ns.get(node, span.end_ns))):
+            spans.append(Span(span.begin_ns, end_ns))
+    return spans
 
 
-def _suspicions(run: Recording, gone: Set[NodeId]) -> Iterator[Span]:
-    """The times in which a server takes another for down, and sends it neither reads nor hints."""
+def _servers_without_overlap(run: Recording) -> set[NodeId]:
+    """The servers of the stores that are judged, except those whose read quorums meet their write quorums."""
+    topology = run.topology
+    servers = set(topology.servers if topology.focus else topology.fellows(topology.clients))
+    for one in of_kinds(run.events, Configured):
+        if isinstance(store := one.event, Configured) and store.strict and store.r + store.w > store.n:
+            servers -= set(topology.peers(one.node))
+    return servers
+
+
+def _keeps_apart(fault: FaultRecord) -> bool:
+    """Whether a fault loses or delays the work of running servers; one that only stops them counts by their stops."""
+    kind = FAULTS.get(fault.fault)
+    if kind is None or fault.fault == "restart_loop":  # its servers never stay down
+        return True
+    return not (kind.stops or kind.asks or fault.fault in (*DELAY_NOTHING, "clock_drift"))
+
+
+def _suspicions(run: Recording, servers: Set[NodeId]) -> Iterator[tuple[NodeId, Span]]:
+    """The times in which one of the servers takes a node for down, and sends it neither reads nor hints."""
     since_ns: dict[tuple[NodeId, NodeId], int] = {}  # by who suspects whom
     for one in of_kinds(run.events, HealthChanged, NodeStopped):
         if not isinstance(event := one.event, HealthChanged):
-            yield from [Span(since_ns.pop(pair), one.time_ns) for pair in [*since_ns] if pair[0] == one.node]
-        elif event.health != "alive" and event.node not in gone:
+            ended = [pair for pair in since_ns if pair[0] == one.node]
+            yield from [(pair[1], Span(since_ns.pop(pair), one.time_ns)) for pair in ended]
+        elif event.health != "alive" and one.node in servers:
             since_ns.setdefault((one.node, event.node), one.time_ns)
         elif (one.node, event.node) in since_ns:
-            yield Span(since_ns.pop((one.node, event.node)), one.time_ns)
-    yield from (Span(at_ns, run.end_ns) for at_ns in since_ns.values())
+            yield event.node, Span(since_ns.pop((one.node, event.node)), one.time_ns)
+    yield from ((node, Span(at_ns, run.end_ns)) for (_, node), at_ns in since_ns.items())
 
 
 def _end_ns(fault: FaultRecord, run: Recording) -> int:

@@ -83,7 +83,7 @@ REPLICAS = (
         "lower",
         more="As in the checker `writes-kept`, a last read proves a loss only if it began a second or more after the "
         "key's last write. Unless the quorums are strict and overlap, it must also begin a second after the last "
-        "partition, loss or outage, and after the servers have noticed its end. There is no value if only earlier "
+        "cut, slowdown or outage, and after the servers have noticed its end. There is no value if only earlier "
         "reads miss a put, or if no key was read after its last write: give the workload a `settle` time.",
     ),
     Metric(

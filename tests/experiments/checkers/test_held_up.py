@@ -40,6 +40,17 @@ system: {dynamo: {r: 1, w: 1, SETTINGS}}
 workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
 check: [writes-kept]
 """
+BUSY_STORE = """
+cluster: {nodes: 5}
+system: {dynamo: {r: 1, w: 1}}
+workload: {siblings: {clients: 10, rate: 100/s, keys: 60, timeout: 300ms, settle: 8s}}
+check: [writes-kept]
+"""
+TWO_STORES = """
+services: {asked: {nodes: 3, dynamo: {conflicts: lww, SETTINGS}}, other: {nodes: 3, dynamo: {}}}
+workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
+check: [writes-kept]
+"""
 APART = "{at: 500ms, partition: {isolate: n2}, for: %s}"
 CUT = "{at: 1s, partition: {between: [bank, east]}, for: %s}"
 ALONE = "{at: 1s, partition: {isolate: store2}, for: %s}"
@@ -68,6 +79,19 @@ HELD_UP = {
     "a store, by a fault without an end": (STORE, "", "{at: 500ms, partition: {isolate: n2}}"),
     "a store, by a fault that has just ended": (STORE, "quorum: strict", APART % "9400ms"),
     "a store, whose servers have not noticed that yet": (STORE.replace("3}", "5}"), "", APART % "7500ms"),
+    "a store, whose suspicions are not recorded": (f"{STORE.replace('3}', '5}')}record: history", "", APART % "7500ms"),
+    **{
+        f"a store, by {fault}": (BUSY_STORE, "", f"{{at: 500ms, {fault}: {{nodes: n2, {settings}}}}}")
+        for fault, settings in {
+            "bandwidth": "rate: 300B/s",
+            "corrupt": "share: 80%",
+            "delay": "time: 3s",
+            "read_only": "",
+            "restart_loop": "down: 4s",
+            "slow_cpu": "time: 100ms",
+            "slow_fsync": "time: 9s",
+        }.items()
+    },
 }
 
 
@@ -105,6 +129,25 @@ def test_a_write_whose_only_copy_is_down_for_good_is_lost(tmp_path: Path) -> Non
 def test_a_partition_excuses_no_store_whose_quorums_overlap(tmp_path: Path) -> None:
     text = STORE.replace("r: 1, w: 1", "quorum: strict, conflicts: lww")
     assert verdict_on(text, "", "{at: 500ms, partition: {isolate: n2}}", tmp_path).valid is False
+
+
+@pytest.mark.parametrize("fault", ["crash", "failed_fsync", "remove_node", "wipe"])
+def test_a_server_that_is_gone_excuses_no_loss(fault: str, tmp_path: Path) -> None:
+    chaos = f"{APART % '500ms'}, {{at: 1s, {fault}: {{nodes: n3}}}}"
+    text = STORE.replace("3}", "5}").replace("r: 1, w: 1", "conflicts: lww")
+    assert verdict_on(text, "", chaos, tmp_path).valid is False
+
+
+@pytest.mark.parametrize("checker", ["writes-kept", "writes-kept of asked"])
+@pytest.mark.parametrize(
+    ("settings", "alone", "valid"),
+    [("", "other2", False), ("quorum: strict", "asked2", False), ("", "asked2", "unknown")],
+)
+def test_only_the_store_that_is_asked_counts(
+    checker: str, settings: str, alone: str, valid: Any, tmp_path: Path
+) -> None:
+    text = TWO_STORES.replace("writes-kept", checker)
+    assert verdict_on(text, settings, f"{{at: 500ms, partition: {{isolate: {alone}}}}}", tmp_path).valid == valid
 
 
 def test_the_calls_of_a_leader_end_when_it_steps_down(tmp_path: Path) -> None:
