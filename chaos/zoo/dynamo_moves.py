@@ -131,6 +131,13 @@ class ForgetsAbsence(Dynamo):
         RingView.remember_rings(self)
 
 
+class DoubtsTheHeir(Dynamo):
+    """Takes a join at the seat of a member whose leave it has missed for a replacement (the join never ends)."""
+
+    def hear_from_heir(self, peer: NodeId, records: tuple[Rumour, ...]) -> None:
+        """See `RingView.hear_from_heir`."""
+
+
 MOVES: dict[str, type[Actor]] = {
     "keeps-lost-partitions": KeepsLostPartitions,
     "heartbeats-without-ring": HeartbeatsWithoutRing,
@@ -146,6 +153,7 @@ MOVES: dict[str, type[Actor]] = {
     "drops-only-what-it-owned": DropsOnlyWhatItOwned,
     "keeps-late-hints": KeepsLateHints,
     "forgets-absence": ForgetsAbsence,
+    "doubts-the-heir": DoubtsTheHeir,
 }
 
 NOTICED = "this store, until it was noticed"
@@ -165,4 +173,5 @@ MOVES_FACTS: dict[str, Fact] = {
     "drops-only-what-it-owned": Fact("deletes are final", NOTICED),
     "keeps-late-hints": Fact("acknowledged writes are kept", NOTICED),
     "forgets-absence": Fact("deletes are final", NOTICED),
+    "doubts-the-heir": Fact("operators are obeyed", NOTICED),
 }

@@ -234,6 +234,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "drops-only-what-it-owned": MISSED_CHANGES,
         "keeps-late-hints": HINTS_MOVE,
         "forgets-absence": MISSED_CHANGES,
+        "doubts-the-heir": MISSED_CHANGES,
         "removes-last-owner": RING_CHANGES,
     },
     "registers": {

@@ -82,6 +82,17 @@ variants:
       calm: 6s
       themes: [cross_changes, cross_changes, cross_changes, remove_dead, recall_removed, recall_removed]
       vary: {cluster.nodes: [6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3], workload.siblings.rate: [2/s]}
+  missed-leave: # a member misses a leave, and must fetch for the join at that seat: not on a ring of tokens
+    system.dynamo: {ring_delay: 300ms, spares: 1, anti_entropy: none, partitioner: hash, racks: 3, probe_every: 300ms}
+    chaos:
+      - {random: {between: 1s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
+    check: [{commands: {within: 4s}}]
+    duration: 9s
+    hunt:
+      calm: 5s
+      themes: [replace_removed_apart]
+      vary: {cluster.nodes: [7, 8], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3], workload.siblings.rate: [2/s]}
   absent: # a server misses every copy of a command
     system.dynamo: {ring_delay: 300ms, spares: 1, anti_entropy: none}
     chaos:

@@ -70,13 +70,23 @@ def add_to_stale(scene: Scene) -> Iterator[Step]:
 
 def replace_removed(scene: Scene) -> Iterator[Step]:
     """Remove a member while the last server is cut off. Shortly before that one returns, ask it to take the seat."""
+    return _replace_removed(scene, companions=0)
+
+
+def replace_removed_apart(scene: Scene) -> Iterator[Step]:
+    """As `replace_removed`, but another member is cut off together with the last server, and misses the leave too."""
+    return _replace_removed(scene, companions=1)
+
+
+def _replace_removed(scene: Scene, companions: int) -> Iterator[Step]:
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) <= FEWEST:
         return
     *members, spare = scene.servers
     name, at_ns = scene.rng.choice(members), scene.time_ns(*BEFORE_NS)
     replaced_ns = at_ns + scene.time_ns(*LONG_NS)
     if (back_ns := replaced_ns + scene.time_ns(*BEFORE_NS)) < scene.safety_ns:
-        yield timed(at_ns, lasting(aimed(cuts[0], spare), back_ns - at_ns))
+        apart = scene.rng.sample([member for member in members if member != name], companions)
+        yield timed(at_ns, lasting(aimed(cuts[0], [*apart, spare] if apart else spare), back_ns - at_ns))
         yield timed(at_ns, removal(name))
         yield timed(replaced_ns, {"replace_node": {"nodes": name, "by": spare}, "max_affected": "all"})
 

@@ -32,6 +32,7 @@ from splitbrain.experiments.hunt.absences import (
     fail_after_join,
     recall_removed,
     replace_removed,
+    replace_removed_apart,
     restart_at_return,
     undo_join,
 )
@@ -238,7 +239,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (take_back, take_back_unheard, leave_together, follow_at_once, replace_leaver, remove_all),
         (miss_command, outdate_first, leave_to_absent, die_joining, die_leaving, die_replaced),
         (change_in_absence, add_at_return, recall_removed, fail_after_join, restart_at_return),
-        (add_to_stale, replace_removed, change_behind_substitute, undo_join, change_plans),
+        (add_to_stale, replace_removed, replace_removed_apart, change_behind_substitute, undo_join, change_plans),
         (force, force_without_latest, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )

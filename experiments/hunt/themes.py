@@ -29,6 +29,7 @@ OF_ONE_SYSTEM = (
     "recall_removed",
     "add_to_stale",
     "replace_removed",
+    "replace_removed_apart",
     "change_behind_substitute",
     "undo_join",
     "fail_after_join",

@@ -109,6 +109,7 @@ def test_a_member_that_missed_a_leave_does_not_stall_the_join_at_that_seat(seed:
     run = tell(*steps, workload=asked, servers=8, spares=1, seconds=18, seed=seed, **layout)
     assert (undone(run), complaints(run, ("writes-kept", "deletes-final"))) == ([], [])
     assert members(run)["n8"] == 2
+    assert undone(tell(*steps, kind=MOVES["doubts-the-heir"], servers=8, spares=1, seconds=18, seed=seed, **layout))
 
 
 @pytest.mark.parametrize("me", [0, 1])
