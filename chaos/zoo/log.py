@@ -3,13 +3,14 @@
 from collections.abc import Iterable
 
 from splitbrain.actors.idle import Idle
-from splitbrain.actors.message import NodeId
+from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.node import Actor
 from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.leading import Lead, Leading
 from splitbrain.actors.services.log.partition import Batch, Partition
 from splitbrain.actors.services.log.removal import Cleaner
 from splitbrain.actors.services.log.replication import Fetched, Saved
+from splitbrain.actors.services.log.sender import Sender
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.fact import Fact
 
@@ -212,6 +213,14 @@ class ForgetsProducers(Broker):
         self.idle = {number: Idle(50 * MS) for number in self.partitions}
 
 
+class PassesRefusalOn(Sender):
+    """Tells its client that the log refused a record, and writes that of the request's second copy (a phantom)."""
+
+    async def on_send(self, key: str, value: Value) -> tuple[int, int]:
+        """See `Sender.on_send`."""
+        return await self.producer.send(key, (self.request.name, value))
+
+
 BROKER: dict[str, type[Actor]] = {
     "answers-alone": AnswersAlone,
     "trusts-low-mark": TrustsLowMark,
@@ -251,3 +260,6 @@ BROKER_FACTS = {
     "revives-deleted": Fact(SEQUENCE, "Kafka, improvement proposal 534", hunted=False),
     "forgets-producers": Fact(SEQUENCE, "Kafka, improvement proposal 360", hunted=False),
 }
+
+SENDER: dict[str, type[Actor]] = {"passes-refusal-on": PassesRefusalOn}
+SENDER_FACTS = {"passes-refusal-on": Fact(EFFECT, "this log, until a hunt found it", hunted=False)}

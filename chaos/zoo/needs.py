@@ -110,6 +110,7 @@ NEEDS: dict[str, dict[str, Need]] = {
     "event-store": {},
     "gossip": {},
     "inbox": {},
+    "sender": {},
     "keeper": {},
     "log-shipping": {},
     "monitor": {},

@@ -2,11 +2,12 @@
 
 from typing import Any, Literal
 
+from splitbrain.actors.flow import Failed, Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.producer import Producer
 from splitbrain.actors.services.log.route import KEEPER
-from splitbrain.actors.settings import SECOND, DurationNs
+from splitbrain.actors.settings import SECOND, DurationNs, MutantName
 from splitbrain.actors.settling import SettlingClient
 
 
@@ -18,6 +19,7 @@ class SenderSettings(ServiceSettings, frozen=True):
     idempotent: bool = True  # whether brokers detect duplicate batches; needs acks: all
     patience_ns: DurationNs = 5 * SECOND  # how long a batch is retried
     effects: str = "inbox"  # the service that `read` asks
+    mutant: MutantName | None = None
 
 
 class Sender(Service):
@@ -45,9 +47,14 @@ class Sender(Service):
         """Write a record of (the name of this request, the value). Returns: (partition, offset).
 
         The request may arrive twice, even across a restart of the server. Its name lets readers detect the duplicate.
+
+        Raises: Failed, never Refused: the log may refuse the record of one copy, and take that of the other.
         """
         record: Any = (self.request.name, value)
-        return await self.producer.send(key, record)
+        try:
+            return await self.producer.send(key, record)
+        except Refused as why:
+            raise Failed(why.error) from None
 
     async def on_read(self, _: str) -> Value:
         """The effects of the records, as the service `effects` reports them."""
