@@ -12,7 +12,7 @@ duration: 20s
 warm_up: 1s
 seed: 1
 chaos:
-  - {every: 2s, partition: {isolate: random}, for: 600ms}
+  - {every: 1s, partition: {isolate: random}, for: 600ms}
 variants:
   no-repair: {system.dynamo.read_repair: none}
   blocking: {system.dynamo.read_repair: blocking}
