@@ -1,6 +1,7 @@
 """Wrong logs: brokers that lose acknowledged records, or show records that were never committed."""
 
 from collections.abc import Iterable
+from typing import Any
 
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import NodeId, Value
@@ -218,7 +219,8 @@ class PassesRefusalOn(Sender):
 
     async def on_send(self, key: str, value: Value) -> tuple[int, int]:
         """See `Sender.on_send`."""
-        return await self.producer.send(key, (self.request.name, value))
+        record: Any = (self.request.name, value)
+        return await self.producer.send(key, record)
 
 
 BROKER: dict[str, type[Actor]] = {
