@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias
 import msgspec
 
 from splitbrain.actors.fault_model import Bound
+from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.layout import fields_of
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.request import Request, TimedRequest
@@ -192,6 +193,21 @@ class Actor:
     @classmethod
     def most_down(cls, settings: Any) -> int | None:
         """How many servers may be down at once, with their disks; None: any number, for the system waits for them."""
+        return None
+
+    @classmethod
+    def settle_times(cls, settings: Any) -> SettleTimes:
+        """How long its work may go on in the background; a last read before that proves no loss."""
+        return SettleTimes()
+
+    @classmethod
+    def quorums_for(cls, settings: Any, workload: Any, regions: Sequence[str]) -> Quorums | None:
+        """The quorums of a workload's requests; None for a system without a choice of them.
+
+        Args:
+            workload: None for the calls of other services.
+            regions: the region of each of its servers.
+        """
         return None
 
     def start(self) -> None:

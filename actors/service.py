@@ -18,6 +18,7 @@ from types import FunctionType
 from typing import Any, ClassVar
 
 from splitbrain.actors.flow import Busy, Failed, Flow, Named, Promise, Refused, Steps, first_of, shown
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import CallBegan, CallEnded, Retried
 from splitbrain.actors.layout import compiled
 from splitbrain.actors.message import Event, NodeId
@@ -61,6 +62,11 @@ class Service(Actor):
         cls.events = tuple(dict.fromkeys((*Service.events, *cls.events)))
         named = [name for name in dir(cls) if name.startswith("on_")]
         cls.functions = {name.removeprefix("on_"): function_of(getattr(cls, name)) for name in named}
+
+    @classmethod
+    def settle_times(cls, settings: Any) -> SettleTimes:
+        """See `Actor.settle_times`: a call may be repeated after a pause."""
+        return SettleTimes(after_fault_ns=2 * settings.retry_pause_ns)
 
     def __init__(self, node: Node, settings: ServiceSettings) -> None:
         super().__init__(node, settings)

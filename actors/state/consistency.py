@@ -4,9 +4,11 @@ A level becomes requirements, (replicas, how many of them) pairs that must all b
 every acknowledged write, if the requirements are strict: of one set of owners, without stand-ins.
 """
 
+from collections import Counter
 from collections.abc import Collection, Sequence
 from typing import Literal, TypeAlias
 
+from splitbrain.actors.guarantees import Quorums
 from splitbrain.actors.message import NodeId
 
 Named: TypeAlias = Literal["any", "one", "two", "quorum", "all", "local-one", "local-quorum", "each-quorum"]
@@ -57,3 +59,25 @@ def met(needs: Requirements, answered: Collection[NodeId]) -> bool:
         if count > 0:
             return False
     return True
+
+
+def quorums_of(r: Level, w: Level, n: int, regions: Sequence[str]) -> Quorums:
+    """What two levels guarantee on a strict store, whichever N of the servers own a key and whoever coordinates.
+
+    Args:
+        regions: the region of each server.
+    """
+    reads, writes = (_fewest_answers(level, n, regions) for level in (r, w))
+    in_each_region = {r, w} == {"local-quorum", "each-quorum"}
+    return Quorums(reads, writes, w != "any" and (reads + writes > n or in_each_region))
+
+
+def _fewest_answers(level: Level, n: int, regions: Sequence[str]) -> int:
+    """The fewest of a key's N owners that can meet a level."""
+    least_owners = [n - (len(regions) - servers) for servers in Counter(regions).values()]  # of each region
+    if level == "local-quorum":
+        return majority(max(1, min(least_owners)))
+    if level == "each-quorum":
+        return max(majority(n), sum(majority(owners) for owners in least_owners if owners > 0))
+    ((_, count),) = requirements(level, range(n), ("",) * n, "")
+    return count

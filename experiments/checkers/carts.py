@@ -4,11 +4,20 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
-from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE_NS, Span, faults_in, is_held_up, too_soon
+from splitbrain.experiments.checkers.held_up import (
+    REGIONS_SETTLE,
+    Span,
+    faults_in,
+    is_early,
+    is_held_up,
+    settle_times_in,
+    too_soon,
+)
 from splitbrain.experiments.checkers.verdict import Verdict
 
 
@@ -68,6 +77,19 @@ def missing_in(history: Sequence[Operation]) -> list[int]:
     return found
 
 
+def read_too_soon(history: Sequence[Operation], held_up: Sequence[Span], settle: SettleTimes) -> set[str]:
+    """The carts whose last read came while changes could still be on their way; see `carts_kept`."""
+    changes: dict[str, list[Operation]] = defaultdict(list)
+    for one in history:
+        if one.function != "read":
+            changes[one.key].append(one)
+    return {
+        key
+        for key, read in _last_reads(history).items()
+        if is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, changes[key], settle)
+    }
+
+
 def _last_reads(history: Iterable[Operation]) -> dict[str, Operation]:
     """The last read of each cart."""
     reads = (one for one in history if one.function == "read" and _shows_cart(one))
@@ -86,17 +108,20 @@ def _items(read: Operation) -> set[Any]:
     return {item for cart in versions for item in cart}
 
 
-def carts_kept(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -> Verdict:
+def carts_kept(
+    history: Sequence[Operation], *, held_up: Sequence[Span] = (), settle: SettleTimes = REGIONS_SETTLE
+) -> Verdict:
     """The last read of each cart has all items that were added and not removed, once, and none that was removed.
 
     Each item is added once. If there are several versions of a cart, it is enough that one of them has an item. A
     remove that did not find its item may still have been carried out. Sound, if regions had time to receive all changes
     before the last reads (`settle`).
 
-    Unknown if a read during a fault, or within 3 s of it, lacks an add or a remove.
+    Unknown if a read during a fault, or soon after a fault or a change, lacks an add or a remove.
 
     Args:
         held_up: the times of faults.
+        settle: how long work may go on after a write, and after one of those times.
     """
     refuse_unknown(history, (("add",), ("remove",), ("read",)), "carts-kept")
     fates = fates_of(history)
@@ -110,11 +135,11 @@ def carts_kept(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) ->
     }
     soon = []
     if fates.lost or fates.returned:
-        early = {key for key, read in _last_reads(history).items() if is_held_up(read, held_up, REGIONS_SETTLE_NS)}
+        early = read_too_soon(history, held_up, settle)
         for kind in ("item-lost", "item-returned"):
             soon += [case["what"] for case in found[kind] if case["cart"] in early]
             found[kind] = [case for case in found[kind] if case["cart"] not in early]
-    unknown = too_soon(soon[0], REGIONS_SETTLE_NS) if soon else ""
+    unknown = too_soon(soon[0], max(settle)) if soon else ""
     return verdict_of(found, checked=fates.certain, method="the last read of each cart", unknown=unknown)
 
 
@@ -125,7 +150,7 @@ def _cases(what: str, items: Sequence[tuple[str, Any]]) -> list[dict[str, Any]]:
 CARTS_KEPT = Checker(
     "carts-kept",
     carts_kept,
-    lambda run: carts_kept(run.history, held_up=faults_in(run)),
+    lambda run: carts_kept(run.history, held_up=faults_in(run), settle=settle_times_in(run, REGIONS_SETTLE)),
     models=("carts",),
     bytes_an_operation=400,
     reads_the_end=True,

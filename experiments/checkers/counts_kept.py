@@ -4,24 +4,36 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import Any
 
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
-from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE_NS, Span, faults_in, is_held_up, too_soon
+from splitbrain.experiments.checkers.held_up import (
+    REGIONS_SETTLE,
+    Span,
+    faults_in,
+    is_early,
+    is_held_up,
+    settle_times_in,
+    too_soon,
+)
 from splitbrain.experiments.checkers.verdict import Verdict
 
 
-def counts_kept(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -> Verdict:
+def counts_kept(
+    history: Sequence[Operation], *, held_up: Sequence[Span] = (), settle: SettleTimes = REGIONS_SETTLE
+) -> Verdict:
     """The last read of each counter shows the sum of all amounts that were added before it.
 
     Unanswered and concurrent additions may or may not be included. Sound, if regions had time to receive all changes
     before the last reads (`settle`).
 
-    Unknown if a read during a fault, or within 3 s of it, shows a sum that missing changes may explain.
+    Unknown if a read during a fault, or soon after a fault or a change, shows a sum that missing changes may explain.
 
     Args:
         held_up: the times of faults.
+        settle: how long work may go on after a write, and after one of those times.
     """
     refuse_unknown(history, (("change",), ("read",)), "counts-kept")
     last: dict[str, tuple[int, Operation]] = {}
@@ -43,11 +55,12 @@ def counts_kept(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -
             what = (
                 f"{named(read, place)} shows {value} in {key}, but the increments add up to between {least} and {most}"
             )
-            if is_held_up(read, held_up, REGIONS_SETTLE_NS) and _may_lack_changes(added[key], value):
+            early = is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, added[key], settle)
+            if early and _may_lack_changes(added[key], value):
                 soon.append(what)
             else:
                 wrong.append({"operation": place, "what": what})
-    unknown = too_soon(soon[0], REGIONS_SETTLE_NS) if soon else "" if last else "nobody read a counter"
+    unknown = too_soon(soon[0], max(settle)) if soon else "" if last else "nobody read a counter"
     return verdict_of({"wrong-sum": wrong}, checked=len(last), method="the last read of each counter", unknown=unknown)
 
 
@@ -77,7 +90,7 @@ def _bounds(changes: Sequence[Operation], read_ns: int) -> tuple[int, int]:
 COUNTS_KEPT = Checker(
     "counts-kept",
     counts_kept,
-    lambda run: counts_kept(run.history, held_up=faults_in(run)),
+    lambda run: counts_kept(run.history, held_up=faults_in(run), settle=settle_times_in(run, REGIONS_SETTLE)),
     models=("changes",),
     bytes_an_operation=400,
     reads_the_end=True,

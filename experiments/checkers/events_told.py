@@ -4,27 +4,37 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
-from splitbrain.experiments.checkers.held_up import SETTLE_NS, Span, held_up_in, is_held_up, too_soon
+from splitbrain.experiments.checkers.held_up import (
+    SETTLE,
+    Span,
+    held_up_in,
+    is_early,
+    is_held_up,
+    settle_times_in,
+    too_soon,
+)
 from splitbrain.experiments.checkers.last_read import LastRead, last_read
 from splitbrain.experiments.checkers.verdict import Verdict
 
 READS, ADDS = ("read",), ("add",)
 
 
-def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -> Verdict:
+def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), settle: SettleTimes = SETTLE) -> Verdict:
     """In the last read each acknowledged order is there, each order has its event, once, and no event lacks its order.
 
     Sound and complete for that read, if all orders and events in flight have been handled by then.
 
-    Unknown if events are missing during a fault or a retry between services or within a second of it, or only those of
-    the orders of the last second.
+    Unknown if events are missing during a fault or a retry between services or soon after, or only those of the
+    latest orders.
 
     Args:
         held_up: the times of faults, and of calls between services that got no answer.
+        settle: how long work may go on after a write, and after one of those times.
     """
     refuse_unknown(history, (READS, ADDS), "events-told")
     seen = last_read(history, *ADDS)
@@ -43,15 +53,17 @@ def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = ()) -
         "event-doubled": _each("the event of order {} took effect twice", events, lambda one: events[one] > 1),
     }
     missing = found["event-lost"]
-    if not missing or not (is_held_up(seen, held_up) or {one["order"] for one in missing} <= _recent(seen)):
+    if not missing or not may_still_come(seen, held_up, settle):
         return verdict_of(found, checked=len(orders), method="the last read")
-    unknown = too_soon(f"the last read lacks the event of order {missing[0]['order']}")
+    unknown = too_soon(f"the last read lacks the event of order {missing[0]['order']}", max(settle))
     return verdict_of(found, checked=len(orders), method="the last read", unknown=unknown, harmless=("event-lost",))
 
 
-def _recent(seen: LastRead) -> set[Any]:
-    """The orders whose request had not been over for a second when the read began."""
-    return {one.value for one in seen.asked if seen.invoke_ns < (one.ended_ns or one.invoke_ns) + SETTLE_NS}
+def may_still_come(seen: LastRead, held_up: Sequence[Span], settle: SettleTimes) -> bool:
+    """Whether all events that the last read of the orders lacks may still be on their way."""
+    orders, events = seen.result
+    latest = {one.value for one in seen.asked if is_early(seen, [one], settle)}
+    return is_held_up(seen, held_up, settle.after_fault_ns) or set(orders) - set(events) <= latest
 
 
 def _each(what: str, orders: Iterable[Any], is_wrong: Callable[[Any], bool]) -> list[dict[str, Any]]:
@@ -61,7 +73,7 @@ def _each(what: str, orders: Iterable[Any], is_wrong: Callable[[Any], bool]) -> 
 EVENTS_TOLD = Checker(
     "events-told",
     events_told,
-    lambda run: events_told(run.history, held_up=held_up_in(run)),
+    lambda run: events_told(run.history, held_up=held_up_in(run), settle=settle_times_in(run)),
     models=("orders",),
     bytes_an_operation=400,
     reads_the_end=True,

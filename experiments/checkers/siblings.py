@@ -23,10 +23,12 @@ Sound: each finding names operations that no store with this guarantee could hav
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from functools import partial
 
 import msgspec
 
 from splitbrain.actors.events.replicas import Configured
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.cluster.journal import NodeStopped
@@ -42,14 +44,13 @@ from splitbrain.experiments.checkers.fates import (
     shown_by,
     value_of,
 )
-from splitbrain.experiments.checkers.held_up import Span, is_held_up, replicas_apart_in, too_soon
+from splitbrain.experiments.checkers.held_up import SETTLE, Span, is_held_up, settle_times_in, too_soon
+from splitbrain.experiments.checkers.replicas_apart import replicas_apart_in
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Observed, of_kinds
+from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import by_key
 
 BACK = "{key}: {value} is back: {writer} deleted it, but {reader} returns it again"
-SETTLE_NS = 1_000_000_000
-"""The minimum time from a key's last write to a last read that counts. Without faults no message takes this long."""
 
 
 def acknowledged_kept(
@@ -58,12 +59,16 @@ def acknowledged_kept(
     events: Iterable[Observed] = (),
     *,
     held_up: Sequence[Span] = (),
+    settle: SettleTimes = SETTLE,
+    w: int | None = None,
 ) -> Verdict:
     """No confirmed write is lost: the last read of its key shows it, or a write that had read it and replaced it.
 
     Args:
         events: the run's; the store's configuration and stops of nodes are read from them.
         held_up: the times in which a read may miss the replicas that hold a write.
+        settle: how long work may go on after a write, and after one of those times.
+        w: the fewest replicas that hold an acknowledged write; by default as in the store's configuration.
 
     Returns: unknown if no key has a read after its last write, or if the read that misses a value came too soon.
     """
@@ -72,10 +77,10 @@ def acknowledged_kept(
         "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, and no "
         "later write had read {value}, so none was allowed to replace it"
     )
-    return _last_verdict(history, judged, _but_forgotten(judged.lost, events), text, name, held_up)
+    return _last_verdict(history, judged, _but_forgotten(judged.lost, events, w), text, name, held_up, settle)
 
 
-def _but_forgotten(found: list[Finding], events: Iterable[Observed]) -> list[Finding]:
+def _but_forgotten(found: list[Finding], events: Iterable[Observed], w: int | None) -> list[Finding]:
     """The findings about writes that at least one of their first W replicas must still hold.
 
     A store whose replicas lose their data in a crash keeps a write, also a delete or a replacement, only as long as
@@ -90,7 +95,8 @@ def _but_forgotten(found: list[Finding], events: Iterable[Observed]) -> list[Fin
             stops.append((one.time_ns, one.node))
     if configured is None or not configured.forgets:
         return found
-    return [one for one in found if len({node for at_ns, node in stops if at_ns >= one.write.invoke_ns}) < configured.w]
+    w = w or configured.w
+    return [one for one in found if len({node for at_ns, node in stops if at_ns >= one.write.invoke_ns}) < w]
 
 
 def no_resurrection(
@@ -99,10 +105,12 @@ def no_resurrection(
     events: Iterable[Observed] = (),
     *,
     held_up: Sequence[Span] = (),
+    settle: SettleTimes = SETTLE,
+    w: int | None = None,
 ) -> Verdict:
     """A deleted value does not come back: the last read of its key does not show it."""
     judged = judge_siblings(history, events)
-    return _last_verdict(history, judged, _but_forgotten(judged.resurrected, events), BACK, name, held_up)
+    return _last_verdict(history, judged, _but_forgotten(judged.resurrected, events, w), BACK, name, held_up, settle)
 
 
 def deletes_visible(
@@ -124,11 +132,13 @@ def no_false_siblings(
     events: Iterable[Observed] = (),
     *,
     held_up: Sequence[Span] = (),
+    settle: SettleTimes = SETTLE,
+    w: int | None = None,
 ) -> Verdict:
     """The last read of a key shows no value that a confirmed write had replaced."""
     judged = judge_siblings(history, events)
     text = "{key}: {writer} replaced {value}, but the last read, {reader}, still returns it as a sibling"
-    return _last_verdict(history, judged, _but_forgotten(judged.false_siblings, events), text, name, held_up)
+    return _last_verdict(history, judged, _but_forgotten(judged.false_siblings, events, w), text, name, held_up, settle)
 
 
 def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
@@ -190,9 +200,19 @@ def context_sessions(history: Sequence[Operation], name: Callable[[int], str]) -
     )
 
 
-def conclusive(judged: Judged, found: list[Finding], held_up: Sequence[Span] = ()) -> list[Finding]:
-    """The findings whose last read began at least SETTLE_NS after the key's last write, and after each of the spans."""
-    return [one for one in found if judged.settled_ns[one.key] >= SETTLE_NS and not is_held_up(one.read, held_up)]
+def conclusive(
+    judged: Judged, found: list[Finding], held_up: Sequence[Span] = (), settle: SettleTimes = SETTLE
+) -> list[Finding]:
+    """The findings whose last read began late enough after the key's last write, and after each of the spans."""
+    settled = (one for one in found if judged.settled_ns[one.key] >= settle.after_write_ns)
+    return [one for one in settled if not is_held_up(one.read, held_up, settle.after_fault_ns)]
+
+
+def _by_last_reads(check: Callable[..., Verdict], run: Recording) -> Verdict:
+    """The verdict of a checker of last reads, with what the run and its plan say of the store."""
+    ws = (quorums.w for known in run.known_of.values() for quorums in known.quorums)
+    apart, settle = replicas_apart_in(run), settle_times_in(run)
+    return check(run.history, run.topology.name, run.events, held_up=apart, settle=settle, w=min(ws, default=None))
 
 
 def _last_verdict(
@@ -202,18 +222,19 @@ def _last_verdict(
     text: str,
     name: Callable[[int], str],
     held_up: Sequence[Span],
+    settle: SettleTimes,
 ) -> Verdict:
     """The verdict by last reads; those that came too soon give unknown, not invalid."""
-    wrong = conclusive(judged, found, held_up)
+    wrong = conclusive(judged, found, held_up, settle)
     verdict = _verdict(history, judged, wrong, text, name)
     if wrong or not found:
         return verdict
     after = f"that read came {judged.settled_ns[found[0].key] / 1e9:.3f} s after the key's last write"
-    remedy = f"give the workload a settle time above {SETTLE_NS / 1e9:g} s, in which it only reads"
+    remedy = f"give the workload a settle time above {settle.after_write_ns / 1e9:g} s, in which it only reads"
     (what,) = _sentences(history, found[:1], text, name)
-    reason = (
-        too_soon(what) if is_held_up(found[0].read, held_up) else f"{what}. But {after}, too soon to tell: {remedy}"
-    )
+    reason = f"{what}. But {after}, too soon to tell: {remedy}"
+    if is_held_up(found[0].read, held_up, settle.after_fault_ns):
+        reason = too_soon(what, settle.after_fault_ns)
     return msgspec.structs.replace(verdict, valid="unknown", reason=reason, evidence={"too_soon": len(found)})
 
 
@@ -266,7 +287,7 @@ CONTEXT_SESSIONS = Checker(
 DELETES_FINAL = Checker(
     "deletes-final",
     no_resurrection,
-    lambda run: no_resurrection(run.history, run.topology.name, run.events, held_up=replicas_apart_in(run)),
+    partial(_by_last_reads, no_resurrection),
     models=SIBLINGS,
     reads_the_end=True,
     finds=("resurrection",),
@@ -287,7 +308,7 @@ DELETES_VISIBLE = Checker(
 NO_FALSE_SIBLINGS = Checker(
     "no-false-siblings",
     no_false_siblings,
-    lambda run: no_false_siblings(run.history, run.topology.name, run.events, held_up=replicas_apart_in(run)),
+    partial(_by_last_reads, no_false_siblings),
     models=SIBLINGS,
     reads_the_end=True,
     finds=("false-sibling",),
@@ -298,7 +319,7 @@ NO_FALSE_SIBLINGS = Checker(
 WRITES_KEPT = Checker(
     "writes-kept",
     acknowledged_kept,
-    lambda run: acknowledged_kept(run.history, run.topology.name, run.events, held_up=replicas_apart_in(run)),
+    partial(_by_last_reads, acknowledged_kept),
     models=SIBLINGS,
     reads_the_end=True,
     finds=("lost-write", "lost-update"),

@@ -5,20 +5,19 @@ from collections.abc import Iterable, Mapping, Sequence
 from operator import add
 from typing import Any, NamedTuple, TypeAlias
 
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
-from splitbrain.experiments.checkers.held_up import Span, held_up_in, is_held_up, too_soon
+from splitbrain.experiments.checkers.held_up import SETTLE, Span, held_up_in, is_held_up, settle_times_in, too_soon
 from splitbrain.experiments.checkers.verdict import Verdict
 
 READS, MOVES = ("read",), ("transfer",)
 MOST_OUTCOMES = 100_000  # of the transfers of one customer that were not answered
 UNREAD = "nobody read the accounts"
 TOO_SOON = "every last read overlaps a transfer; give the workload a settle time, in which it only reads"
-SETTLE_NS = 1_000_000_000
-"""The time within which an abandoned transfer ends, once there are no more faults."""
 
 Accounts: TypeAlias = tuple[str, ...]
 """The accounts of a customer, in order."""
@@ -60,7 +59,11 @@ def transfers_whole(history: Sequence[Operation]) -> Verdict:
 
 
 def transfers_kept(
-    history: Sequence[Operation], heals_ns: Sequence[int] = (), *, held_up: Sequence[Span] = ()
+    history: Sequence[Operation],
+    heals_ns: Sequence[int] = (),
+    *,
+    held_up: Sequence[Span] = (),
+    settle: SettleTimes = SETTLE,
 ) -> Verdict:
     """The last read of a customer's accounts has each transfer that was acknowledged, once, and none that has failed.
 
@@ -68,12 +71,13 @@ def transfers_kept(
     count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless an
     abandoned transfer takes longer to end although nothing holds it up.
 
-    Unknown if a last read shows a part of an abandoned transfer, during a fault or a retry between services or within a
-    second of it.
+    Unknown if a last read shows a part of an abandoned transfer, during a fault or a retry between services or soon
+    after.
 
     Args:
         heals_ns: the ends of faults whose beginnings are not known.
         held_up: the times of faults, and of calls between services that got no answer.
+        settle: how long work may go on after one of those times.
     """
     refuse_unknown(history, (READS, MOVES), "transfers-kept")
     reads = reads_of(history)
@@ -92,14 +96,14 @@ def transfers_kept(
         known, shown = possible[accounts], tuple(read.balances[one] for one in accounts)
         if known is None or shown in known:
             continue
-        if _has_parts_of(known, shown) and is_held_up(read.operation, spans, SETTLE_NS):
+        if _has_parts_of(known, shown) and is_held_up(read.operation, spans, settle.after_fault_ns):
             unfinished.append(read)
         else:
             unexplained.append(read.finding(", which no combination of whole transfers explains"))
     below = [read.finding() for read in reads if min(read.balances.values()) < 0]
     unknown = "" if quiet else TOO_SOON if reads else UNREAD
     if unfinished:
-        unknown = too_soon(f"{unfinished[0]}, a part of a transfer that had no answer", SETTLE_NS)
+        unknown = too_soon(f"{unfinished[0]}, a part of a transfer that had no answer", settle.after_fault_ns)
     if None in possible.values():
         unknown = "too many transfers had no answer"
     return verdict_of(
@@ -119,7 +123,7 @@ def _meets(transfer: Operation, read: Read) -> bool:
     """Whether a read may show a transfer half done, or before a part of it is undone."""
     end_ns = transfer.invoke_ns if transfer.return_ns is None else transfer.return_ns
     if transfer.outcome == "info":
-        end_ns += SETTLE_NS
+        end_ns += SETTLE.after_write_ns
     return transfer.invoke_ns < (read.operation.return_ns or 0) and read.operation.invoke_ns < end_ns
 
 
@@ -176,7 +180,7 @@ TRANSFERS_WHOLE = Checker(
 TRANSFERS_KEPT = Checker(
     "transfers-kept",
     transfers_kept,
-    lambda run: transfers_kept(run.history, held_up=held_up_in(run)),
+    lambda run: transfers_kept(run.history, held_up=held_up_in(run), settle=settle_times_in(run)),
     models=("transfers",),
     bytes_an_operation=400,
     reads_the_end=True,

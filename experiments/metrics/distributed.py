@@ -4,7 +4,9 @@ from collections.abc import Callable
 from functools import partial
 
 from splitbrain.actors.events.distributed import Decided, EventTaken, OrderKept, Promised, TakenBack
-from splitbrain.experiments.checkers.events_told import events_told
+from splitbrain.experiments.checkers.events_told import ADDS, events_told, may_still_come
+from splitbrain.experiments.checkers.held_up import held_up_in, settle_times_in
+from splitbrain.experiments.checkers.last_read import last_read
 from splitbrain.experiments.checkers.transfers import reads_of
 from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
 from splitbrain.experiments.recording import of_kinds
@@ -64,6 +66,16 @@ def _orders_with(anomaly: str) -> Callable[[Sample], int | None]:
     return measure
 
 
+def _events_lost(sample: Sample) -> int | None:
+    """None if the missing events may still be on their way."""
+    lost = _orders_with("event-lost")(sample)
+    if not lost:
+        return lost
+    run, seen = sample.recording, last_read(sample.of_model("orders") or (), *ADDS)
+    assert seen is not None
+    return None if may_still_come(seen, held_up_in(run), settle_times_in(run)) else lost
+
+
 _of_transfers = partial(Metric, better="lower", events=(Promised,), of_run=True)
 _of_orders = partial(Metric, better="lower", events=(OrderKept,), of_run=True)
 
@@ -90,7 +102,7 @@ DISTRIBUTED = (
         "longest time from an order to the effect of its event at another service",
         lambda sample: _lag(sample, lambda lags: lags[-1]),
     ),
-    _of_orders("events_lost", "count", "orders that have no event in the end", _orders_with("event-lost")),
+    _of_orders("events_lost", "count", "orders that have no event in the end", _events_lost),
     _of_orders(
         "events_phantom", "count", "events whose order does not exist in the end", _orders_with("event-phantom")
     ),

@@ -3,12 +3,14 @@
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from functools import partial
+from typing import Any
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.regions import ChangeHeld, RegionMarked
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
-from splitbrain.experiments.checkers.carts import Fates, fates_of, missing_in
+from splitbrain.experiments.checkers.carts import Fates, fates_of, missing_in, read_too_soon
+from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE, faults_in, settle_times_in
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
@@ -21,6 +23,21 @@ def _of_carts(count: Callable[[Fates], int]) -> Callable[[Sample], float | None]
         return None if fates is None else count(fates)
 
     return measure
+
+
+def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sample], int | None]:
+    """The number of items with some fate; None where `carts-kept` says unknown: their last reads came too soon."""
+
+    def count(sample: Sample) -> int | None:
+        run, operations = sample.recording, sample.of_model("carts") or ()
+        if (fates := fates_of(operations)) is None:
+            return None
+        if not (found := items(fates)):
+            return 0
+        early = read_too_soon(operations, faults_in(run), settle_times_in(run, REGIONS_SETTLE))
+        return sum(cart not in early for cart, _ in found) or None
+
+    return count
 
 
 def _stale_share(sample: Sample) -> float | None:
@@ -110,13 +127,13 @@ REGIONS = (
         "items_lost",
         "count",
         "items whose add to a cart was acknowledged, and that are missing in the end",
-        _of_carts(lambda fates: len(fates.lost)),
+        _certain(lambda fates: fates.lost),
     ),
     _of_items(
         "items_returned",
         "count",
         "items whose removal from a cart was acknowledged, and that are back in the end",
-        _of_carts(lambda fates: len(fates.returned)),
+        _certain(lambda fates: fates.returned),
     ),
     _of_items(
         "cart_versions_max", "count", "most versions of one cart in the end", _of_carts(lambda fates: fates.versions)

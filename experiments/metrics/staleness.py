@@ -65,12 +65,15 @@ def _of_key(operations: list[Operation]) -> list[AgedRead]:
 
 
 def staleness_by_age(recording: Recording) -> dict[str, float | None]:
-    """Both curves, as labelled metrics; empty for a run without recorded round trips."""
+    """Both curves, as labelled metrics; empty for a run without recorded round trips, or with several quorums."""
     first = next(of_kinds(recording.events, Configured), None)
     configured = first.event if first is not None else None
     links = trips_by_link(recording.events)
     n = recording.topology.server_count
     if not isinstance(configured, Configured) or configured.n != n or len(links) < max(1, n * (n - 1)):
+        return {}
+    asked = [quorums for known in recording.known_of.values() for quorums in known.quorums]
+    if len(asked) > 1:
         return {}
     import numpy as np  # here: few runs need it, and each command that knows the metrics would wait for it
 
@@ -79,7 +82,8 @@ def staleness_by_age(recording: Recording) -> dict[str, float | None]:
     delays_ns = {link: pbs.one_way_ns(links[link]) for link in sorted(links)}
     near = len(set(recording.topology.regions)) > 1  # then a client's coordinator is in its region: almost no trip
     client_ns = np.zeros(1) if near else np.concatenate(list(delays_ns.values()))
-    quorum = pbs.Quorum(configured.n, configured.r, configured.w)
+    used = asked[0] if asked else configured
+    quorum = pbs.Quorum(n, used.r, used.w)
     ends_ns = pbs.staleness_ends_ns(delays_ns, quorum, client_ns=client_ns)
     reads = aged_reads(recording.history)
     figures: dict[str, float | None] = {}

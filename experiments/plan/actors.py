@@ -94,11 +94,26 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
     found, first = {}, 0
     for part in plan.parts:
         kind = class_of(part.system)
-        deciders = kind.deciders(msgspec.convert(part.system.settings, kind.settings_type), part.servers)
-        model = plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model)
-        found[part.name] = KnownOf(tuple(first + node for node in deciders), recorded_events(kind, plan.record), model)
+        settings = msgspec.convert(part.system.settings, kind.settings_type)
+        regions = plan.cluster.regions[first : first + part.servers]
+        quorums = (kind.quorums_for(settings, workload, regions) for workload in _workloads_of(part.name, plan))
+        found[part.name] = KnownOf(
+            deciders=tuple(first + node for node in kind.deciders(settings, part.servers)),
+            system_events=recorded_events(kind, plan.record),
+            model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
+            settle_times=kind.settle_times(settings),
+            quorums=tuple(dict.fromkeys(filter(None, quorums))),
+        )
         first += part.servers
     return found
+
+
+def _workloads_of(service: str, plan: Plan) -> list[Workload | None]:
+    """The workloads that ask a service; [None] if only other services do."""
+    asking: list[Workload | None] = [
+        workload_of(part) for part in plan.workloads if (part.service or plan.parts[0].name) == service
+    ]
+    return asking or [None]
 
 
 def looks_at_invariants(plan: Plan) -> bool:

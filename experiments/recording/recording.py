@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple, overload
 
 import msgspec
 
+from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.history import Abandoned, Invoke, Operation, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import (
@@ -76,6 +77,8 @@ class KnownOf(msgspec.Struct, frozen=True):
     deciders: tuple[NodeId, ...]
     system_events: tuple[type[Event], ...]
     model: str | None = None  # for linearizability, as the file names it; None: that of its clients' workload
+    settle_times: SettleTimes = SettleTimes()
+    quorums: tuple[Quorums, ...] = ()  # the different ones that it is asked with; none for a system without a choice
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):

@@ -5,24 +5,31 @@ the one before: gossip, swim, phi_detector, ring, replica, write, region_relay, 
 tombstones, ring_changes, ring_commands, plain_requests.
 """
 
+from collections.abc import Sequence
 from typing import ClassVar
 
 import msgspec
 
 from splitbrain.actors.events.replicas import Configured
 from splitbrain.actors.fault_model import Bound
+from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
-from splitbrain.actors.protocols.dynamo.client import ContextClient
+from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWorkload
+from splitbrain.actors.protocols.dynamo.hints import EXPIRED
 from splitbrain.actors.protocols.dynamo.messages import Answer, CountKeys, KeysCounted, Scan
 from splitbrain.actors.protocols.dynamo.plain_requests import PlainRequests
 from splitbrain.actors.protocols.dynamo.replica import live
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
-from splitbrain.actors.state.consistency import requirements
+from splitbrain.actors.state.consistency import quorums_of, requirements
 from splitbrain.actors.state.ring import partition_of
+from splitbrain.actors.workload import Workload
 
 ADD_UP = 3
 """The number of faults that may delay one message."""
+
+ROUNDS = 10
+"""The rounds of anti-entropy in which two owners of a key very likely compare; each draws its partner at random."""
 
 
 class Counting(msgspec.Struct):
@@ -58,6 +65,21 @@ class Dynamo(PlainRequests):
         owners = range(settings.n)
         needs = requirements(settings.w, owners, ("",) * settings.n, "")
         return sum(count for _, count in needs) - 1
+
+    @classmethod
+    def settle_times(cls, settings: DynamoSettings) -> SettleTimes:
+        """See `Actor.settle_times`: an owner gets the writes that it missed as hints, or else by anti-entropy."""
+        if settings.hinted_handoff:
+            return SettleTimes(after_fault_ns=(EXPIRED + 1) * settings.handoff_every_ns)
+        rounds = 0 if settings.anti_entropy == "none" else ROUNDS
+        return SettleTimes(after_fault_ns=rounds * settings.anti_entropy_every_ns)
+
+    @classmethod
+    def quorums_for(cls, settings: DynamoSettings, workload: Workload | None, regions: Sequence[str]) -> Quorums:
+        """See `Actor.quorums_for`: a workload may name its own levels."""
+        own = workload if isinstance(workload, ContextWorkload) else ContextWorkload()
+        quorums = quorums_of(own.r or settings.r, own.w or settings.w, settings.n, regions)
+        return quorums if settings.quorum == "strict" else quorums._replace(overlap=False)
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)

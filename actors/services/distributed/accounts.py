@@ -12,6 +12,7 @@ from typing import Any, ClassVar
 
 from splitbrain.actors.events.distributed import Decided, Promised, TakenBack
 from splitbrain.actors.flow import Busy, Failed, Refused
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.message import Event, Value
 from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE, Change, Changes, changes_in, reads_in
 from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, answer_row
@@ -44,6 +45,11 @@ class Accounts(RowsService):
     settings_type = AccountsSettings
     settings: AccountsSettings
     events: ClassVar[tuple[type[Event], ...]] = (*RowsService.events, Promised, Decided, TakenBack)
+
+    @classmethod
+    def settle_times(cls, settings: AccountsSettings) -> SettleTimes:
+        """See `Actor.settle_times`: a participant may have to ask for a decision."""
+        return super().settle_times(settings).at_least(SettleTimes(after_fault_ns=2 * settings.ask_after_ns))
 
     def start(self) -> None:
         """See `Actor.start`: the accounts of promised transactions are locked again."""

@@ -15,6 +15,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar, Literal, TypeAlias
 
 from splitbrain.actors.events.distributed import OrderKept
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.message import Event, Value
 from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, answer_row
 from splitbrain.actors.settings import MS, DurationNs
@@ -50,6 +51,12 @@ class Outbox(RowsService):
     def needs_services(cls, settings: OutboxSettings) -> tuple[str, ...]:
         """See `Actor.needs_services`."""
         return (settings.to,)
+
+    @classmethod
+    def settle_times(cls, settings: OutboxSettings) -> SettleTimes:
+        """See `Actor.settle_times`: an event may wait for the next poll."""
+        polls_ns = 2 * settings.poll_ns if settings.publish == "polling" else 0
+        return super().settle_times(settings).at_least(SettleTimes(polls_ns, polls_ns))
 
     def start(self) -> None:
         """See `Actor.start`: the relay goes on where it was."""

@@ -15,6 +15,7 @@ from splitbrain.actors.clocks.hybrid import FarAhead, HybridClock, Stamp
 from splitbrain.actors.events.regions import CaughtUp, ChangeHeld
 from splitbrain.actors.events.replicas import Configured, Held
 from splitbrain.actors.flow import Failed, Promise, Refused
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.replicated_types import State, overhead_bytes
 from splitbrain.actors.replicated_types.dotted import order
@@ -72,6 +73,12 @@ class Replica(Service):
     events: ClassVar = (*Service.events, ChangeHeld, CaughtUp, Held, Configured)
     client_type: ClassVar[type[Client] | None] = RegionClient
     kind: type[State]  # the type of each key's value
+
+    @classmethod
+    def settle_times(cls, settings: ReplicaSettings) -> SettleTimes:
+        """See `Actor.settle_times`: a change waits for its push; a lost one may be too recent for the next round."""
+        rounds_ns = 2 * settings.ask_every_ns + settings.timeout_ns
+        return super().settle_times(settings).at_least(SettleTimes(2 * settings.push_every_ns, rounds_ns))
 
     def start(self) -> None:
         """See `Actor.start`."""

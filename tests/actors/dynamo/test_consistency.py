@@ -1,12 +1,13 @@
 """What each consistency level waits for."""
 
 from itertools import combinations
+from typing import get_args
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.actors.state.consistency import met, requirements
+from splitbrain.actors.state.consistency import Named, met, quorums_of, requirements
 
 REGIONS = ("us", "us", "us", "eu", "eu", "eu")
 OWNERS = (0, 1, 2, 3, 4, 5)
@@ -50,3 +51,34 @@ def test_a_local_level_where_no_replica_is_asks_everywhere() -> None:
 def test_an_unknown_level_is_refused() -> None:
     with pytest.raises(ValueError, match="no consistency level 'most'"):
         requirements("most", OWNERS, REGIONS, "us")
+
+
+LEVELS = st.sampled_from([1, 2, 3, *(name for name in get_args(Named) if name != "any")])
+
+
+@given(regions=st.lists(st.sampled_from("abc"), min_size=1, max_size=5), n=st.integers(1, 5), r=LEVELS, w=LEVELS)
+def test_quorums_hold_for_all_owners_and_coordinators(regions, n, r, w) -> None:
+    n = min(n, len(regions))
+    quorums = quorums_of(r, w, n, regions)
+    for owners in combinations(range(len(regions)), n):
+        sets = [set(chosen) for size in range(n + 1) for chosen in combinations(owners, size)]
+        reads, writes = (
+            [one for one in sets if any(met(requirements(level, owners, regions, here), one) for here in regions)]
+            for level in (r, w)
+        )
+        assert min(map(len, reads)) >= quorums.r
+        assert min(map(len, writes)) >= quorums.w
+        assert not quorums.overlap or all(read & write for read in reads for write in writes)
+
+
+@pytest.mark.parametrize(
+    ("r", "w", "regions", "expected"),
+    [
+        ("local-quorum", "local-quorum", "aaa", (2, 2, True)),
+        ("local-quorum", "local-quorum", "aab", (1, 1, False)),
+        ("local-quorum", "each-quorum", "aaabbbccc", (2, 6, True)),
+        ("all", "any", "aaa", (3, 1, False)),
+    ],
+)
+def test_the_quorums_of_a_store_whose_servers_all_own_every_key(r, w, regions, expected) -> None:
+    assert quorums_of(r, w, len(regions), regions) == expected

@@ -51,16 +51,34 @@ services: {asked: {nodes: 3, dynamo: {conflicts: lww, SETTINGS}}, other: {nodes:
 workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
 check: [writes-kept]
 """
+OWN_LEVELS = """
+cluster: {nodes: 3}
+system: {dynamo: {quorum: strict, SETTINGS}}
+workload: {siblings: {r: 1, w: 1, clients: 6, rate: 30/s, keys: 10, settle: 8s}}
+check: [writes-kept]
+"""
+LOCAL_QUORUMS = """
+cluster: {regions: {us-east-1: 2, eu-west-1: 1}}
+system: {dynamo: {quorum: strict, r: local-quorum, w: local-quorum}}
+workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
+check: [writes-kept]
+"""
+LOSSES = ("events_lost", "items_lost", "items_returned", "writes_lost")
+NO_REPAIR = "read_repair: none, anti_entropy_every: 60s"
 APART = "{at: 500ms, partition: {isolate: n2}, for: %s}"
 CUT = "{at: 1s, partition: {between: [bank, east]}, for: %s}"
 ALONE = "{at: 1s, partition: {isolate: store2}, for: %s}"
 
 
-def verdict_on(text: str, settings: str, chaos: str, store: Path) -> Any:
-    """The verdict on a run of 10 s, whose writes end at 2 s."""
+def run_of(text: str, settings: str, chaos: str, store: Path) -> splitbrain.Run:
+    """A run of 10 s, whose writes end at 2 s."""
     text = text.replace("REGIONS", REGIONS).replace("SETTINGS", settings)
     document = yaml.safe_load(f"name: held-up\nseed: 1\nduration: 10s\nchaos: [{chaos}]{text}")
-    (verdict,) = splitbrain.run(document, store=store).runs[0].verdicts.values()
+    return splitbrain.run(document, store=store).runs[0]
+
+
+def verdict_on(text: str, settings: str, chaos: str, store: Path) -> Any:
+    (verdict,) = run_of(text, settings, chaos, store).verdicts.values()
     return verdict
 
 
@@ -80,6 +98,24 @@ HELD_UP = {
     "a store, by a fault that has just ended": (STORE, "quorum: strict", APART % "9400ms"),
     "a store, whose servers have not noticed that yet": (STORE.replace("3}", "5}"), "", APART % "7500ms"),
     "a store, whose suspicions are not recorded": (f"{STORE.replace('3}', '5}')}record: history", "", APART % "7500ms"),
+    "an outbox, by rare polls": (OUTBOX, "poll: 20s", ""),
+    "a saga, by a long pause": (SAGA, "timeout: 100ms, retry_pause: 9s", CUT % "1s"),
+    "carts, by rare pushes": (CARTS, "push_every: 20s, ask_every: 20s", ""),
+    "carts, by rare rounds": (CARTS, "ask_every: 20s", ALONE % "2s"),
+    "carts, without a settle time": (CARTS.replace("30/s, settle: 8s", "200/s, keys: 1, reads: 50%"), "", ""),
+    "counters, by rare rounds": (COUNTS.replace("counter}", "counter, ask_every: 20s}"), "", ALONE % "2s"),
+    "a store, by rare handoffs": (
+        BUSY_STORE.replace("w: 1", f"w: 1, {NO_REPAIR}, handoff_every: 20s"),
+        "",
+        APART % "2s",
+    ),
+    "a store, by rare anti-entropy": (
+        BUSY_STORE.replace("w: 1", f"w: 1, {NO_REPAIR}, hinted_handoff: false"),
+        "",
+        APART % "2s",
+    ),
+    "a strict store, by its workload's own levels": (OWN_LEVELS, "", "{at: 500ms, partition: {isolate: n2}}"),
+    "a strict store, by local quorums": (LOCAL_QUORUMS, "", "{at: 500ms, partition: {isolate: n3}}"),
     **{
         f"a store, by {fault}": (BUSY_STORE, "", f"{{at: 500ms, {fault}: {{nodes: n2, {settings}}}}}")
         for fault, settings in {
@@ -97,8 +133,10 @@ HELD_UP = {
 
 @pytest.mark.parametrize(("text", "settings", "chaos"), HELD_UP.values(), ids=HELD_UP)
 def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str, tmp_path: Path) -> None:
-    verdict = verdict_on(text, settings, chaos, tmp_path)
+    run = run_of(text, settings, chaos, tmp_path)
+    (verdict,) = run.verdicts.values()
     assert (verdict.valid, "end all faults earlier" in verdict.reason) == ("unknown", True)
+    assert not any(run.metrics.get(name) for name in LOSSES)
 
 
 @pytest.mark.parametrize(
@@ -158,3 +196,16 @@ def test_the_calls_of_a_leader_end_when_it_steps_down(tmp_path: Path) -> None:
     splitbrain.run(document, store=tmp_path)
     plan = next(tmp_path.rglob("plan.json"))
     assert 2 * SECOND < max(span.end_ns for span in held_up_in(load_recording(plan.parent))) < 7 * SECOND
+
+
+def test_a_workloads_own_quorums_that_overlap_excuse_nothing(tmp_path: Path) -> None:
+    text = OWN_LEVELS.replace("r: 1, w: 1", "r: 2, w: 2")
+    assert (
+        verdict_on(text, "r: 1, w: 1, conflicts: lww", "{at: 500ms, partition: {isolate: n2}}", tmp_path).valid is False
+    )
+
+
+def test_a_store_in_memory_may_lose_a_write_with_the_one_replica_that_its_workload_asked_for(tmp_path: Path) -> None:
+    chaos = "{at: 500ms, partition: {isolate: n2}, for: 1600ms}, {at: 2s, crash: {nodes: n2}, for: 200ms}"
+    run = run_of(OWN_LEVELS, "storage: memory", chaos, tmp_path)
+    assert (run.metrics["writes_lost"] > 0, run.verdicts["writes-kept"].valid) == (True, True)

@@ -1,5 +1,6 @@
 """Staleness by age: measured and predicted, a row each, under one head."""
 
+import splitbrain
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 
 
@@ -15,3 +16,18 @@ def test_each_point_has_both_curves_of_medians_over_its_runs() -> None:
 
 def test_runs_without_curves_have_no_rows() -> None:
     assert list(staleness_curves({"one": [{"availability": 1.0}]})) == []
+
+
+def test_the_prediction_is_the_same_whether_the_system_or_the_workload_names_the_levels(tmp_path) -> None:
+    def predicted(of_system: dict[str, int], of_workload: dict[str, int]) -> float:
+        document = {
+            "name": "levels",
+            "cluster": {"regions": {"us-east-1": 1, "us-west-2": 1, "eu-west-1": 1}},
+            "system": {"dynamo": {"quorum": "strict", "trace_trips": True, **of_system}},
+            "workload": {"siblings": {"clients": 30, "rate": "200/s", "keys": 10, **of_workload}},
+            "duration": "2s",
+        }
+        return splitbrain.run(document, seed=1, store=tmp_path).runs[0].metrics["pbs_stale_share[age=0-10ms]"]
+
+    levels = {"r": 1, "w": 1}
+    assert predicted({}, levels) == predicted(levels, {}) > 0
