@@ -82,6 +82,7 @@ class Producer:
             partition: where to; None: the one that its key's hash picks.
 
         Raises: Failed if the outcome is unknown; Refused if it was not written. After that a transaction takes no more.
+            If the network doubles requests, a broker may refuse one copy and write the other.
         """
         transaction = self.transaction
         await self.route.find()

@@ -5,6 +5,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import Any
 
+import msgspec
+
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
@@ -12,6 +14,7 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.messages.missing import missing
 from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, calls_of, placed, told
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording
 
 HARMLESS = ("copied", "unseen")
 
@@ -22,12 +25,26 @@ def messages(history: Sequence[Operation]) -> Verdict:
     A batch that is resent with its sequence number is stored once. One without a number may be stored twice (`copied`,
     which is harmless). A record that was acknowledged before another write began precedes that write. A reader of
     committed records sees nothing of an aborted transaction (`G1a`). The last records may not have been read yet
-    (`unseen`), which is harmless too.
+    (`unseen`), which is harmless too. While the fault `duplicate` lasts, a refused batch may be stored all the same: a
+    broker may refuse one copy of a request, and write the other.
 
     Sound, if values are unique. Complete for the offsets that were read.
     """
     traffic = calls_of(history)
     return judge(traffic, by_partition(traffic))
+
+
+def _with_copies(run: Recording) -> Sequence[Operation]:
+    """A run's history, in which a refused append has an unknown outcome if the network may have doubled it."""
+    spans = [(one.earliest_ns, run.fault_end_ns(one)) for one in run.faults if one.fault == "duplicate"]
+
+    def is_in_doubt(one: Operation) -> bool:
+        is_refused = one.outcome == "fail" and one.function == "append"
+        return is_refused and any(begin <= (one.return_ns or 0) and one.invoke_ns <= end for begin, end in spans)
+
+    if not spans:
+        return run.history
+    return [msgspec.structs.replace(one, outcome="info") if is_in_doubt(one) else one for one in run.history]
 
 
 def judge(traffic: Traffic, found: Mapping[str, Sequence[Any]], *, harmless: Sequence[str] = HARMLESS) -> Verdict:
@@ -150,7 +167,7 @@ def reordered(writes: Iterable[Written]) -> Iterator[Any]:
 MESSAGES = Checker(
     "messages",
     messages,
-    lambda run: messages(run.history),
+    lambda run: messages(_with_copies(run)),
     models=("log",),
     bytes_an_operation=5_000,
     properties=("one sequence for each partition",),

@@ -1,0 +1,73 @@
+"""The network doubles requests: nothing that is recorded as failed has happened by the other copy."""
+
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from splitbrain.actors.settings import MS
+from splitbrain.experiments.checkers.messages.log import MESSAGES
+from splitbrain.experiments.hunt.trial import plan_of, run_in_memory, try_document
+from splitbrain.experiments.recording.services import by_service
+from splitbrain.experiments.run.runner import controller_of
+
+
+def doubled(nodes: str, time: str = "3s", share: str = "100%") -> dict[str, Any]:
+    return {"at": "0s", "duplicate": {"nodes": nodes, "share": share}, "for": time}
+
+
+def crash(nodes: str, at_ms: int, for_ms: int) -> dict[str, Any]:
+    return {"at": f"{at_ms}ms", "crash": {"nodes": nodes}, "for": f"{for_ms}ms", "max_affected": "all"}
+
+
+@pytest.mark.parametrize("seed", [2, 3])
+def test_a_broker_may_refuse_one_copy_of_a_batch_and_write_the_other(seed: int) -> None:
+    """The in-sync set changes between the copies, and the producer gives up."""
+    broker = {"partitions": 8, "replicas": 2, "lag": "200ms", "fetch_every": "50ms", "timeout": "300ms"}
+    document = {
+        "name": "doubled",
+        "cluster": {"latency": "lan", "inside_region": "10ms"},
+        "services": {
+            "producer": {"sender": {"timeout": "300ms", "patience": "20ms"}},
+            "log": {"nodes": 2, "broker": broker},
+            "keeper": {"keeper": {"session": "200ms", "beat_every": "50ms"}},
+            "consumer": {"worker": {"at_once": 50, "timeout": "300ms", "group": {"faster": 50}}},
+            "inbox": {"inbox": {}},
+        },
+        "workload": {"messages": {"clients": 20, "rate": "40/s", "timeout": "1500ms", "settle": "1s", "keys": 32}},
+        "duration": "8s",
+        "chaos": [
+            doubled("log", "6s"),
+            {"every": "900ms", "crash": {"nodes": "log2"}, "for": "400ms", "max_affected": "all"},
+        ],
+        "check": ["delivered", "messages of log"],
+    }
+    assert try_document(document, seed).reasons == {}
+
+
+def test_a_refused_batch_must_not_be_read_unless_it_may_have_been_doubled() -> None:
+    document = {
+        "name": "doubled",
+        "services": {
+            "producer": {"sender": {}},
+            "log": {"broker": {"partitions": 1, "replicas": 1, "min_in_sync": 1}},
+            "keeper": {"keeper": {}},
+            "consumer": {"worker": {"group": {"faster": 50}}},
+            "inbox": {"inbox": {}},
+        },
+        "workload": {"messages": {"rate": "20/s", "settle": "500ms"}},
+        "duration": "2s",
+        "chaos": [doubled("log", "500ms")],
+    }
+    plan = plan_of(document, 1)
+    run = by_service(run_in_memory(plan, controller_of(plan)).recording)["log"]
+
+    def verdict(*, early: bool) -> Any:
+        """If the appends during the fault, or those after it, had been refused."""
+        history = [
+            replace(one, outcome="fail") if one.function == "append" and (one.invoke_ns < 500 * MS) is early else one
+            for one in run.history
+        ]
+        return MESSAGES(replace(run, history=history)).valid
+
+    assert (verdict(early=True), verdict(early=False)) == (True, False)
