@@ -17,6 +17,7 @@ from splitbrain.actors.service_engine import OLDEST_COPY_NS
 from splitbrain.actors.services.log.consumer import Consumer, GroupSettings
 from splitbrain.actors.services.log.producer import Producer
 from splitbrain.actors.services.log.route import KEEPER
+from splitbrain.actors.services.rows import CHECKPOINT_EVERY
 from splitbrain.actors.settings import MS, SECOND, DurationNs
 
 
@@ -40,6 +41,7 @@ class LogClient(Service):
 
     settings_type = LogClientSettings
     settings: LogClientSettings
+    logs: ClassVar = {"asked": tuple[int, int]}  # process, serial
     calls_model: ClassVar = "kafka"
     events: ClassVar[tuple[type[Event], ...]] = (Evicted, Lagged, Missed)
 
@@ -54,7 +56,9 @@ class LogClient(Service):
         self.consumer = Consumer(self, settings.log, f"clients of {settings.log}", settings.group)
         self.producer = Producer(self, settings.log, name=f"client {self.node.id}", patience_ns=settings.patience_ns)
         self.last: Promise = self.spawn(self.producer.open())  # what the next transaction waits for
-        self.asked: dict[int, int] = {}  # process -> its last request
+        logged = self.node.load().logs.get("asked", [])
+        self.asked: dict[int, int] = dict(logged)  # process -> its last request
+        self.logged = len(logged)
         self.idle = Idle[int, int](OLDEST_COPY_NS)
 
     async def on_txn(self, _: str, steps: Any) -> Value:
@@ -71,12 +75,18 @@ class LogClient(Service):
             mine.end()
 
     def refuse_copy(self, command: Command) -> None:
-        """Raise Failed for a duplicate request, whose records would be written twice."""
+        """Raise Failed for a duplicate request, also after a restart: the first copy may have been refused."""
         if command.serial <= self.asked.get(command.process, 0):
             raise Failed("copy")
         self.asked[command.process] = command.serial
         for process in self.idle.found(self.asked, self.node.monotonic_ns()):
             del self.asked[process]
+        if self.logged >= len(self.asked) + CHECKPOINT_EVERY:
+            self.node.cut("asked", 0)
+            self.node.append("asked", list(self.asked.items()))
+            self.logged = len(self.asked)
+        self.node.append("asked", [(command.process, command.serial)])
+        self.logged += 1
 
     async def carry_out(self, steps: Any) -> Value:
         """Carry out all steps, one after another, then commit them."""

@@ -71,3 +71,28 @@ def test_a_refused_batch_must_not_be_read_unless_it_may_have_been_doubled() -> N
         return MESSAGES(replace(run, history=history)).valid
 
     assert (verdict(early=True), verdict(early=False)) == (True, False)
+
+
+@pytest.mark.parametrize("seed", [1, 6])
+def test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(seed: int) -> None:
+    near = {"regions": {"us": 1}}
+    document = {
+        "name": "doubled",
+        "cluster": {"latency": {"us": {"eu": "400ms"}}},
+        "services": {
+            "client": {**near, "log-client": {"group": {"faster": 50}}},
+            "log": {**near, "broker": {"partitions": 1, "replicas": 1, "min_in_sync": 1}},
+            "keeper": {**near, "keeper": {"session": "200ms", "beat_every": "50ms"}},
+            "far": {"regions": {"eu": 1}, "inbox": {}},  # so that there are clients whose copies come much later
+        },
+        "workload": {"kafka": {"clients": 80, "rate": "60/s", "partitions": 1, "timeout": "2s", "sends": "70%"}},
+        "duration": "5s",
+        "chaos": [doubled("client", share="50%"), *(crash("client", at_ms, 1) for at_ms in range(500, 2900, 300))],
+        "check": ["kafka"],
+    }
+    assert try_document(document, seed).reasons == {}
+
+
+def test_a_log_client_remembers_requests_when_it_shortens_their_log(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("splitbrain.actors.services.log.log_client.CHECKPOINT_EVERY", 0)
+    test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(1)
