@@ -61,8 +61,14 @@ class Ledger(Service):
 
         if self.settings.expects_version:
             return told(await self.accounts.change(account, decide))
-        events = decide((await self.accounts.load(account)).value)
-        outcome = await self.streams.append(account, events, name=self.request.name)
+        state = await self.accounts.load(account)
+        try:
+            events, refused = decide(state.value), ""
+        except Refused as why:
+            events, refused = [], why.error  # the store tells all copies of a request the same
+        outcome = await self.streams.append(account, events, name=self.request.name, refused=refused)
+        if outcome.refused:
+            raise Refused(outcome.refused)
         return told(await self.accounts.load(account, outcome.at_ns))
 
     async def on_balance(self, account: str) -> Value:

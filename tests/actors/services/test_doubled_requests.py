@@ -96,3 +96,21 @@ def test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(see
 def test_a_log_client_remembers_requests_when_it_shortens_their_log(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("splitbrain.actors.services.log.log_client.CHECKPOINT_EVERY", 0)
     test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(1)
+
+
+@pytest.mark.parametrize("seed", [2, 3])
+def test_a_ledger_without_versions_answers_both_copies_alike(seed: int) -> None:
+    """One copy finds too little money, because the other has taken it."""
+    document = {
+        "name": "doubled",
+        "cluster": {"inside_region": "10ms"},
+        "services": {"ledger": {"ledger": {"expects_version": False}}, "events": {"event-store": {}}},
+        "workload": {"ledger": {"clients": 1, "accounts": 1, "deposits": "50%", "mix": {"move": "100%"}}},
+        "duration": "3s",
+        "chaos": [
+            doubled("ledger"),
+            {"at": "0s", "reorder": {"nodes": "events", "share": "30%", "time": "60ms"}, "for": "3s"},
+        ],
+        "check": ["ledger"],
+    }
+    assert try_document(document, seed).reasons == {}
