@@ -114,3 +114,18 @@ def test_a_ledger_without_versions_answers_both_copies_alike(seed: int) -> None:
         "check": ["ledger"],
     }
     assert try_document(document, seed).reasons == {}
+
+
+def test_a_counter_that_is_starting_may_sell_to_the_second_copy() -> None:
+    document = {
+        "name": "doubled",
+        "cluster": {"inside_region": "20ms"},
+        "services": {"counter": {"counter": {"stock": 1000}}, "db": {"transactions": {}}},
+        "workload": {"calls": {"clients": 50, "rate": "500/s", "keys": 1, "mix": {"buy": "100%"}}},
+        "duration": "300ms",
+        "chaos": [doubled("counter", "200ms")],
+    }
+    plan = plan_of(document, 1)
+    history = run_in_memory(plan, controller_of(plan)).recording.history
+    sold = max(one.result for one in history if isinstance(one.result, int))
+    assert sum(one.outcome == "ok" for one in history) < sold <= sum(one.outcome != "fail" for one in history)
