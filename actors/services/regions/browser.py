@@ -1,6 +1,6 @@
 """Users' browsers: they look up the store's region, cache the answer for its lifetime, and call that region."""
 
-from splitbrain.actors.flow import Busy, Failed, Flow
+from splitbrain.actors.flow import Failed, Flow
 from splitbrain.actors.message import Value
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.regions.client import RegionClient
@@ -81,6 +81,6 @@ class Browser(Service):
                 continue
         else:
             if not self.region:
-                raise Busy("address-unknown")
+                raise Failed("address-unknown")  # not Busy: another copy may be passed on, across a restart
             return
         self.region, self.until_ns = region, self.node.monotonic_ns() + left_ns

@@ -129,3 +129,24 @@ def test_a_counter_that_is_starting_may_sell_to_the_second_copy() -> None:
     history = run_in_memory(plan, controller_of(plan)).recording.history
     sold = max(one.result for one in history if isinstance(one.result, int))
     assert sum(one.outcome == "ok" for one in history) < sold <= sum(one.outcome != "fail" for one in history)
+
+
+@pytest.mark.parametrize("seed", [0, 2])
+def test_a_browser_without_an_address_may_have_passed_the_first_copy_on_before_its_restart(seed: int) -> None:
+    document = {
+        "name": "doubled",
+        "cluster": {"inside_region": "20ms"},
+        "services": {
+            "browser": {"browser": {"timeout": "100ms"}},
+            "resolver": {"resolver": {}},
+            "directory": {"directory": {}},
+            "store": {"carts": {}},
+        },
+        "workload": {
+            "carts": {"clients": 20, "rate": "200/s", "keys": 4, "removes": "0%", "timeout": "1s", "settle": "1s"}
+        },
+        "duration": "7s",
+        "chaos": [doubled("browser"), crash("resolver", 1000, 1000), crash("browser", 1100, 1)],
+        "check": ["carts-kept"],
+    }
+    assert try_document(document, seed).reasons == {}
