@@ -10,6 +10,7 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.journal import Written
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers.doubled import with_forgotten_refusals
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
 
@@ -48,6 +49,7 @@ class Checker(NamedTuple):
 
     def __call__(self, run: Recording) -> Verdict:
         """The verdict on a run."""
+        run = with_forgotten_refusals(run)
         if self.of_run is None:
             return self.function(run.history)
         within_ns = run.within_ns if self.within_ns is None else {self.name: self.within_ns, **run.within_ns}

@@ -5,16 +5,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import Any
 
-import msgspec
-
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.doubled import with_doubts
 from splitbrain.experiments.checkers.messages.missing import missing
 from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, calls_of, placed, told
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Recording
 
 HARMLESS = ("copied", "unseen")
 
@@ -32,19 +30,6 @@ def messages(history: Sequence[Operation]) -> Verdict:
     """
     traffic = calls_of(history)
     return judge(traffic, by_partition(traffic))
-
-
-def _with_copies(run: Recording) -> Sequence[Operation]:
-    """A run's history, in which a refused append has an unknown outcome if the network may have doubled it."""
-    spans = [(one.earliest_ns, run.fault_end_ns(one)) for one in run.faults if one.fault == "duplicate"]
-
-    def is_in_doubt(one: Operation) -> bool:
-        is_refused = one.outcome == "fail" and one.function == "append"
-        return is_refused and any(begin <= (one.return_ns or 0) and one.invoke_ns <= end for begin, end in spans)
-
-    if not spans:
-        return run.history
-    return [msgspec.structs.replace(one, outcome="info") if is_in_doubt(one) else one for one in run.history]
 
 
 def judge(traffic: Traffic, found: Mapping[str, Sequence[Any]], *, harmless: Sequence[str] = HARMLESS) -> Verdict:
@@ -167,7 +152,7 @@ def reordered(writes: Iterable[Written]) -> Iterator[Any]:
 MESSAGES = Checker(
     "messages",
     messages,
-    lambda run: messages(_with_copies(run)),
+    lambda run: messages(with_doubts(run, lambda one: one.function == "append").history),
     models=("log",),
     bytes_an_operation=5_000,
     properties=("one sequence for each partition",),

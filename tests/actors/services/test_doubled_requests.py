@@ -150,3 +150,24 @@ def test_a_browser_without_an_address_may_have_passed_the_first_copy_on_before_i
         "check": ["carts-kept"],
     }
     assert try_document(document, seed).reasons == {}
+
+
+@pytest.mark.parametrize("seed", [0, 1])
+def test_a_server_may_take_after_a_restart_the_copy_of_what_it_had_no_room_for(seed: int) -> None:
+    phases = [{"for": "3s", "rate": "200/s"}, {"for": "2s", "rate": "5/s"}]
+    document = {
+        "name": "doubled",
+        "cluster": {"inside_region": "20ms"},
+        "services": {
+            "producer": {"sender": {"timeout": "300ms", "workers": 1, "queue": 0, "idempotent": False}},
+            "log": {"broker": {"partitions": 1, "replicas": 1, "min_in_sync": 1}},
+            "keeper": {"keeper": {}},
+            "consumer": {"worker": {"group": {"faster": 50}}},
+            "inbox": {"inbox": {}},
+        },
+        "workload": {"messages": {"clients": 20, "phases": phases, "timeout": "500ms", "settle": "2s"}},
+        "duration": "5s",
+        "chaos": [doubled("producer"), *(crash("producer", at_ms, 1) for at_ms in range(500, 2900, 200))],
+        "check": ["delivered"],
+    }
+    assert try_document(document, seed).reasons == {}

@@ -1,0 +1,34 @@
+"""Refusals that are not definite, because the network may have doubled the request and the other copy was taken."""
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+
+from splitbrain.actors.history import Operation
+from splitbrain.cluster.journal import NodeStopped
+from splitbrain.experiments.recording import Recording, of_kinds
+
+
+def with_doubts(run: Recording, may_be_taken: Callable[[Operation], bool]) -> Recording:
+    """A run in which the refusals during the fault `duplicate` have an unknown outcome, if `may_be_taken` says so."""
+    spans = [(one.earliest_ns, run.fault_end_ns(one)) for one in run.faults if one.fault == "duplicate"]
+
+    def is_in_doubt(one: Operation) -> bool:
+        if one.outcome != "fail" or not may_be_taken(one):
+            return False
+        return any(begin_ns <= (one.return_ns or 0) and one.invoke_ns <= end_ns for begin_ns, end_ns in spans)
+
+    if not spans or not any(map(is_in_doubt, run.history)):
+        return run
+    history = [replace(one, outcome="info", return_ns=None) if is_in_doubt(one) else one for one in run.history]
+    return replace(run, history=history)
+
+
+def with_forgotten_refusals(run: Recording) -> Recording:
+    """See `with_doubts`: a server keeps its refusals for overload in memory, so after a crash it may take a copy."""
+    if not any(one.fault == "duplicate" for one in run.faults):
+        return run
+    stops_ns = [one.time_ns for one in of_kinds(run.events, NodeStopped)]
+    if not stops_ns:
+        return run
+    return with_doubts(run, lambda one: one.error == "busy: overloaded" and one.invoke_ns <= stops_ns[-1])
