@@ -2,12 +2,14 @@
 
 from typing import Any
 
+from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.node import Actor
-from splitbrain.actors.services.events.accounts import FORMS
+from splitbrain.actors.services.events.accounts import FORMS, moved
 from splitbrain.actors.services.events.appended import Appended, Outcome, Snapshot, StoredStreams, Stream, append_in
 from splitbrain.actors.services.events.balances import Balances
 from splitbrain.actors.services.events.event_store import EventStore
+from splitbrain.actors.services.events.ledger import Ledger, told
 from splitbrain.actors.services.events.projection import Projection, Rows
 from splitbrain.actors.services.events.upcasters import Upcasters
 from splitbrain.actors.settings import MS
@@ -132,6 +134,20 @@ class ReplacedTooEarly(Balances):
     projection_type = HastyProjection
 
 
+class RefusesAlone(Ledger):
+    """Refuses a move without asking the store, though the request's other copy has taken the money (a phantom)."""
+
+    async def on_move(self, account: str, amount: int) -> Value:
+        """See `Ledger.on_move`."""
+        if self.settings.expects_version:
+            return await super().on_move(account, amount)
+        if (await self.accounts.load(account)).value + amount < 0:
+            raise Refused("too little money")
+        outcome = await self.streams.append(account, [moved(self.settings.form, amount)], name=self.request.name)
+        return told(await self.accounts.load(account, outcome.at_ns))
+
+
+LEDGER: dict[str, type[Actor]] = {"refuses-alone": RefusesAlone}
 EVENT_STORE: dict[str, type[Actor]] = {
     "version-of-the-disk": VersionOfTheDisk,
     "snapshot-off-by-one": SnapshotOffByOne,
@@ -153,6 +169,7 @@ EVENT_STORE_FACTS = {
     "snapshot-of-refusal": Fact(BALANCE, KNOWN, hunted=False),
     "hasty-about-past": Fact(BALANCE, "Ongaro, 2014, section 6.4", hunted=False),
 }
+LEDGER_FACTS = {"refuses-alone": Fact(BALANCE, "this ledger, until it was noticed", hunted=False)}
 BALANCES_FACTS = {
     "position-first": Fact(BALANCE, KNOWN, hunted=False),
     "position-late": Fact(BALANCE, KNOWN, hunted=False),

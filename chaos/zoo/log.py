@@ -8,6 +8,7 @@ from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.node import Actor
 from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.leading import Lead, Leading
+from splitbrain.actors.services.log.log_client import LogClient
 from splitbrain.actors.services.log.partition import Batch, Partition
 from splitbrain.actors.services.log.removal import Cleaner
 from splitbrain.actors.services.log.replication import Fetched, Saved
@@ -223,6 +224,15 @@ class PassesRefusalOn(Sender):
         return await self.producer.send(key, record)
 
 
+class ForgetsRequests(LogClient):
+    """Refuses a transaction, restarts, and commits the request's second copy (an aborted read)."""
+
+    def start(self) -> None:
+        """See `LogClient.start`."""
+        super().start()
+        self.asked.clear()
+
+
 BROKER: dict[str, type[Actor]] = {
     "answers-alone": AnswersAlone,
     "trusts-low-mark": TrustsLowMark,
@@ -265,3 +275,6 @@ BROKER_FACTS = {
 
 SENDER: dict[str, type[Actor]] = {"passes-refusal-on": PassesRefusalOn}
 SENDER_FACTS = {"passes-refusal-on": Fact(EFFECT, "this log, until a hunt found it", hunted=False)}
+
+LOG_CLIENT: dict[str, type[Actor]] = {"forgets-requests": ForgetsRequests}
+LOG_CLIENT_FACTS = {"forgets-requests": Fact(SEQUENCE, SPLITBRAIN, hunted=False)}

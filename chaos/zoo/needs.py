@@ -101,6 +101,7 @@ NEEDS: dict[str, dict[str, Need]] = {
     "accounts": {},
     "balances": {"replaced-too-early": UPGRADE},
     "broker": {},
+    "browser": {},
     "bully": {},
     "carts": {
         "merge-doubles": Need("conflicts: merge", lambda settings, _: settings.conflicts == "merge"),
@@ -112,6 +113,8 @@ NEEDS: dict[str, dict[str, Need]] = {
     "inbox": {},
     "sender": {},
     "keeper": {},
+    "ledger": {"refuses-alone": Need("expects_version: false", lambda settings, _: not settings.expects_version)},
+    "log-client": {},
     "log-shipping": {},
     "monitor": {},
     "likes": {"salts-in-silence": Need("cure: salt", lambda settings, _: settings.cure == "salt")},

@@ -6,10 +6,12 @@ from typing import Any
 import msgspec
 
 from splitbrain.actors.clocks.hybrid import Stamp
+from splitbrain.actors.flow import Busy, Failed
 from splitbrain.actors.node import Actor
 from splitbrain.actors.replicated_types import State
 from splitbrain.actors.replicated_types.counter import Counter
 from splitbrain.actors.replicated_types.dotted import Dotted
+from splitbrain.actors.services.regions.browser import Browser
 from splitbrain.actors.services.regions.carts import Cart, Carts
 from splitbrain.actors.services.regions.typed_replica import TypedReplica
 from splitbrain.actors.settling import SettlingClient
@@ -79,6 +81,18 @@ class CopiesAnywhere(TypedReplica):
     client_type = SettlingClient
 
 
+class RefusesWithoutAddress(Browser):
+    """Says that nothing was done, though it has passed the request's first copy on before a restart (a phantom)."""
+
+    async def look_up(self) -> None:
+        """See `Browser.look_up`."""
+        try:
+            await super().look_up()
+        except Failed:
+            raise Busy("address-unknown") from None
+
+
+BROWSER: dict[str, type[Actor]] = {"refuses-without-address": RefusesWithoutAddress}
 CARTS: dict[str, type[Actor]] = {
     "merge-doubles": MergeDoubles,
     "remove-forgets-adds": RemoveForgetsAdds,
@@ -90,6 +104,7 @@ TYPED_REPLICA: dict[str, type[Actor]] = {"counts-anew": CountsAnew, "copies-anyw
 KEPT, BACK = "changes of several regions are kept", "a region is back when it has caught up"
 SHAPIRO = "Shapiro and others, Conflict-free replicated data types, 2011"
 
+BROWSER_FACTS = {"refuses-without-address": Fact(KEPT, "this store, until it was noticed", hunted=False)}
 CARTS_FACTS = {
     "merge-doubles": Fact(KEPT, SHAPIRO, hunted=False),
     "remove-forgets-adds": Fact(KEPT, SHAPIRO),

@@ -13,6 +13,7 @@ from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.events.accounts import FORMS, balance, moved
 from splitbrain.actors.services.events.states import State, States
 from splitbrain.actors.services.events.streams import Streams
+from splitbrain.actors.settings import MutantName
 
 
 class LedgerSettings(ServiceSettings, frozen=True):
@@ -22,6 +23,7 @@ class LedgerSettings(ServiceSettings, frozen=True):
     snapshot_every: int | None = 100  # events; none: never
     expects_version: bool = True  # whether an append fails if the stream has changed since it was read
     form: int = FORMS.latest  # of the events that it writes, 1 to 3; it reads all
+    mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

@@ -18,7 +18,7 @@ from splitbrain.actors.services.log.consumer import Consumer, GroupSettings
 from splitbrain.actors.services.log.producer import Producer
 from splitbrain.actors.services.log.route import KEEPER
 from splitbrain.actors.services.rows import CHECKPOINT_EVERY
-from splitbrain.actors.settings import MS, SECOND, DurationNs
+from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
 
 
 class LogClientSettings(ServiceSettings, frozen=True):
@@ -28,6 +28,7 @@ class LogClientSettings(ServiceSettings, frozen=True):
     group: GroupSettings = GroupSettings()  # the times of their group
     wait_ns: DurationNs = 20 * MS  # how long each poll waits for records
     patience_ns: DurationNs = 1 * SECOND  # how long a batch is retried
+    mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

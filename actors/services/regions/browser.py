@@ -5,12 +5,14 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.regions.client import RegionClient
 from splitbrain.actors.services.regions.places import by_region
+from splitbrain.actors.settings import MutantName
 
 
 class BrowserSettings(ServiceSettings, frozen=True):
     """The settings of browsers."""
 
     of: str = "store"  # the service that they ask
+    mutant: MutantName | None = None
 
 
 class Browser(Service):

@@ -20,6 +20,12 @@ def crash(nodes: str, at_ms: int, for_ms: int) -> dict[str, Any]:
     return {"at": f"{at_ms}ms", "crash": {"nodes": nodes}, "for": f"{for_ms}ms", "max_affected": "all"}
 
 
+def assert_only_the_mutant_fails(document: dict[str, Any], seed: int, system: str, mutant: str) -> None:
+    assert try_document(document, seed).reasons == {}
+    next(service[system] for service in document["services"].values() if system in service)["mutant"] = mutant
+    assert try_document(document, seed).violated
+
+
 @pytest.mark.parametrize("seed", [2, 3])
 def test_a_broker_may_refuse_one_copy_of_a_batch_and_write_the_other(seed: int) -> None:
     """The in-sync set changes between the copies, and the producer gives up."""
@@ -90,7 +96,7 @@ def test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(see
         "chaos": [doubled("client", share="50%"), *(crash("client", at_ms, 1) for at_ms in range(500, 2900, 300))],
         "check": ["kafka"],
     }
-    assert try_document(document, seed).reasons == {}
+    assert_only_the_mutant_fails(document, seed, "log-client", "forgets-requests")
 
 
 def test_a_log_client_remembers_requests_when_it_shortens_their_log(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -98,7 +104,7 @@ def test_a_log_client_remembers_requests_when_it_shortens_their_log(monkeypatch:
     test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(1)
 
 
-@pytest.mark.parametrize("seed", [2, 3])
+@pytest.mark.parametrize("seed", [3, 5])
 def test_a_ledger_without_versions_answers_both_copies_alike(seed: int) -> None:
     """One copy finds too little money, because the other has taken it."""
     document = {
@@ -113,7 +119,7 @@ def test_a_ledger_without_versions_answers_both_copies_alike(seed: int) -> None:
         ],
         "check": ["ledger"],
     }
-    assert try_document(document, seed).reasons == {}
+    assert_only_the_mutant_fails(document, seed, "ledger", "refuses-alone")
 
 
 def test_a_counter_that_is_starting_may_sell_to_the_second_copy() -> None:
@@ -149,7 +155,7 @@ def test_a_browser_without_an_address_may_have_passed_the_first_copy_on_before_i
         "chaos": [doubled("browser"), crash("resolver", 1000, 1000), crash("browser", 1100, 1)],
         "check": ["carts-kept"],
     }
-    assert try_document(document, seed).reasons == {}
+    assert_only_the_mutant_fails(document, seed, "browser", "refuses-without-address")
 
 
 @pytest.mark.parametrize("seed", [0, 1])
