@@ -77,17 +77,12 @@ def missing_in(history: Sequence[Operation]) -> list[int]:
     return found
 
 
-def read_too_soon(history: Sequence[Operation], held_up: Sequence[Span], settle: SettleTimes) -> set[str]:
-    """The carts whose last read came while changes could still be on their way; see `carts_kept`."""
-    changes: dict[str, list[Operation]] = defaultdict(list)
-    for one in history:
-        if one.function != "read":
-            changes[one.key].append(one)
-    return {
-        key
-        for key, read in _last_reads(history).items()
-        if is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, changes[key], settle)
-    }
+def read_too_soon(history: Sequence[Operation], held_up: Sequence[Span], settle: SettleTimes) -> set[tuple[str, Any]]:
+    """Each (cart, item) whose add or remove could still be on its way at the cart's last read; see `carts_kept`."""
+    reads = _last_reads(history)
+    held = {key for key, read in reads.items() if is_held_up(read, held_up, settle.after_fault_ns)}
+    changes = (one for one in history if one.function != "read" and one.key in reads)
+    return {(one.key, one.value) for one in changes if one.key in held or is_early(reads[one.key], [one], settle)}
 
 
 def _last_reads(history: Iterable[Operation]) -> dict[str, Operation]:
@@ -117,7 +112,7 @@ def carts_kept(
     remove that did not find its item may still have been carried out. Sound, if regions had time to receive all changes
     before the last reads (`settle`).
 
-    Unknown if a read during a fault, or soon after a fault or a change, lacks an add or a remove.
+    Unknown if a read during a fault, or soon after a fault or that item's change, lacks an add or a remove.
 
     Args:
         held_up: the times of faults.
@@ -137,8 +132,8 @@ def carts_kept(
     if fates.lost or fates.returned:
         early = read_too_soon(history, held_up, settle)
         for kind in ("item-lost", "item-returned"):
-            soon += [case["what"] for case in found[kind] if case["cart"] in early]
-            found[kind] = [case for case in found[kind] if case["cart"] not in early]
+            soon += [case["what"] for case in found[kind] if (case["cart"], case["item"]) in early]
+            found[kind] = [case for case in found[kind] if (case["cart"], case["item"]) not in early]
     unknown = too_soon(soon[0], max(settle)) if soon else ""
     return verdict_of(found, checked=fates.certain, method="the last read of each cart", unknown=unknown)
 

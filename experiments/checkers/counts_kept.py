@@ -55,7 +55,8 @@ def counts_kept(
             what = (
                 f"{named(read, place)} shows {value} in {key}, but the increments add up to between {least} and {most}"
             )
-            early = is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, added[key], settle)
+            before = (one for one in added[key] if one.outcome == "ok" and (one.ended_ns or 0) < read.invoke_ns)
+            early = is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, before, settle)
             if early and _may_lack_changes(added[key], value):
                 soon.append(what)
             else:

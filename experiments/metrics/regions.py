@@ -35,7 +35,7 @@ def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sampl
         if not (found := items(fates)):
             return 0
         early = read_too_soon(operations, faults_in(run), settle_times_in(run, REGIONS_SETTLE))
-        return sum(cart not in early for cart, _ in found) or None
+        return sum(one not in early for one in found) or None
 
     return count
 

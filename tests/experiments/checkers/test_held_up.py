@@ -7,7 +7,9 @@ import pytest
 import yaml
 
 import splitbrain
+from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
+from splitbrain.experiments.checkers.counts_kept import counts_kept
 from splitbrain.experiments.checkers.held_up import held_up_in
 from splitbrain.experiments.store import load_recording
 
@@ -209,3 +211,30 @@ def test_a_store_in_memory_may_lose_a_write_with_the_one_replica_that_its_worklo
     chaos = "{at: 500ms, partition: {isolate: n2}, for: 1600ms}, {at: 2s, crash: {nodes: n2}, for: 200ms}"
     run = run_of(OWN_LEVELS, "storage: memory", chaos, tmp_path)
     assert (run.metrics["writes_lost"] > 0, run.verdicts["writes-kept"].valid) == (True, True)
+
+
+def test_a_recent_change_of_a_cart_does_not_excuse_the_loss_of_an_old_item(tmp_path: Path) -> None:
+    text = CARTS.replace("add-wins-set", "last-writer").replace("30/s, settle: 8s", "60/s, keys: 3, reads: 20%")
+    run = run_of(text, "", "", tmp_path)
+    assert (run.verdicts["carts-kept"].valid, run.metrics["items_lost"] > 0) == (False, True)
+
+
+def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
+    def at(second: int, function: str, value: Any, result: Any = None) -> Operation:
+        at_ns = second * SECOND
+        times = {"intended_ns": at_ns, "invoke_ns": at_ns, "return_ns": at_ns + 1, "ended_ns": at_ns + 1}
+        return Operation(
+            process=0,
+            node=1,
+            workload="",
+            function=function,
+            key="k",
+            value=value,
+            outcome="ok",
+            result=result,
+            **times,
+        )
+
+    assert (
+        counts_kept([at(1, "change", ("add", 5)), at(9, "read", None, 0), at(20, "change", ("add", 1))]).valid is False
+    )
