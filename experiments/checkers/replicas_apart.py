@@ -1,6 +1,8 @@
 """The times in which a read of a store may miss the replicas that hold a write, if quorums need not overlap."""
 
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Sequence, Set
+
+from msgspec.structs import replace
 
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.replicas import Configured
@@ -37,10 +39,22 @@ def replicas_apart_in(run: Recording) -> list[Span]:
     return spans
 
 
+def judged_servers(run: Recording) -> Sequence[NodeId]:
+    """The servers of the stores that are judged: the one in focus, or those that clients ask."""
+    topology = run.topology
+    return topology.servers if topology.focus else topology.fellows(topology.clients)
+
+
+def of_judged_stores(run: Recording) -> Recording:
+    """A run with only the judged stores' facts from the plan; with all, if clients ask a service that is no store."""
+    judged = set(map(run.topology.service_of, judged_servers(run)))
+    stores = {name: known for name, known in run.known_of.items() if name in judged and known.quorums}
+    return replace(run, known_of=stores) if len(stores) == len(judged) else run
+
+
 def _servers_without_overlap(run: Recording) -> set[NodeId]:
     """The servers of the stores that are judged, except those whose read quorums meet their write quorums."""
     topology = run.topology
-    servers = topology.servers if topology.focus else topology.fellows(topology.clients)
     overlaps = {  # as a user's own store may announce it
         topology.service_of(one.node): store.strict and store.r + store.w > store.n
         for one in of_kinds(run.events, Configured)
@@ -49,7 +63,7 @@ def _servers_without_overlap(run: Recording) -> set[NodeId]:
     for service, known in run.known_of.items():
         if known.quorums:
             overlaps[service] = all(one.overlap for one in known.quorums)
-    return {server for server in servers if not overlaps.get(topology.service_of(server))}
+    return {server for server in judged_servers(run) if not overlaps.get(topology.service_of(server))}
 
 
 def _keeps_apart(fault: FaultRecord) -> bool:

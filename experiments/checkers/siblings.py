@@ -45,7 +45,7 @@ from splitbrain.experiments.checkers.fates import (
     value_of,
 )
 from splitbrain.experiments.checkers.held_up import SETTLE, Span, is_held_up, settle_times_in, too_soon
-from splitbrain.experiments.checkers.replicas_apart import replicas_apart_in
+from splitbrain.experiments.checkers.replicas_apart import of_judged_stores, replicas_apart_in
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import by_key
@@ -210,6 +210,7 @@ def conclusive(
 
 def _by_last_reads(check: Callable[..., Verdict], run: Recording) -> Verdict:
     """The verdict of a checker of last reads, with what the run and its plan say of the store."""
+    run = of_judged_stores(run)
     ws = (quorums.w for known in run.known_of.values() for quorums in known.quorums)
     apart, settle = replicas_apart_in(run), settle_times_in(run)
     return check(run.history, run.topology.name, run.events, held_up=apart, settle=settle, w=min(ws, default=None))

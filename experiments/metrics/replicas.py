@@ -7,7 +7,7 @@ from splitbrain.actors.events.members import HealthChanged
 from splitbrain.experiments.checkers.fates import Finding, Judged
 from splitbrain.experiments.checkers.held_up import settle_times_in
 from splitbrain.experiments.checkers.membership import detections
-from splitbrain.experiments.checkers.replicas_apart import replicas_apart_in
+from splitbrain.experiments.checkers.replicas_apart import of_judged_stores, replicas_apart_in
 from splitbrain.experiments.checkers.siblings import conclusive
 from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.false_conflicts import false_conflicts
@@ -29,7 +29,7 @@ def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], 
             return None
         if not (found := findings(judged)):
             return 0 if judged.last_reads else None
-        run = sample.recording
+        run = of_judged_stores(sample.recording)
         return len(conclusive(judged, found, replicas_apart_in(run), settle_times_in(run))) or None
 
     return count

@@ -238,3 +238,16 @@ def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
     assert (
         counts_kept([at(1, "change", ("add", 5)), at(9, "read", None, 0), at(20, "change", ("add", 1))]).valid is False
     )
+
+
+@pytest.mark.parametrize(
+    ("asked", "other", "chaos"),
+    [
+        ("", "hinted_handoff: false", "{at: 500ms, partition: {isolate: asked1}, for: 200ms}"),
+        ("quorum: strict, storage: memory", "storage: memory, w: 1", "{at: 3s, crash: {nodes: asked1}, for: 200ms}"),
+    ],
+)
+def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, chaos: str, tmp_path: Path) -> None:
+    text = TWO_STORES.replace("dynamo: {}", f"dynamo: {{{other}}}").replace("30/s", "100/s")
+    run = run_of(text, asked, chaos, tmp_path)
+    assert (run.verdicts["writes-kept"].valid, run.metrics["writes_lost"] > 0) == (False, True)
