@@ -11,6 +11,7 @@ class Quorums(NamedTuple):
     r: int
     w: int
     overlap: bool  # whether every read hears from a replica of every acknowledged write
+    forgets: bool = False  # whether a replica loses its data in a crash
 
 
 class SettleTimes(NamedTuple):

@@ -53,8 +53,12 @@ def of_judged_stores(run: Recording) -> Recording:
 
 
 def _servers_without_overlap(run: Recording) -> set[NodeId]:
-    """The servers of the stores that are judged, except those whose read quorums meet their write quorums."""
+    """The servers of the stores that are judged, except those whose read quorums meet their write quorums.
+
+    The replica in which they meet may be one that a crash has emptied.
+    """
     topology = run.topology
+    stopped = {topology.service_of(one.node) for one in of_kinds(run.events, NodeStopped)}
     overlaps = {  # as a user's own store may announce it
         topology.service_of(one.node): store.strict and store.r + store.w > store.n
         for one in of_kinds(run.events, Configured)
@@ -62,7 +66,7 @@ def _servers_without_overlap(run: Recording) -> set[NodeId]:
     }
     for service, known in run.known_of.items():
         if known.quorums:
-            overlaps[service] = all(one.overlap for one in known.quorums)
+            overlaps[service] = all(one.overlap and not (one.forgets and service in stopped) for one in known.quorums)
     return {server for server in judged_servers(run) if not overlaps.get(topology.service_of(server))}
 
 

@@ -68,7 +68,7 @@ def acknowledged_kept(
         events: the run's; the store's configuration and stops of nodes are read from them.
         held_up: the times in which a read may miss the replicas that hold a write.
         settle: how long work may go on after a write, and after one of those times.
-        w: the fewest replicas that hold an acknowledged write; by default as in the store's configuration.
+        w: of a store whose replicas forget, the fewest that hold an acknowledged write; by default as it is configured.
 
     Returns: unknown if no key has a read after its last write, or if the read that misses a value came too soon.
     """
@@ -93,9 +93,10 @@ def _but_forgotten(found: list[Finding], events: Iterable[Observed], w: int | No
             configured = one.event
         elif isinstance(one.event, NodeStopped):
             stops.append((one.time_ns, one.node))
-    if configured is None or not configured.forgets:
-        return found
-    w = w or configured.w
+    if w is None:
+        if configured is None or not configured.forgets:
+            return found
+        w = configured.w
     return [one for one in found if len({node for at_ns, node in stops if at_ns >= one.write.invoke_ns}) < w]
 
 
@@ -211,7 +212,7 @@ def conclusive(
 def _by_last_reads(check: Callable[..., Verdict], run: Recording) -> Verdict:
     """The verdict of a checker of last reads, with what the run and its plan say of the store."""
     run = of_judged_stores(run)
-    ws = (quorums.w for known in run.known_of.values() for quorums in known.quorums)
+    ws = (quorums.w for known in run.known_of.values() for quorums in known.quorums if quorums.forgets)
     apart, settle = replicas_apart_in(run), settle_times_in(run)
     return check(run.history, run.topology.name, run.events, held_up=apart, settle=settle, w=min(ws, default=None))
 

@@ -79,7 +79,8 @@ class Dynamo(PlainRequests):
         """See `Actor.quorums_for`: a workload may name its own levels."""
         own = workload if isinstance(workload, ContextWorkload) else ContextWorkload()
         quorums = quorums_of(own.r or settings.r, own.w or settings.w, settings.n, regions)
-        return quorums if settings.quorum == "strict" else quorums._replace(overlap=False)
+        overlap = quorums.overlap and settings.quorum == "strict"
+        return quorums._replace(overlap=overlap, forgets=settings.storage == "memory")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)

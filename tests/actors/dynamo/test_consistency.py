@@ -81,4 +81,4 @@ def test_quorums_hold_for_all_owners_and_coordinators(regions, n, r, w) -> None:
     ],
 )
 def test_the_quorums_of_a_store_whose_servers_all_own_every_key(r, w, regions, expected) -> None:
-    assert quorums_of(r, w, len(regions), regions) == expected
+    assert quorums_of(r, w, len(regions), regions)[:3] == expected

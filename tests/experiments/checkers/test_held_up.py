@@ -65,6 +65,10 @@ system: {dynamo: {quorum: strict, r: local-quorum, w: local-quorum}}
 workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
 check: [writes-kept]
 """
+IN_MEMORY = OWN_LEVELS.replace("r: 1, w: 1", "r: 2, w: 2").replace("strict", "strict, storage: memory")
+EMPTIED = """{at: 500ms, partition: {isolate: n3}, for: 1700ms},
+    {at: 2100ms, crash: {nodes: n2}, for: 50ms, max_affected: all},
+    {at: 2140ms, partition: {isolate: n1}, max_affected: all}"""
 LOSSES = ("events_lost", "items_lost", "items_returned", "writes_lost")
 NO_REPAIR = "read_repair: none, anti_entropy_every: 60s"
 APART = "{at: 500ms, partition: {isolate: n2}, for: %s}"
@@ -117,6 +121,8 @@ HELD_UP = {
         APART % "2s",
     ),
     "a strict store, by its workload's own levels": (OWN_LEVELS, "", "{at: 500ms, partition: {isolate: n2}}"),
+    "a store in memory, whose last holder is cut off": (IN_MEMORY, "r: 1, w: 1", EMPTIED),
+    "a store in memory, without events": (f"{IN_MEMORY}record: history", "", EMPTIED),
     "a strict store, by local quorums": (LOCAL_QUORUMS, "", "{at: 500ms, partition: {isolate: n3}}"),
     **{
         f"a store, by {fault}": (BUSY_STORE, "", f"{{at: 500ms, {fault}: {{nodes: n2, {settings}}}}}")
@@ -251,3 +257,9 @@ def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, ch
     text = TWO_STORES.replace("dynamo: {}", f"dynamo: {{{other}}}").replace("30/s", "100/s")
     run = run_of(text, asked, chaos, tmp_path)
     assert (run.verdicts["writes-kept"].valid, run.metrics["writes_lost"] > 0) == (False, True)
+
+
+@pytest.mark.parametrize("record", ["events", "history"])
+def test_a_store_in_memory_may_lose_its_writes_with_all_replicas(record: str, tmp_path: Path) -> None:
+    chaos = "{at: 2100ms, crash: {nodes: all}, for: 200ms, max_affected: all}"
+    assert verdict_on(f"{IN_MEMORY}record: {record}", "", chaos, tmp_path).valid is True
