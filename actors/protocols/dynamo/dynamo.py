@@ -70,7 +70,9 @@ class Dynamo(PlainRequests):
     def settle_times(cls, settings: DynamoSettings) -> SettleTimes:
         """See `Actor.settle_times`: an owner gets the writes that it missed as hints, or else by anti-entropy."""
         if settings.hinted_handoff:
-            return SettleTimes(after_fault_ns=(EXPIRED + 1) * settings.handoff_every_ns)
+            every_ns = settings.handoff_every_ns
+            unnoticed_ns = settings.timeout_ns + 2 * every_ns  # a silent owner gets a hint only at the write's time-out
+            return SettleTimes(after_fault_ns=max((EXPIRED + 1) * every_ns, unnoticed_ns))
         rounds = 0 if settings.anti_entropy == "none" else ROUNDS
         return SettleTimes(after_fault_ns=rounds * settings.anti_entropy_every_ns)
 

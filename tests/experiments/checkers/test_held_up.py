@@ -115,6 +115,11 @@ HELD_UP = {
         "",
         APART % "2s",
     ),
+    "a store, by a long time-out": (
+        BUSY_STORE.replace("w: 1", f"w: 1, {NO_REPAIR}, timeout: 20s"),
+        "",
+        "{at: 1500ms, partition: {isolate: n2}, for: 600ms}",
+    ),
     "a store, by rare anti-entropy": (
         BUSY_STORE.replace("w: 1", f"w: 1, {NO_REPAIR}, hinted_handoff: false"),
         "",
