@@ -66,7 +66,9 @@ def _servers_without_overlap(run: Recording) -> set[NodeId]:
     }
     for service, known in run.known_of.items():
         if known.quorums:
-            overlaps[service] = all(one.overlap and not (one.forgets and service in stopped) for one in known.quorums)
+            overlaps[service] = all(
+                one.overlap and not (one.forgets and service in stopped) for one in known.quorums.values()
+            )
     return {server for server in judged_servers(run) if not overlaps.get(topology.service_of(server))}
 
 

@@ -22,13 +22,13 @@ Sound: each finding names operations that no store with this guarantee could hav
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 
 import msgspec
 
 from splitbrain.actors.events.replicas import Configured
-from splitbrain.actors.guarantees import SettleTimes
+from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.cluster.journal import NodeStopped
@@ -60,7 +60,7 @@ def acknowledged_kept(
     *,
     held_up: Sequence[Span] = (),
     settle: SettleTimes = SETTLE,
-    w: int | None = None,
+    quorums: Mapping[str, Quorums] | None = None,
 ) -> Verdict:
     """No confirmed write is lost: the last read of its key shows it, or a write that had read it and replaced it.
 
@@ -68,7 +68,7 @@ def acknowledged_kept(
         events: the run's; the store's configuration and stops of nodes are read from them.
         held_up: the times in which a read may miss the replicas that hold a write.
         settle: how long work may go on after a write, and after one of those times.
-        w: of a store whose replicas forget, the fewest that hold an acknowledged write; by default as it is configured.
+        quorums: those of each workload; by default as in the store's configuration.
 
     Returns: unknown if no key has a read after its last write, or if the read that misses a value came too soon.
     """
@@ -77,10 +77,12 @@ def acknowledged_kept(
         "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, and no "
         "later write had read {value}, so none was allowed to replace it"
     )
-    return _last_verdict(history, judged, _but_forgotten(judged.lost, events, w), text, name, held_up, settle)
+    return _last_verdict(
+        history, judged, _but_forgotten(judged.lost, events, quorums or {}), text, name, held_up, settle
+    )
 
 
-def _but_forgotten(found: list[Finding], events: Iterable[Observed], w: int | None) -> list[Finding]:
+def _but_forgotten(found: list[Finding], events: Iterable[Observed], quorums: Mapping[str, Quorums]) -> list[Finding]:
     """The findings about writes that at least one of their first W replicas must still hold.
 
     A store whose replicas lose their data in a crash keeps a write, also a delete or a replacement, only as long as
@@ -93,11 +95,14 @@ def _but_forgotten(found: list[Finding], events: Iterable[Observed], w: int | No
             configured = one.event
         elif isinstance(one.event, NodeStopped):
             stops.append((one.time_ns, one.node))
-    if w is None:
-        if configured is None or not configured.forgets:
-            return found
-        w = configured.w
-    return [one for one in found if len({node for at_ns, node in stops if at_ns >= one.write.invoke_ns}) < w]
+
+    def is_forgotten(write: Operation) -> bool:
+        store = quorums.get(write.workload, configured)
+        if store is None or not store.forgets:
+            return False
+        return len({node for at_ns, node in stops if at_ns >= write.invoke_ns}) >= store.w
+
+    return [one for one in found if not is_forgotten(one.write)]
 
 
 def no_resurrection(
@@ -107,11 +112,13 @@ def no_resurrection(
     *,
     held_up: Sequence[Span] = (),
     settle: SettleTimes = SETTLE,
-    w: int | None = None,
+    quorums: Mapping[str, Quorums] | None = None,
 ) -> Verdict:
     """A deleted value does not come back: the last read of its key does not show it."""
     judged = judge_siblings(history, events)
-    return _last_verdict(history, judged, _but_forgotten(judged.resurrected, events, w), BACK, name, held_up, settle)
+    return _last_verdict(
+        history, judged, _but_forgotten(judged.resurrected, events, quorums or {}), BACK, name, held_up, settle
+    )
 
 
 def deletes_visible(
@@ -134,12 +141,14 @@ def no_false_siblings(
     *,
     held_up: Sequence[Span] = (),
     settle: SettleTimes = SETTLE,
-    w: int | None = None,
+    quorums: Mapping[str, Quorums] | None = None,
 ) -> Verdict:
     """The last read of a key shows no value that a confirmed write had replaced."""
     judged = judge_siblings(history, events)
     text = "{key}: {writer} replaced {value}, but the last read, {reader}, still returns it as a sibling"
-    return _last_verdict(history, judged, _but_forgotten(judged.false_siblings, events, w), text, name, held_up, settle)
+    return _last_verdict(
+        history, judged, _but_forgotten(judged.false_siblings, events, quorums or {}), text, name, held_up, settle
+    )
 
 
 def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
@@ -212,9 +221,9 @@ def conclusive(
 def _by_last_reads(check: Callable[..., Verdict], run: Recording) -> Verdict:
     """The verdict of a checker of last reads, with what the run and its plan say of the store."""
     run = of_judged_stores(run)
-    ws = (quorums.w for known in run.known_of.values() for quorums in known.quorums if quorums.forgets)
+    quorums = {name: one for known in run.known_of.values() for name, one in known.quorums.items()}
     apart, settle = replicas_apart_in(run), settle_times_in(run)
-    return check(run.history, run.topology.name, run.events, held_up=apart, settle=settle, w=min(ws, default=None))
+    return check(run.history, run.topology.name, run.events, held_up=apart, settle=settle, quorums=quorums)
 
 
 def _last_verdict(

@@ -72,7 +72,7 @@ def staleness_by_age(recording: Recording) -> dict[str, float | None]:
     n = recording.topology.server_count
     if not isinstance(configured, Configured) or configured.n != n or len(links) < max(1, n * (n - 1)):
         return {}
-    asked = [quorums for known in recording.known_of.values() for quorums in known.quorums]
+    asked = list({one for known in recording.known_of.values() for one in known.quorums.values()})
     if len(asked) > 1:
         return {}
     import numpy as np  # here: few runs need it, and each command that knows the metrics would wait for it

@@ -96,24 +96,25 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
         kind = class_of(part.system)
         settings = msgspec.convert(part.system.settings, kind.settings_type)
         regions = plan.cluster.regions[first : first + part.servers]
-        quorums = (kind.quorums_for(settings, workload, regions) for workload in _workloads_of(part.name, plan))
+        asking = _workloads_of(part.name, plan)
+        quorums = {name: kind.quorums_for(settings, workload, regions) for name, workload in asking.items()}
         found[part.name] = KnownOf(
             deciders=tuple(first + node for node in kind.deciders(settings, part.servers)),
             system_events=recorded_events(kind, plan.record),
             model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
             settle_times=kind.settle_times(settings),
-            quorums=tuple(dict.fromkeys(filter(None, quorums))),
+            quorums={name: one for name, one in quorums.items() if one is not None},
         )
         first += part.servers
     return found
 
 
-def _workloads_of(service: str, plan: Plan) -> list[Workload | None]:
-    """The workloads that ask a service; [None] if only other services do."""
-    asking: list[Workload | None] = [
-        workload_of(part) for part in plan.workloads if (part.service or plan.parts[0].name) == service
-    ]
-    return asking or [None]
+def _workloads_of(service: str, plan: Plan) -> dict[str, Workload | None]:
+    """The workloads that ask a service, by name; {"": None} if only other services do."""
+    asking: dict[str, Workload | None] = {
+        part.called: workload_of(part) for part in plan.workloads if (part.service or plan.parts[0].name) == service
+    }
+    return asking or {"": None}
 
 
 def looks_at_invariants(plan: Plan) -> bool:

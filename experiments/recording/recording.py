@@ -78,7 +78,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     system_events: tuple[type[Event], ...]
     model: str | None = None  # for linearizability, as the file names it; None: that of its clients' workload
     settle_times: SettleTimes = SettleTimes()
-    quorums: tuple[Quorums, ...] = ()  # the different ones that it is asked with; none for a system without a choice
+    quorums: dict[str, Quorums] = {}  # by workload; none for a system without a choice
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):

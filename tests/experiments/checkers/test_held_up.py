@@ -234,27 +234,18 @@ def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
     def at(second: int, function: str, value: Any, result: Any = None) -> Operation:
         at_ns = second * SECOND
         times = {"intended_ns": at_ns, "invoke_ns": at_ns, "return_ns": at_ns + 1, "ended_ns": at_ns + 1}
-        return Operation(
-            process=0,
-            node=1,
-            workload="",
-            function=function,
-            key="k",
-            value=value,
-            outcome="ok",
-            result=result,
-            **times,
-        )
+        asked = {"process": 0, "node": 1, "workload": "", "function": function, "key": "k", "value": value}
+        return Operation(**asked, **times, outcome="ok", result=result)
 
-    assert (
-        counts_kept([at(1, "change", ("add", 5)), at(9, "read", None, 0), at(20, "change", ("add", 1))]).valid is False
-    )
+    history = [at(1, "change", ("add", 5)), at(9, "read", None, 0), at(20, "change", ("add", 1))]
+    assert counts_kept(history).valid is False
 
 
 @pytest.mark.parametrize(
     ("asked", "other", "chaos"),
     [
         ("", "hinted_handoff: false", "{at: 500ms, partition: {isolate: asked1}, for: 200ms}"),
+        ("quorum: strict", "storage: memory, w: 1", "{at: 3s, crash: {nodes: other1}, for: 200ms}"),
         ("quorum: strict, storage: memory", "storage: memory, w: 1", "{at: 3s, crash: {nodes: asked1}, for: 200ms}"),
     ],
 )
@@ -268,3 +259,15 @@ def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, ch
 def test_a_store_in_memory_may_lose_its_writes_with_all_replicas(record: str, tmp_path: Path) -> None:
     chaos = "{at: 2100ms, crash: {nodes: all}, for: 200ms, max_affected: all}"
     assert verdict_on(f"{IN_MEMORY}record: {record}", "", chaos, tmp_path).valid is True
+
+
+def test_another_workloads_lower_level_excuses_no_loss(tmp_path: Path) -> None:
+    text = """
+cluster: {nodes: 3}
+system: {dynamo: {quorum: strict, storage: memory, conflicts: lww}}
+workload:
+  - {name: careful, siblings: {clients: 6, rate: 100/s, keys: 10, settle: 8s}}
+  - {name: hasty, siblings: {w: 1, clients: 1, rate: 5/s, keys: 2, settle: 8s}}
+check: [writes-kept]
+"""
+    assert verdict_on(text, "", "{at: 3s, crash: {nodes: n1}, for: 200ms}", tmp_path).valid is False
