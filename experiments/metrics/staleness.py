@@ -65,16 +65,14 @@ def _of_key(operations: list[Operation]) -> list[AgedRead]:
 
 
 def staleness_by_age(recording: Recording) -> dict[str, float | None]:
-    """Both curves, as labelled metrics; empty for a run without recorded round trips, or with several quorums."""
+    """Both curves, as labelled metrics; empty without recorded round trips. Several quorums get no prediction."""
     first = next(of_kinds(recording.events, Configured), None)
     configured = first.event if first is not None else None
     links = trips_by_link(recording.events)
     n = recording.topology.server_count
     if not isinstance(configured, Configured) or configured.n != n or len(links) < max(1, n * (n - 1)):
         return {}
-    asked = list({one for known in recording.known_of.values() for one in known.quorums.values()})
-    if len(asked) > 1:
-        return {}
+    asked = sorted({one for known in recording.known_of.values() for one in known.quorums.values()})
     import numpy as np  # here: few runs need it, and each command that knows the metrics would wait for it
 
     from splitbrain.experiments.metrics import pbs
@@ -92,7 +90,7 @@ def staleness_by_age(recording: Recording) -> dict[str, float | None]:
         label = f"[age={age}]"
         figures[f"stale_share{label}"] = sum(read.stale for read in inside) / len(inside) if inside else None
         ages_ns = np.array([read.age_ns for read in inside], dtype=np.float64)
-        figures[f"pbs_stale_share{label}"] = pbs.stale_share(ends_ns, ages_ns) if inside else None
+        figures[f"pbs_stale_share{label}"] = pbs.stale_share(ends_ns, ages_ns) if inside and len(asked) < 2 else None
     return figures
 
 

@@ -31,3 +31,20 @@ def test_the_prediction_is_the_same_whether_the_system_or_the_workload_names_the
 
     levels = {"r": 1, "w": 1}
     assert predicted({}, levels) == predicted(levels, {}) > 0
+
+
+def test_workloads_with_different_levels_have_a_measured_curve_and_no_prediction(tmp_path) -> None:
+    document = {
+        "name": "levels",
+        "cluster": {"regions": {"us-east-1": 1, "us-west-2": 1, "eu-west-1": 1}},
+        "system": {"dynamo": {"quorum": "strict", "trace_trips": True}},
+        "workload": [
+            {"name": "hasty", "siblings": {"r": 1, "w": 1, "clients": 30, "rate": "200/s", "keys": 10}},
+            {"name": "careful", "siblings": {"clients": 3, "rate": "20/s"}},
+        ],
+        "duration": "2s",
+    }
+    metrics = splitbrain.run(document, seed=1, store=tmp_path).runs[0].metrics
+    assert metrics["stale_share[age=0-10ms]"] > 0
+    assert [*staleness_curves({"one": [metrics]})]
+    assert "pbs_stale_share[age=0-10ms]" not in metrics
