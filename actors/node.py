@@ -196,8 +196,8 @@ class Actor:
         return None
 
     @classmethod
-    def settle_times(cls, settings: Any) -> SettleTimes:
-        """How long its work may go on in the background; a last read before that proves no loss."""
+    def settle_times(cls, settings: Any, duration_ns: int) -> SettleTimes:
+        """How long its work may go on in the background, in a run of some duration; an earlier read proves no loss."""
         return SettleTimes()
 
     @classmethod

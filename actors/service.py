@@ -64,7 +64,7 @@ class Service(Actor):
         cls.functions = {name.removeprefix("on_"): function_of(getattr(cls, name)) for name in named}
 
     @classmethod
-    def settle_times(cls, settings: Any) -> SettleTimes:
+    def settle_times(cls, settings: Any, duration_ns: int) -> SettleTimes:
         """See `Actor.settle_times`: a call may be repeated after a pause."""
         return SettleTimes(after_fault_ns=2 * settings.retry_pause_ns)
 

@@ -28,7 +28,12 @@ def with_forgotten_refusals(run: Recording) -> Recording:
     """See `with_doubts`: a server keeps its refusals for overload in memory, so after a crash it may take a copy."""
     if not any(one.fault == "duplicate" for one in run.faults):
         return run
-    stops_ns = [one.time_ns for one in of_kinds(run.events, NodeStopped)]
-    if not stops_ns:
-        return run
-    return with_doubts(run, lambda one: one.error == "busy: overloaded" and one.invoke_ns <= stops_ns[-1])
+    topology = run.topology
+    last_stop_ns = {topology.service_of(one.node): one.time_ns for one in of_kinds(run.events, NodeStopped)}
+
+    def is_forgotten(one: Operation) -> bool:
+        if one.error != "busy: overloaded":
+            return False
+        return one.invoke_ns <= last_stop_ns.get(topology.focus or topology.service_of(one.node), -1)
+
+    return with_doubts(run, is_forgotten) if last_stop_ns else run

@@ -77,9 +77,8 @@ def acknowledged_kept(
         "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, and no "
         "later write had read {value}, so none was allowed to replace it"
     )
-    return _last_verdict(
-        history, judged, _but_forgotten(judged.lost, events, quorums or {}), text, name, held_up, settle
-    )
+    found = _but_forgotten(judged.lost, events, quorums or {})
+    return _last_verdict(history, judged, found, text, name, held_up, settle)
 
 
 def _but_forgotten(found: list[Finding], events: Iterable[Observed], quorums: Mapping[str, Quorums]) -> list[Finding]:
@@ -116,9 +115,8 @@ def no_resurrection(
 ) -> Verdict:
     """A deleted value does not come back: the last read of its key does not show it."""
     judged = judge_siblings(history, events)
-    return _last_verdict(
-        history, judged, _but_forgotten(judged.resurrected, events, quorums or {}), BACK, name, held_up, settle
-    )
+    found = _but_forgotten(judged.resurrected, events, quorums or {})
+    return _last_verdict(history, judged, found, BACK, name, held_up, settle)
 
 
 def deletes_visible(
@@ -146,9 +144,8 @@ def no_false_siblings(
     """The last read of a key shows no value that a confirmed write had replaced."""
     judged = judge_siblings(history, events)
     text = "{key}: {writer} replaced {value}, but the last read, {reader}, still returns it as a sibling"
-    return _last_verdict(
-        history, judged, _but_forgotten(judged.false_siblings, events, quorums or {}), text, name, held_up, settle
-    )
+    found = _but_forgotten(judged.false_siblings, events, quorums or {})
+    return _last_verdict(history, judged, found, text, name, held_up, settle)
 
 
 def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:

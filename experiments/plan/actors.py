@@ -102,7 +102,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             deciders=tuple(first + node for node in kind.deciders(settings, part.servers)),
             system_events=recorded_events(kind, plan.record),
             model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
-            settle_times=kind.settle_times(settings),
+            settle_times=kind.settle_times(settings, plan.duration_ns),
             quorums={name: one for name, one in quorums.items() if one is not None},
         )
         first += part.servers

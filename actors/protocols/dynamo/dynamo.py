@@ -28,7 +28,7 @@ from splitbrain.actors.workload import Workload
 ADD_UP = 3
 """The number of faults that may delay one message."""
 
-ROUNDS = 10
+ROUNDS = 8
 """The rounds of anti-entropy in which two owners of a key very likely compare; each draws its partner at random."""
 
 
@@ -67,14 +67,17 @@ class Dynamo(PlainRequests):
         return sum(count for _, count in needs) - 1
 
     @classmethod
-    def settle_times(cls, settings: DynamoSettings) -> SettleTimes:
+    def settle_times(cls, settings: DynamoSettings, duration_ns: int) -> SettleTimes:
         """See `Actor.settle_times`: an owner gets the writes that it missed as hints, or else by anti-entropy."""
+        times_ns = [0]
         if settings.hinted_handoff:
             every_ns = settings.handoff_every_ns
             unnoticed_ns = settings.timeout_ns + 2 * every_ns  # a silent owner gets a hint only at the write's time-out
-            return SettleTimes(after_fault_ns=max((EXPIRED + 1) * every_ns, unnoticed_ns))
-        rounds = 0 if settings.anti_entropy == "none" else ROUNDS
-        return SettleTimes(after_fault_ns=rounds * settings.anti_entropy_every_ns)
+            times_ns += (EXPIRED + 1) * every_ns, unnoticed_ns
+        hints_last = settings.hinted_handoff and settings.hint_lifetime_ns >= duration_ns and settings.storage == "disk"
+        if not hints_last and settings.anti_entropy != "none":
+            times_ns.append(ROUNDS * settings.anti_entropy_every_ns)
+        return SettleTimes(after_fault_ns=max(times_ns))
 
     @classmethod
     def quorums_for(cls, settings: DynamoSettings, workload: Workload | None, regions: Sequence[str]) -> Quorums:

@@ -47,9 +47,11 @@ class Accounts(RowsService):
     events: ClassVar[tuple[type[Event], ...]] = (*RowsService.events, Promised, Decided, TakenBack)
 
     @classmethod
-    def settle_times(cls, settings: AccountsSettings) -> SettleTimes:
+    def settle_times(cls, settings: AccountsSettings, duration_ns: int) -> SettleTimes:
         """See `Actor.settle_times`: a participant may have to ask for a decision."""
-        return super().settle_times(settings).at_least(SettleTimes(after_fault_ns=2 * settings.ask_after_ns))
+        return (
+            super().settle_times(settings, duration_ns).at_least(SettleTimes(after_fault_ns=2 * settings.ask_after_ns))
+        )
 
     def start(self) -> None:
         """See `Actor.start`: the accounts of promised transactions are locked again."""

@@ -53,10 +53,10 @@ class Outbox(RowsService):
         return (settings.to,)
 
     @classmethod
-    def settle_times(cls, settings: OutboxSettings) -> SettleTimes:
+    def settle_times(cls, settings: OutboxSettings, duration_ns: int) -> SettleTimes:
         """See `Actor.settle_times`: an event may wait for the next poll."""
         polls_ns = 2 * settings.poll_ns if settings.publish == "polling" else 0
-        return super().settle_times(settings).at_least(SettleTimes(polls_ns, polls_ns))
+        return super().settle_times(settings, duration_ns).at_least(SettleTimes(polls_ns, polls_ns))
 
     def start(self) -> None:
         """See `Actor.start`: the relay goes on where it was."""

@@ -75,10 +75,10 @@ class Replica(Service):
     kind: type[State]  # the type of each key's value
 
     @classmethod
-    def settle_times(cls, settings: ReplicaSettings) -> SettleTimes:
+    def settle_times(cls, settings: ReplicaSettings, duration_ns: int) -> SettleTimes:
         """See `Actor.settle_times`: a change waits for its push; a lost one may be too recent for the next round."""
         rounds_ns = 2 * settings.ask_every_ns + settings.timeout_ns
-        return super().settle_times(settings).at_least(SettleTimes(2 * settings.push_every_ns, rounds_ns))
+        return super().settle_times(settings, duration_ns).at_least(SettleTimes(2 * settings.push_every_ns, rounds_ns))
 
     def start(self) -> None:
         """See `Actor.start`."""

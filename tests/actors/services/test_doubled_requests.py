@@ -7,7 +7,9 @@ from msgspec.structs import replace
 
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.checkers.messages.log import MESSAGES
+from splitbrain.experiments.checkers.table import CHECKERS
 from splitbrain.experiments.hunt.trial import plan_of, run_in_memory, try_document
+from splitbrain.experiments.plan.actors import with_plan
 from splitbrain.experiments.recording.services import by_service
 from splitbrain.experiments.run.runner import controller_of
 
@@ -176,4 +178,8 @@ def test_a_server_may_take_after_a_restart_the_copy_of_what_it_had_no_room_for(s
         "chaos": [doubled("producer"), *(crash("producer", at_ms, 1) for at_ms in range(500, 2900, 200))],
         "check": ["delivered"],
     }
-    assert try_document(document, seed).reasons == {}
+    plan = plan_of(document, seed)
+    run = with_plan(run_in_memory(plan, controller_of(plan)).recording, plan)
+    without_the_fault = replace(run, faults=[one for one in run.faults if one.fault != "duplicate"])
+    assert CHECKERS["delivered"](without_the_fault).valid is False
+    assert CHECKERS["delivered"](run).valid is not False

@@ -70,6 +70,7 @@ EMPTIED = """{at: 500ms, partition: {isolate: n3}, for: 1700ms},
     {at: 2100ms, crash: {nodes: n2}, for: 50ms, max_affected: all},
     {at: 2140ms, partition: {isolate: n1}, max_affected: all}"""
 LOSSES = ("events_lost", "items_lost", "items_returned", "writes_lost")
+QUICK_MEMORY = "storage: memory, anti_entropy_every: 200ms"
 NO_REPAIR = "read_repair: none, anti_entropy_every: 60s"
 APART = "{at: 500ms, partition: {isolate: n2}, for: %s}"
 CUT = "{at: 1s, partition: {between: [bank, east]}, for: %s}"
@@ -124,6 +125,16 @@ HELD_UP = {
         BUSY_STORE.replace("w: 1", f"w: 1, {NO_REPAIR}, hinted_handoff: false"),
         "",
         APART % "2s",
+    ),
+    "a store, whose hints have expired": (
+        BUSY_STORE.replace("w: 1", f"w: 1, {NO_REPAIR}, hint_lifetime: 500ms"),
+        "",
+        APART % "2s",
+    ),
+    "a store in memory, whose emptied replica is not filled yet": (
+        BUSY_STORE.replace("w: 1", f"w: all, {NO_REPAIR}, storage: memory"),
+        "",
+        "{at: 3s, crash: {nodes: n2}, for: 200ms}",
     ),
     "a strict store, by its workload's own levels": (OWN_LEVELS, "", "{at: 500ms, partition: {isolate: n2}}"),
     "a store in memory, whose last holder is cut off": (IN_MEMORY, "r: 1, w: 1", EMPTIED),
@@ -220,7 +231,7 @@ def test_a_workloads_own_quorums_that_overlap_excuse_nothing(tmp_path: Path) -> 
 
 def test_a_store_in_memory_may_lose_a_write_with_the_one_replica_that_its_workload_asked_for(tmp_path: Path) -> None:
     chaos = "{at: 500ms, partition: {isolate: n2}, for: 1600ms}, {at: 2s, crash: {nodes: n2}, for: 200ms}"
-    run = run_of(OWN_LEVELS, "storage: memory", chaos, tmp_path)
+    run = run_of(OWN_LEVELS, QUICK_MEMORY, chaos, tmp_path)
     assert (run.metrics["writes_lost"] > 0, run.verdicts["writes-kept"].valid) == (True, True)
 
 
@@ -246,7 +257,7 @@ def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
     [
         ("", "hinted_handoff: false", "{at: 500ms, partition: {isolate: asked1}, for: 200ms}"),
         ("quorum: strict", "storage: memory, w: 1", "{at: 3s, crash: {nodes: other1}, for: 200ms}"),
-        ("quorum: strict, storage: memory", "storage: memory, w: 1", "{at: 3s, crash: {nodes: asked1}, for: 200ms}"),
+        (f"quorum: strict, {QUICK_MEMORY}", "storage: memory, w: 1", "{at: 3s, crash: {nodes: asked1}, for: 200ms}"),
     ],
 )
 def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, chaos: str, tmp_path: Path) -> None:
@@ -264,10 +275,10 @@ def test_a_store_in_memory_may_lose_its_writes_with_all_replicas(record: str, tm
 def test_another_workloads_lower_level_excuses_no_loss(tmp_path: Path) -> None:
     text = """
 cluster: {nodes: 3}
-system: {dynamo: {quorum: strict, storage: memory, conflicts: lww}}
+system: {dynamo: {quorum: strict, conflicts: lww, SETTINGS}}
 workload:
   - {name: careful, siblings: {clients: 6, rate: 100/s, keys: 10, settle: 8s}}
   - {name: hasty, siblings: {w: 1, clients: 1, rate: 5/s, keys: 2, settle: 8s}}
 check: [writes-kept]
 """
-    assert verdict_on(text, "", "{at: 3s, crash: {nodes: n1}, for: 200ms}", tmp_path).valid is False
+    assert verdict_on(text, QUICK_MEMORY, "{at: 3s, crash: {nodes: n1}, for: 200ms}", tmp_path).valid is False
