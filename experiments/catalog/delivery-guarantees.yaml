@@ -1,13 +1,14 @@
 # Claim C09. The same messages go through the same log to the same consumers, which crash at the same times. The variants differ in
 # when the consumers commit, and in whether processing a message again repeats its effect. Processing a message takes 20 ms. The
-# group's times are Kafka's divided by 100, and so are the 5 s between two commits.
+# group's times are Kafka's divided by 100, and so are the 5 s between two commits. A poll returns 100 records at most: with Kafka's
+# 500, a backlog would take longer than the 3 s between polls, and consumers would be evicted in turn, as in consumer-rebalance.
 name: delivery-guarantees
 description: Messages at most once, at least once, and with one effect each, under the same crashes.
 services:
   shop: {sender: {timeout: 500ms}}
   log: {nodes: 3, broker: {timeout: 500ms}}
   keeper: {nodes: 3, keeper: {transaction: 500ms}}
-  consumer: {nodes: 3, worker: {work: 20ms, timeout: 500ms, at_once: 20, commit_every: 50ms, group: {faster: 100}}}
+  consumer: {nodes: 3, worker: {work: 20ms, timeout: 500ms, at_once: 20, commit_every: 50ms, group: {faster: 100, poll_records: 100}}}
   inbox: {inbox: {knows_copies: false}}
 workload: {messages: {clients: 100, phases: [{for: 12s, rate: 100/s}, {for: 6s, rate: 5/s}], timeout: 5s, settle: 6s}}
 duration: 18s # the crashes can leave a consumer some seconds of work
