@@ -11,6 +11,7 @@ from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.needs import verdict_of
 from splitbrain.experiments.checkers.verdict import Verdict, worst_of
 from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.recording.in_groups import by_group, has_groups
 from splitbrain.experiments.recording.services import by_service, of_workloads, workloads_in
 
@@ -24,8 +25,9 @@ def verdicts_of(
     """Checker -> its verdict.
 
     `linearizable of db` judges what clients and other services asked of db. Without `of`, a checker of operations
-    judges the clients' calls to any service. A checker of events judges each service separately, because two
-    groups may elect a leader in the same term. The same goes for many groups of one service.
+    judges the clients' calls to any service, and separately where no calls connect the services. A checker of events
+    judges each service separately, because two groups may elect a leader in the same term. The same goes for many
+    groups of one service.
 
     Args:
         views: what `by_service` gives for this run, if the caller has it already.
@@ -44,7 +46,9 @@ def verdicts_of(
         elif groups := _groups(checker, views or ({"": run} if has_groups(run) else {})):
             found[name] = _of_each(checker, groups)
         else:
-            found[name] = verdict_of(checker, _understood(checker, run))
+            understood = _understood(checker, run)
+            parts = by_connected_services(understood)
+            found[name] = _of_each(checker, parts) if parts else verdict_of(checker, understood)
     return found
 
 

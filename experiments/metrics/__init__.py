@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping, Sequence
 import msgspec
 
 from splitbrain.actors.errors import is_answered
+from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.metrics.caches import CACHES
@@ -72,6 +73,8 @@ METRICS: dict[str, Metric] = {
 SERVICE = "service"
 """The label that names the service, in a run with several."""
 
+CONFIGURATIONS = "configurations_committed"
+
 KEY_METRICS = (
     "availability",
     "uptime",
@@ -96,9 +99,7 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
     shared = SharedCounts(recording)
     views = by_service(recording) if views is None else views
     if views:
-        recording = msgspec.structs.replace(
-            recording, counts=together(view.counts for view in views.values() if view.counts)
-        )
+        recording = _with_sums(recording, views)
     whole = Sample(recording, counted, unsent, shared=shared)
     figures = {name: metric.of(whole) for name, metric in METRICS.items()}
     places = recording.topology.regions
@@ -118,7 +119,17 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
     figures |= _of_groups(recording)
     for name, view in views.items():
         figures |= _of_service(view, f"{SERVICE}={name}")
+    if views:  # each service's log has indexes of its own
+        figures[CONFIGURATIONS] = sum(figures[f"{CONFIGURATIONS}[{SERVICE}={name}]"] or 0 for name in views)
     return figures
+
+
+def _with_sums(recording: Recording, views: Mapping[str, Recording]) -> Recording:
+    """A recording with the counts and the commits of all its services together."""
+    logs = [view for view in views.values() if Committed in (view.system_events or ())]
+    reach = sum(Sample(view, ()).reach or 0 for view in logs) or None if len(logs) > 1 else recording.reach
+    counts = together(view.counts for view in views.values() if view.counts)
+    return msgspec.structs.replace(recording, counts=counts, reach=reach)
 
 
 def _of_groups(recording: Recording, label: str = "") -> dict[str, float | None]:

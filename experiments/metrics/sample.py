@@ -92,7 +92,15 @@ class Sample:
 
     @cached_property
     def beliefs(self) -> list[Belief]:
-        return beliefs(self.recording.events, self.recording.end_ns)
+        """With several services their groups are numbered anew: each service has leaders and terms of its own."""
+        held, topology = beliefs(self.recording.events, self.recording.end_ns), self.recording.topology
+        if len(topology.services) == 1:
+            return held
+        numbers: dict[tuple[str, int], int] = {}
+        return [
+            one._replace(group=numbers.setdefault((topology.service_of(one.node), one.group), len(numbers)))
+            for one in held
+        ]
 
     @cached_property
     def reach(self) -> int | None:

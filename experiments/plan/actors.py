@@ -8,8 +8,10 @@ import msgspec
 from splitbrain.actors.client import ClientSettings, client_of
 from splitbrain.actors.events.event_stores import EventsShown, ModelReplaced, Replayed
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
+from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Actor
+from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.checked_values import with_checked_values
 from splitbrain.cluster.fabric import ActorSpec
@@ -96,14 +98,16 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
         kind = class_of(part.system)
         settings = msgspec.convert(part.system.settings, kind.settings_type)
         regions = plan.cluster.regions[first : first + part.servers]
+        events = recorded_events(kind, plan.record)
         asking = _workloads_of(part.name, plan)
         quorums = {name: kind.quorums_for(settings, workload, regions) for name, workload in asking.items()}
         found[part.name] = KnownOf(
             deciders=tuple(first + node for node in kind.deciders(settings, part.servers)),
-            system_events=recorded_events(kind, plan.record),
+            system_events=events,
             model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
             settle_times=kind.settle_times(settings, plan.duration_ns),
             quorums={name: one for name, one in quorums.items() if one is not None},
+            shows_calls=part.system.name in SYSTEMS and (CallBegan in events or CallBegan not in kind.events),
         )
         first += part.servers
     return found

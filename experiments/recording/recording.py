@@ -79,6 +79,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     model: str | None = None  # for linearizability, as the file names it; None: that of its clients' workload
     settle_times: SettleTimes = SettleTimes()
     quorums: dict[str, Quorums] = {}  # by workload; none for a system without a choice
+    shows_calls: bool = False  # whether the record has all that it asks of other services
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):

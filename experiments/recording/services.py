@@ -143,7 +143,7 @@ def of_workloads(history: Sequence[Operation], names: Collection[str]) -> Sequen
     return [one for one in history if one.workload in names]
 
 
-def _asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequence[Operation]:
+def asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequence[Operation]:
     """The operations of these client nodes."""
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, node)", sorted(nodes))
@@ -176,7 +176,7 @@ def _events_by_service(run: Recording, called: Mapping[str, Called]) -> dict[str
 def _of_service(run: Recording, service: str, called: Called, events: Sequence[Observed]) -> Recording:
     topology = run.topology
     nodes = frozenset(node for node, name in services_of_nodes(topology).items() if name == service)
-    asked = _asked_by(run.history, nodes)
+    asked = asked_by(run.history, nodes)
     known = run.known_of.get(service)
     history = called.collected.told(asked)
     models = _models(run.models, workloads_in(asked), workloads_in(history))
