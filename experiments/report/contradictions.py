@@ -5,13 +5,16 @@ history, sentences that name operations, and terms with their leaders. All of th
 """
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.election_safety import two_leaders
 from splitbrain.experiments.checkers.fates import seen_by, value_of
 from splitbrain.experiments.recording.leadership import beliefs
+from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.report.operation_words import in_words
 from splitbrain.experiments.report.source import Source
 
@@ -81,14 +84,35 @@ def contradictions(source: Source) -> tuple[list[Contradiction], int]:
             continue
         cases = list(dict.fromkeys(_cases(verdict.evidence))) or [Case(verdict.reason)]
         left_out += max(0, len(cases) - EACH)
+        services = _services(source, check, verdict.evidence)
         for case in cases[:EACH]:
             if case.term is not None:
-                about, intervals = f"term {case.term}", _leaders(source, case.term)
+                about, intervals = f"term {case.term}", _leaders(source, case.term, services)
             else:
-                about, intervals = _operations(source, case)
+                about, intervals = _operations(_as_judged(source, check, services), case)
             if intervals:
                 found.append(Contradiction(check, about, case.words or verdict.reason, intervals))
     return found[:ALL], left_out + max(0, len(found) - ALL)
+
+
+def _services(source: Source, check: str, evidence: Mapping[str, Any]) -> set[str]:
+    """The services that a verdict is about. Its evidence may name them: `db`, `web, api` or `group 3 of db`."""
+    services = set(source.recording.topology.services)
+    named = parted(check)[1] or str(evidence.get("service", "")).rpartition(" of ")[2]
+    return services.intersection(named.split(", ")) or services
+
+
+def _as_judged(source: Source, check: str, services: Collection[str]) -> Source:
+    """The operations of these services' clients, with the numbers that the checker gave them.
+
+    It counts those that it is given, unless it reads a long history from its file.
+    """
+    run, checker = source.recording, CHECKERS.get(parted(check)[0])
+    clients = [node for node in run.topology.clients if run.topology.service_of(node) in services]
+    if len(clients) == len(run.topology.clients):
+        return source
+    from_file = isinstance(run.history, LongHistory) and checker is not None and not checker.bytes_an_operation
+    return source.of_clients(clients, numbered_anew=not from_file)
 
 
 def _cases(evidence: Any) -> Iterator[Case]:
@@ -127,13 +151,13 @@ def _names_operations(words: str) -> bool:
     return any(form.search(words) for form in (NAMED, BY_PLACE, BY_TIME))
 
 
-def _leaders(source: Source, term: int) -> list[Interval]:
+def _leaders(source: Source, term: int, services: Collection[str]) -> list[Interval]:
     """The servers that believed they led in a term, each with the time for which it did."""
     run = source.recording
     return [
         Interval(run.topology.name(one.node), f"leads in term {term}", one.node, one.start_ns, one.end_ns, "stuck")
         for one in beliefs(run.events, run.end_ns)
-        if one.term == term
+        if one.term == term and run.topology.service_of(one.node) in services
     ]
 
 
@@ -141,7 +165,7 @@ def _operations(source: Source, case: Case) -> tuple[str, list[Interval]]:
     """A case's key, and its operations with their neighbours on the same keys, in order of their start."""
     places = case.places or tuple(_places_in(source, case.words))
     named = dict(source.placed("list_contains(?, place)", list(places)))
-    if not named:
+    if not named or (case.places and _are_others(named, case.words)):
         return "", []
     stuck = case.stuck if case.stuck in named else max(named)
     named |= _winner(source, named, stuck)
@@ -150,6 +174,12 @@ def _operations(source: Source, case: Case) -> tuple[str, list[Interval]]:
     keys = {one.key for one in named.values()}
     about = keys.pop() if len(keys) == 1 else ""
     return about, [_interval(source, place, one, _mark(place, stuck, named)) for place, one in rows]
+
+
+def _are_others(found: Mapping[int, Operation], words: str) -> bool:
+    """Whether a sentence means other operations by these numbers, such as the calls between services."""
+    named = ((int(place), int(process)) for place, _, process, _ in NAMED.findall(words))
+    return any(place in found and found[place].process != process for place, process in named)
 
 
 def _winner(source: Source, named: Mapping[int, Operation], stuck: int) -> dict[int, Operation]:

@@ -1,6 +1,6 @@
 """The tables of a run's record. The page of a million operations is made by SQL, without an object for each."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
@@ -80,6 +80,7 @@ class Source(NamedTuple):
     stored: StoredRun
     recording: Recording  # only the drawn events, and a history only if it is long
     connection: duckdb.DuckDBPyConnection
+    part: str = ""  # a clause that limits the history for `placed`
 
     @property
     def plan(self) -> Plan:
@@ -125,9 +126,15 @@ class Source(NamedTuple):
         """These columns of the operations for which a condition holds, in the order of the history."""
         return self.connection.execute(f"SELECT {columns} FROM history WHERE {where} ORDER BY place").fetchall()
 
+    def of_clients(self, nodes: Iterable[int], *, numbered_anew: bool) -> "Source":
+        """The same, but `placed` finds only the operations of these client nodes."""
+        place = "row_number() OVER (ORDER BY place) - 1" if numbered_anew else "place"
+        those = f"SELECT * REPLACE ({place} AS place) FROM main.history WHERE list_contains({list(nodes)}, node)"
+        return self._replace(part=f"WITH history AS ({those}) ")
+
     def placed(self, where: str, *values: Any) -> list[tuple[int, Operation]]:
         """The operations for which a condition holds, with their places in the history."""
-        query = f"SELECT place, {', '.join(OPERATION)} FROM history WHERE {where} ORDER BY place"
+        query = f"{self.part}SELECT place, {', '.join(OPERATION)} FROM history WHERE {where} ORDER BY place"
         rows = self.connection.execute(query, list(values)).fetchall()
         return [(place, operation_of(row)) for place, *row in rows]
 
