@@ -30,6 +30,7 @@ from splitbrain.experiments.judge import judge_run
 from splitbrain.experiments.judge.judge import named_checkers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.run.crash_points import with_crash_points
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoreError, find_run, load_recording
@@ -185,6 +186,12 @@ class _File(NamedTuple):
         return Read(read.history, options, Skipped(read.skipped, read.skipped_count), read.notes, read.lines)
 
 
+ONE_SYSTEM = (
+    "this run has separate services, and --model takes their equal keys for the same key; "
+    "without --model the run's own checkers judge them apart"
+)
+
+
 class _Run(NamedTuple):
     """A recorded splitbrain run. Unlike a file, it has a clock bound and node names."""
 
@@ -194,7 +201,8 @@ class _Run(NamedTuple):
     def read(self, options: Options) -> Read:
         recording = _run_of(self.target, self.store)
         options = options._replace(clock_bound_ns=recording.clock_bound_ns, name=recording.topology.name)
-        return Read(columns_of(recording.history), options, Skipped([], 0))
+        notes = (ONE_SYSTEM,) if by_connected_services(recording) else ()
+        return Read(columns_of(recording.history), options, Skipped([], 0), notes)
 
 
 def models() -> list[str]:
