@@ -22,10 +22,15 @@ def by_connected_services(run: Recording) -> dict[str, Recording]:
 
 
 def _connected(run: Recording) -> dict[str, frozenset[str]]:
-    """Service -> those that calls connect it with, in any direction and through others; itself among them."""
+    """Service -> those that calls connect it with, in any direction and through others; itself among them.
+
+    A shared keeper or monitor connects nothing.
+    """
     connected = {service: frozenset([service]) for service in run.topology.services}
     calls = ((one.node, one.event) for one in of_kinds(run.events, CallBegan))
     for node, called in {(node, call.service) for node, call in calls if isinstance(call, CallBegan)}:
+        if run.known_of[called].only_coordinates:
+            continue
         joined = connected[run.topology.service_of(node)] | connected[called]
         connected |= dict.fromkeys(joined, joined)
     return connected

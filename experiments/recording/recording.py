@@ -80,6 +80,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     settle_times: SettleTimes = SettleTimes()
     quorums: dict[str, Quorums] = {}  # by workload; none for a system without a choice
     shows_calls: bool = False  # whether the record has all that it asks of other services
+    only_coordinates: bool = False  # whether it keeps none of its callers' keys
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):
