@@ -119,7 +119,7 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
     figures |= _of_groups(recording)
     for name, view in views.items():
         figures |= _of_service(view, f"{SERVICE}={name}")
-    if views:  # each service's log has indexes of its own
+    if views and figures[CONFIGURATIONS] is not None:  # each service's log has indexes of its own
         figures[CONFIGURATIONS] = sum(figures[f"{CONFIGURATIONS}[{SERVICE}={name}]"] or 0 for name in views)
     return figures
 

@@ -8,7 +8,7 @@ from splitbrain.experiments.checkers.events_told import ADDS, events_told, may_s
 from splitbrain.experiments.checkers.held_up import held_up_in, settle_times_in
 from splitbrain.experiments.checkers.last_read import last_read
 from splitbrain.experiments.checkers.transfers import reads_of
-from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
+from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms, summed
 from splitbrain.experiments.recording import of_kinds
 
 
@@ -102,11 +102,17 @@ DISTRIBUTED = (
         "longest time from an order to the effect of its event at another service",
         lambda sample: _lag(sample, lambda lags: lags[-1]),
     ),
-    _of_orders("events_lost", "count", "orders that have no event in the end", _events_lost),
+    _of_orders("events_lost", "count", "orders that have no event in the end", summed("orders", _events_lost)),
     _of_orders(
-        "events_phantom", "count", "events whose order does not exist in the end", _orders_with("event-phantom")
+        "events_phantom",
+        "count",
+        "events whose order does not exist in the end",
+        summed("orders", _orders_with("event-phantom")),
     ),
     _of_orders(
-        "events_doubled", "count", "orders whose event had its effect more than once", _orders_with("event-doubled")
+        "events_doubled",
+        "count",
+        "orders whose event had its effect more than once",
+        summed("orders", _orders_with("event-doubled")),
     ),
 )

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed, Rebalanced
 from splitbrain.actors.message import Event
 from splitbrain.experiments.checkers.delivered import Effects, effects_in
-from splitbrain.experiments.metrics.sample import Metric, Sample
+from splitbrain.experiments.metrics.sample import Metric, Sample, summed
 from splitbrain.experiments.recording import Recording, of_kinds
 
 
@@ -17,7 +17,7 @@ def _of_effects(count: Callable[[Effects], int | None]) -> Callable[[Sample], fl
         effects = None if operations is None else effects_in(operations, run=sample.recording)
         return None if effects is None else count(effects)
 
-    return measure
+    return summed("messages", measure)
 
 
 def _number_of(kind: type[Event]) -> Callable[[Sample], float | None]:

@@ -12,20 +12,21 @@ from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.carts import Fates, fates_of, missing_in, read_too_soon
 from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE, faults_in, settle_times_in
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
-from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
+from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms, summed
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 
 
 def _of_carts(count: Callable[[Fates], int]) -> Callable[[Sample], float | None]:
+    """The largest figure of any store."""
+
     def measure(sample: Sample) -> float | None:
-        operations = sample.of_model("carts")
-        fates = None if operations is None else fates_of(operations)
-        return None if fates is None else count(fates)
+        found = (fates_of(one.of_model("carts") or ()) for one in sample.systems)
+        return max((count(fates) for fates in found if fates is not None), default=None)
 
     return measure
 
 
-def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sample], int | None]:
+def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sample], float | None]:
     """The number of items with some fate; None where `carts-kept` says unknown: their last reads came too soon."""
 
     def count(sample: Sample) -> int | None:
@@ -37,11 +38,11 @@ def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sampl
         early = read_too_soon(operations, faults_in(run), settle_times_in(run, REGIONS_SETTLE))
         return sum(one not in early for one in found) or None
 
-    return count
+    return summed("carts", count)
 
 
 def _stale_share(sample: Sample) -> float | None:
-    missing = [missing > 0 for missing in missing_in(sample.of_model("carts") or ())]
+    missing = [missing > 0 for one in sample.systems for missing in missing_in(one.of_model("carts") or ())]
     return sum(missing) / len(missing) if missing else None
 
 

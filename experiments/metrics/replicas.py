@@ -13,20 +13,26 @@ from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.false_conflicts import false_conflicts
 from splitbrain.experiments.metrics.operations import P99_NEEDS
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
-from splitbrain.experiments.metrics.sample import MS, Metric, Sample, in_ms
+from splitbrain.experiments.metrics.sample import MS, Metric, Sample, in_ms, total
 from splitbrain.experiments.recording import Observed
 
 
-def _of_siblings(figure: Callable[[Judged], float | None]) -> Callable[[Sample], float | None]:
-    return lambda sample: None if sample.siblings is None else figure(sample.siblings)
+def _judged(sample: Sample) -> list[Judged]:
+    return [one.siblings for one in sample.systems if one.siblings is not None]
 
 
-def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], int | None]:
+def _false_conflicts(sample: Sample) -> float | None:
+    counts = (false_conflicts(one.recording.history) for one in sample.systems)
+    return total([count for count in counts if count is not None])
+
+
+def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], float | None]:
     """The number of findings; None where their checker says unknown: the last reads are missing, or came too soon."""
 
-    def count(sample: Sample) -> int | None:
-        if (judged := sample.siblings) is None:
-            return None
+    def count(sample: Sample) -> float | None:
+        return total([of_system(one, one.siblings) for one in sample.systems if one.siblings is not None])
+
+    def of_system(sample: Sample, judged: Judged) -> int | None:
         if not (found := findings(judged)):
             return 0 if judged.last_reads else None
         run = of_judged_stores(sample.recording)
@@ -44,12 +50,15 @@ def _background(work: str, what: str) -> Callable[[Sample], float | None]:
 
 
 def _spread(sample: Sample, *, most: bool) -> float | None:
-    shares = replication.shares(sample.recording)
-    return (max if most else min)(shares) * len(shares) / sum(shares) if shares else None
+    """With several services, that of the most uneven one."""
+    extreme = max if most else min
+    spreads = (extreme(one) * len(one) / sum(one) for one in replication.shares_by_service(sample.recording))
+    return extreme(spreads, default=None)
 
 
 def _staleness(sample: Sample) -> float | None:
-    return None if sample.siblings is None else len(sample.siblings.stale) / max(1, sample.siblings.reads)
+    judged = _judged(sample)
+    return sum(len(one.stale) for one in judged) / max(1, sum(one.reads for one in judged)) if judged else None
 
 
 def _rebalancing_ms(sample: Sample) -> float | None:
@@ -106,10 +115,16 @@ REPLICAS = (
         "false_conflicts",
         "count",
         "gets that return a value together with one that had replaced it",
-        lambda sample: false_conflicts(sample.recording.history),
+        _false_conflicts,
         "lower",
     ),
-    Metric("siblings_max", "count", "most siblings of a get", _of_siblings(lambda found: found.siblings_max), "lower"),
+    Metric(
+        "siblings_max",
+        "count",
+        "most siblings of a get",
+        lambda sample: max((one.siblings_max for one in _judged(sample)), default=None),
+        "lower",
+    ),
     Metric(
         "stale_reads_share",
         "share",
@@ -143,7 +158,13 @@ REPLICAS = (
         "lower",
         0.05,
     ),
-    Metric("keys_apart", "count", "keys whose replicas differ in the end", _of_events(replication.keys_apart), "lower"),
+    Metric(
+        "keys_apart",
+        "count",
+        "keys whose replicas differ in the end",
+        lambda sample: replication.keys_apart(sample.recording.events, sample.recording.topology),
+        "lower",
+    ),
     Metric(
         "converged_ms",
         "ms",

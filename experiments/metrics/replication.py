@@ -1,11 +1,12 @@
 """Figures of replicated stores, computed from a recording, for the metrics."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from splitbrain.actors.events.replicas import Background, Held, Hinted, Owned, Trips
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.fates import JUDGED, Judged, judge_siblings
 from splitbrain.experiments.checkers.replicas import final_state, last_disturbance_ns
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
@@ -54,27 +55,39 @@ def clock_bytes(events: Iterable[Observed]) -> float | None:
 
 def shares(recording: Recording) -> list[int] | None:
     """How many keys each server holds in the end; a server outside the ring is left out."""
+    return [count for counts in shares_by_service(recording) for count in counts] or None
+
+
+def shares_by_service(recording: Recording) -> list[list[int]]:
+    """Like `shares`, for each service that holds keys."""
     counts = Counter(node for marks in final_state(recording.events).holds.values() for node in marks)
     if not counts:
-        return None
+        return []
     owned = {seen.node: getattr(seen.event, "partitions", 0) for seen in of_kinds(recording.events, Owned)}
-    return [counts[node] for node in recording.topology.servers if counts[node] or owned.get(node)]
+    stores = (nodes for nodes in recording.topology.services.values() if any(counts[node] for node in nodes))
+    return [[counts[node] for node in nodes if counts[node] or owned.get(node)] for nodes in stores]
 
 
 def converged_ms(recording: Recording) -> float | None:
     """From the last end of a write or a fault to the last change of a replica; None if replicas differ in the end."""
     final = final_state(recording.events)
-    if not final.holds or any(len({event.fingerprint for event in held.values()}) > 1 for held in final.holds.values()):
+    if not final.holds or _apart(final.holds, recording.topology):
         return None
     return max(0, final.changed_ns - last_disturbance_ns(recording.history, recording.faults)) / MS
 
 
-def keys_apart(events: Iterable[Observed]) -> int | None:
-    """Keys whose replicas differ in the end."""
+def keys_apart(events: Iterable[Observed], topology: Topology | None = None) -> int | None:
+    """Keys whose replicas differ in the end. With a topology, each service has keys of its own."""
     holds = final_state(events).holds
-    if not holds:
-        return None
-    return sum(len({event.fingerprint for event in held.values()}) > 1 for held in holds.values())
+    return _apart(holds, topology) if holds else None
+
+
+def _apart(holds: Mapping[str, Mapping[NodeId, Held]], topology: Topology | None) -> int:
+    fingerprints: dict[tuple[str, str], set[int]] = defaultdict(set)
+    for key, held in holds.items():
+        for node, event in held.items():
+            fingerprints[topology.service_of(node) if topology else "", key].add(event.fingerprint)
+    return sum(len(those) > 1 for those in fingerprints.values())
 
 
 def trips_by_link(events: Iterable[Observed]) -> dict[tuple[NodeId, NodeId], list[int]]:

@@ -17,8 +17,9 @@ from splitbrain.experiments.metrics.counted import Counted, CountedColumns, Grid
 from splitbrain.experiments.metrics.outages import Served, measured
 from splitbrain.experiments.metrics.percentiles import sorted_ns
 from splitbrain.experiments.metrics.recovery import Recovery, recoveries
-from splitbrain.experiments.metrics.shared_counts import SharedCounts
+from splitbrain.experiments.metrics.shared_counts import SharedCounts, after_warm_up
 from splitbrain.experiments.recording import Observed, Recording, Unsent, of_kinds
+from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.recording.leadership import Belief, beliefs, reelections_ns
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.service_counts import ServiceCounts
@@ -128,6 +129,16 @@ class Sample:
         stops = {(seen.node, seen.time_ns) for seen in of_kinds(self.recording.events, NodeStopped)}
         return sorted_ns(reelections_ns(self.beliefs, self.recording.faults, stops))
 
+    @property
+    def systems(self) -> "list[Sample]":
+        """One sample for each set of connected services, which has keys of its own; its events are those of all."""
+        return self._unconnected or [self]
+
+    @cached_property
+    def _unconnected(self) -> "list[Sample]":
+        parts = {} if self.recording.topology.focus else by_connected_services(self.recording)
+        return [Sample(part, after_warm_up(part)) for part in parts.values()]
+
     @cached_property
     def siblings(self) -> Judged | None:
         """Lost, stale and resurrected writes of a store with siblings, over the whole run, warm-up included."""
@@ -172,6 +183,17 @@ class Metric(NamedTuple):
             *("queries_per_expiry", "queries_per_expiry_max", "queries_per_expiry_server_max"),
             "replayed_max",  # a slower machine writes shorter streams
         )
+
+
+def total(counts: Sequence[float | None]) -> float | None:
+    """The sum of counts. None is a count that is not known: it may be more than 0."""
+    found = sum(count or 0 for count in counts)
+    return found if found or (counts and None not in counts) else None
+
+
+def summed(model: str, count: Callable[[Sample], float | None]) -> Callable[[Sample], float | None]:
+    """A count of the operations of one model, taken for each set of connected services and added up."""
+    return lambda sample: total([count(one) for one in sample.systems if one is sample or one.of_model(model)])
 
 
 def in_ms(time_ns: int | None) -> float | None:
