@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 import splitbrain
+from splitbrain.experiments.hunt.trial import judged_lines
 from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.report.contradictions import Contradiction, _leaders, _services, contradictions
 from splitbrain.experiments.report.source import opened
@@ -124,3 +125,8 @@ def test_the_lost_events_of_either_outbox_are_counted(lossy: str, tmp_path: Path
     ]
     run = run_of(services, tmp_path, workload=workloads, check=["events-told"], chaos=chaos, duration="6s")
     assert (run.verdicts["events-told"].valid, run.metrics["events_lost"] > 0) == (False, True)
+
+
+def test_a_hunt_counts_the_commits_as_a_run_does(tmp_path: Path) -> None:
+    run = run_of(two_rafts(), tmp_path)
+    assert judged_lines(["commits > 0"], run.recording(), {}) == {"commits > 0": (True, run.metrics["commits"])}
