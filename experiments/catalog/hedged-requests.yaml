@@ -1,5 +1,6 @@
 # Three servers have the same data. Every 4 s one of them is slow for 200 ms: its incoming and outgoing messages are delayed by
-# 200 ms. A caller that has waited longer than 95% of its earlier calls took sends the request to a second server too. In an
+# 200 ms. A caller that has waited longer than 95% of its earlier calls took sends the request to a second server too. That
+# needs idle cores: with 4 in place of 12, the second requests queue up, and the gain is small for one seed in three. In an
 # overload all servers are slow, and hedging adds to their load.
 name: hedged-requests
 description: A second server is asked when the first one is slower than usual; the gain, and the cost in an overload.
@@ -7,7 +8,7 @@ cluster: {density: 6} # on Ray, servers that share a process
 services:
   web: {nodes: 2, web: {}}
   cache: {cache: {lifetime: 1ms}} # so short that the cache has no effect
-  db: {nodes: 3, database: {query: 40ms, cores: 4}}
+  db: {nodes: 3, database: {query: 40ms, cores: 12}}
 workload: {register: {clients: 400, rate: 100/s, keys: 100, mix: {read: 100%}, timeout: 1s}}
 duration: 18s
 warm_up: 2s
@@ -16,8 +17,8 @@ chaos: [{every: 4s, delay: {nodes: random of db, time: 200ms}, for: 200ms}]
 variants:
   none: {}
   hedged: {services.web.web.hedged: [read]}
-  busy: {workload.register.rate: 280/s, chaos: []}
-  busy-hedged: {workload.register.rate: 280/s, chaos: [], services.web.web.hedged: [read]}
+  busy: {workload.register.rate: 280/s, services.db.database.cores: 4, chaos: []}
+  busy-hedged: {workload.register.rate: 280/s, services.db.database.cores: 4, chaos: [], services.web.web.hedged: [read]}
 expect:
   - "hedged.latency_p99_ms <= 0.7 * none.latency_p99_ms"
   - "hedged.operations[service=db] <= 1.1 * none.operations[service=db]" # 5% more queries, plus a margin for chance
