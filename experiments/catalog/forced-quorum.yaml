@@ -5,8 +5,8 @@ description: A cluster that lost its majority for good continues with a forced q
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms}
-workload:
-  register: {clients: 20, rate: 50/s, keys: 8, mix: {read: 50%, write: 50%}, timeout: 1s}
+workload: # many keys: if n4 or n5 led, it has taken writes that nobody confirmed, and these would hide the loss of a few
+  register: {clients: 20, rate: 50/s, keys: 100, mix: {read: 50%, write: 50%}, timeout: 1s}
 duration: 20s
 warm_up: 2s
 seed: 1
