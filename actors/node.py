@@ -147,6 +147,7 @@ class Actor:
     leader_names: ClassVar[tuple[str, ...]] = ()  # further names of its leader in schedules, such as coordinator
     calls_model: ClassVar[str | None] = None  # the model of its functions, for checkers: see `Workload.model`
     any_server: ClassVar[bool] = False  # whether clients may use any server, not just the last that answered
+    only_coordinates: ClassVar[bool] = False  # whether it keeps none of the keys of the services that call it
     versions: ClassVar[int] = 1  # the latest version of its code and messages, which reads those of all earlier ones
     snapshot_type: ClassVar[Any] = None  # the type of a snapshot on disk, if the actor makes any
     volatile: ClassVar[Mapping[str, Any]] = {}  # attribute -> type, in a fixed order

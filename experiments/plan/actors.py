@@ -108,7 +108,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             settle_times=kind.settle_times(settings, plan.duration_ns),
             quorums={name: one for name, one in quorums.items() if one is not None},
             shows_calls=part.system.name in SYSTEMS and (CallBegan in events or CallBegan not in kind.events),
-            only_coordinates=part.system.name in ("keeper", "monitor"),
+            only_coordinates=kind.only_coordinates,
         )
         first += part.servers
     return found

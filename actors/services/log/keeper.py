@@ -16,4 +16,5 @@ class Keeper(Producers):
     """One server of it, or the leader of several."""
 
     settings_type = KeeperSettings
+    only_coordinates = True
     events: ClassVar[tuple[type[Event], ...]] = (*Producers.events, Rebalanced, Evicted)

@@ -42,6 +42,7 @@ class Monitor(Heartbeats):
     """The monitor: a single server, or the leader of several."""
 
     settings_type = HeartbeatSettings
+    only_coordinates = True
 
     @classmethod
     def bounds(cls, settings: Any) -> tuple[Bound, ...]:

@@ -4,8 +4,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
 import splitbrain
+from splitbrain.experiments.cli.check import check as check_command
 from splitbrain.experiments.hunt.trial import judged_lines
 from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.report.contradictions import Contradiction, _leaders, _services, contradictions
@@ -130,3 +132,9 @@ def test_the_lost_events_of_either_outbox_are_counted(lossy: str, tmp_path: Path
 def test_a_hunt_counts_the_commits_as_a_run_does(tmp_path: Path) -> None:
     run = run_of(two_rafts(), tmp_path)
     assert judged_lines(["commits > 0"], run.recording(), {}) == {"commits > 0": (True, run.metrics["commits"])}
+
+
+def test_a_check_by_a_model_says_that_it_takes_all_services_for_one(tmp_path: Path) -> None:
+    run_of(two_rafts(), tmp_path)
+    answer = CliRunner().invoke(check_command, ["@last", "--model", "kv", "--store", str(tmp_path)])
+    assert "this run has separate services" in " ".join(answer.output.split())
