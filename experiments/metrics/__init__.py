@@ -127,7 +127,9 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
 def _with_sums(recording: Recording, views: Mapping[str, Recording]) -> Recording:
     """A recording with the counts and the commits of all its services together."""
     logs = [view for view in views.values() if Committed in (view.system_events or ())]
-    reach = sum(Sample(view, ()).reach or 0 for view in logs) or None if len(logs) > 1 else recording.reach
+    reach = recording.reach
+    if len(logs) > 1:
+        reach = sum(Sample(view, ()).reach or 0 for view in logs) or None
     counts = together(view.counts for view in views.values() if view.counts)
     return msgspec.structs.replace(recording, counts=counts, reach=reach)
 

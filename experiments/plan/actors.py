@@ -114,10 +114,17 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
     return found
 
 
+def _asked_services(plan: Plan) -> list[str]:
+    """The service that each workload asks."""
+    return [part.service or plan.parts[0].name for part in plan.workloads]
+
+
 def _workloads_of(service: str, plan: Plan) -> dict[str, Workload | None]:
     """The workloads that ask a service, by name; {"": None} if only other services do."""
     asking: dict[str, Workload | None] = {
-        part.called: workload_of(part) for part in plan.workloads if (part.service or plan.parts[0].name) == service
+        part.called: workload_of(part)
+        for part, asked in zip(plan.workloads, _asked_services(plan), strict=True)
+        if asked == service
     }
     return asking or {"": None}
 
@@ -132,7 +139,7 @@ def topology_of(plan: Plan) -> Topology:
     regions, services = iter(plan.cluster.regions), {}
     for part in plan.parts:
         services[part.name] = tuple(islice(regions, part.servers))
-    asked = [part.service or plan.parts[0].name for part in plan.workloads]
+    asked = _asked_services(plan)
     return Topology.of(services, [(region, asked[place]) for place, region in _pools(plan)])
 
 
@@ -150,7 +157,7 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
     first = [sum(workload.clients for workload in workloads[:place]) for place in range(len(workloads))]
     everybody = sum(workload.clients for workload in workloads)
     kinds = {part.name: class_of(part.system) for part in plan.parts}
-    asked = [part.service or plan.parts[0].name for part in plan.workloads]
+    asked = _asked_services(plan)
     sharing = Counter(asked)
     specs = []
     for number, (place, _) in enumerate(pools):

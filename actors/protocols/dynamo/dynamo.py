@@ -62,9 +62,7 @@ class Dynamo(PlainRequests):
         """See `Actor.most_down`: a replica in memory is lost with its node, so one of a write's W must stay."""
         if settings.storage == "disk":
             return None
-        owners = range(settings.n)
-        needs = requirements(settings.w, owners, ("",) * settings.n, "")
-        return sum(count for _, count in needs) - 1
+        return quorums_of(settings.r, settings.w, settings.n, ("",) * settings.n).w - 1
 
     @classmethod
     def settle_times(cls, settings: DynamoSettings, duration_ns: int) -> SettleTimes:

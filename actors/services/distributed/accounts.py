@@ -49,9 +49,8 @@ class Accounts(RowsService):
     @classmethod
     def settle_times(cls, settings: AccountsSettings, duration_ns: int) -> SettleTimes:
         """See `Actor.settle_times`: a participant may have to ask for a decision."""
-        return (
-            super().settle_times(settings, duration_ns).at_least(SettleTimes(after_fault_ns=2 * settings.ask_after_ns))
-        )
+        asking = SettleTimes(after_fault_ns=2 * settings.ask_after_ns)
+        return super().settle_times(settings, duration_ns).at_least(asking)
 
     def start(self) -> None:
         """See `Actor.start`: the accounts of promised transactions are locked again."""
