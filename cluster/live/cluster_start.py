@@ -22,6 +22,7 @@ from ray._private import node, services
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.live.guardian import MARK, dismiss, set_guardian
+from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, lean_start
 from splitbrain.cluster.live.patience import patient
 from splitbrain.cluster.live.socket import LOOPBACK
 
@@ -100,26 +101,27 @@ def _started_here() -> Iterator[None]:
     _refuse_half_a_telemetry()
     mark = secrets.token_hex(4)
     folder = _short_temporary_folder() / f"sb-{mark}"
-    guardian = set_guardian(mark, str(folder))
-    try:
-        with _environment({MARK: mark, **KEEP_TO_LOOPBACK, **AS_ANY_PROCESS}):
-            _init(
-                address="local",
-                include_dashboard=False,
-                num_cpus=cores(),
-                object_store_memory=OBJECT_STORE_BYTES,
-                _node_ip_address=LOOPBACK,
-                _temp_dir=str(folder),
-            )
+    with contextlib.ExitStack() as stack:
+        stack.callback(dismiss, set_guardian(mark, str(folder)))
+        try:
+            with _environment({MARK: mark, **KEEP_TO_LOOPBACK, **AS_ANY_PROCESS, **AGENTS_WATCH_A_PIPE}):
+                folder.mkdir(mode=0o700)
+                stack.enter_context(lean_start(folder))
+                stack.callback(_shut_down)
+                _init(
+                    address="local",
+                    include_dashboard=False,
+                    num_cpus=cores(),
+                    object_store_memory=OBJECT_STORE_BYTES,
+                    _node_ip_address=LOOPBACK,
+                    _temp_dir=str(folder),
+                )
+        except (RayNotStarted, OSError) as error:
+            raise FabricError(
+                f"can't start Ray on this machine: {last_line(error)}. Check free memory and that "
+                f"{tempfile.gettempdir()} and /dev/shm can be written to, or use --fabric sim"
+            ) from error
         yield
-    except RayNotStarted as error:
-        raise FabricError(
-            f"can't start Ray on this machine: {last_line(error)}. Check free memory and that "
-            f"{tempfile.gettempdir()} and /dev/shm can be written to, or use --fabric sim"
-        ) from error
-    finally:
-        _shut_down()
-        dismiss(guardian)
 
 
 def _refuse_half_a_telemetry() -> None:

@@ -25,7 +25,8 @@ def unpack(parcel: bytes, store: Path) -> Path:
         with tarfile.open(fileobj=io.BytesIO(parcel), mode="r:gz") as archive:
             name = archive.getnames()[0].split("/")[0]
             hidden = store / f".{name}.parcel"
-            archive.extractall(hidden, filter="data")
+            archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Python has it since 3.11.4
+            archive.extractall(hidden)
         path = (store / name).absolute()
         (hidden / name).rename(path)
         hidden.rmdir()

@@ -83,6 +83,14 @@ class TestBeforeARun:
             run(setup_of(Beacon), tmp_path)
 
 
+@pytest.fixture
+def no_ray_yet(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Hide the session's Ray, and keep it from being shut down: each later test would start one of its own."""
+    monkeypatch.setattr(cluster_start.ray, "is_initialized", lambda: False)
+    monkeypatch.setattr(cluster_start.ray, "shutdown", lambda: None)
+
+
+@pytest.mark.usefixtures("no_ray_yet")
 def test_a_ray_that_a_busy_machine_starts_too_slowly_is_started_again(monkeypatch: pytest.MonkeyPatch) -> None:
     tries: list[Any] = []
 
@@ -91,16 +99,15 @@ def test_a_ray_that_a_busy_machine_starts_too_slowly_is_started_again(monkeypatc
         if len(tries) < 3:
             raise RuntimeError("The current node timed out during startup. This could happen because ...")
 
-    monkeypatch.setattr(cluster_start.ray, "is_initialized", lambda: False)
     monkeypatch.setattr(cluster_start.ray, "init", start)
     with ray_cluster(None):
         assert len(tries) == 3
 
 
 @pytest.mark.parametrize("address", ["127.0.0.1:1", "auto"])
+@pytest.mark.usefixtures("no_ray_yet")
 def test_a_cluster_that_nobody_answers_for(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Ray would try for minutes."""
-    monkeypatch.setattr(cluster_start.ray, "is_initialized", lambda: False)
     monkeypatch.setenv("RAY_ADDRESS", "127.0.0.1:1")
     with (
         pytest.raises(FabricError, match=r"can.t join the Ray cluster at 127\.0\.0\.1:1: .*refused"),
@@ -109,23 +116,23 @@ def test_a_cluster_that_nobody_answers_for(address: str, monkeypatch: pytest.Mon
         pass
 
 
+@pytest.mark.usefixtures("no_ray_yet")
 def test_a_ray_that_cannot_start(monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(**_: object) -> None:
         raise OSError("No space left on device")
 
-    monkeypatch.setattr(cluster_start.ray, "is_initialized", lambda: False)
     monkeypatch.setattr(cluster_start.ray, "init", fail)
     with pytest.raises(FabricError, match=r"No space left on device.*--fabric sim"), ray_cluster(None):
         pass
 
 
+@pytest.mark.usefixtures("no_ray_yet")
 def test_a_cluster_that_wants_a_token(monkeypatch: pytest.MonkeyPatch) -> None:
     """Somebody listens there, and Ray gives up without a reason: what is missing may be the token."""
 
     def fail(**_: object) -> None:
         raise ConnectionError("Failed to connect to Ray cluster")
 
-    monkeypatch.setattr(cluster_start.ray, "is_initialized", lambda: False)
     monkeypatch.setattr(cluster_start.ray, "init", fail)
     with socket.create_server(("127.0.0.1", 0)) as listening:
         address = f"127.0.0.1:{listening.getsockname()[1]}"

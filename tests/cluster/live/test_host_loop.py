@@ -234,8 +234,9 @@ def test_what_was_due_before_its_nodes_started_makes_no_host_late(tmp_path: Path
     """Others send to a restarted host while it still reads its disk."""
     ago_ns = 60 * SECOND
     pair = Pair(SETUP, tmp_path, began_ago_ns=ago_ns)
-    assert pair.insider().send(msgspec.msgpack.encode([(0, 1, 0, ["Beat", 0, LAST, 0])] * 200))
-    until(lambda: LAST in [beat.number for beat in heard_by(pair, 0)], "what was due a minute ago")
+    insider = pair.insider()  # a socket that is freed drops what it has not sent yet
+    assert insider.send(msgspec.msgpack.encode([(0, 1, 0, ["Beat", 0, LAST, 0])] * 200))
+    until(lambda: [beat.number for beat in heard_by(pair, 0)].count(LAST) == 200, "what was due a minute ago")
     pair.stop()
     pair.observer.close()
     pair.context.destroy(linger=0)

@@ -1,0 +1,104 @@
+"""The fork server: imports modules once, and then forks a process for each script that `fork_client.py` asks for.
+
+To import Ray and splitbrain costs a new Python a second of CPU time; a fork has them at once, and shares their memory.
+
+Usage: python -P fork_server.py [MODULES], with a listening Unix socket as its standard input.
+"""
+
+import gc
+import marshal
+import os
+import runpy
+import signal
+import socket
+import subprocess
+import sys
+import threading
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from importlib import import_module
+from pathlib import Path
+
+CLIENT = Path(__file__).with_name("fork_client.py")
+
+
+@contextmanager
+def fork_server(address: Path, modules: Iterable[str], variables: Mapping[str, str]) -> Iterator[list[str]]:
+    """Run a server with this process's import path. Gives the arguments to put between `python` and a script.
+
+    Clients wait until the imports are done. Forks outlive the context, but not their clients.
+
+    Args:
+        address: of its socket. Whoever can write to it can run scripts, so put it into a private folder.
+        variables: added to the environment in which the modules are imported.
+
+    Raises: OSError if nothing can listen there.
+    """
+    with socket.create_server(str(address), family=socket.AF_UNIX) as listening:
+        server = subprocess.Popen(
+            [sys.executable, "-P", __file__, *modules],
+            stdin=listening.fileno(),
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            env={**os.environ, **variables, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))},
+            process_group=0,  # not reached by an interrupt at the terminal
+        )
+    try:
+        yield ["-IS", str(CLIENT), str(address)]
+    finally:
+        server.kill()
+        server.wait()
+
+
+def fork_for_each_client(listening: socket.socket) -> socket.socket:
+    """Returns only in a fork: the connection to its client."""
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # nobody waits for the forks
+    while True:
+        connection, _ = listening.accept()
+        if not os.fork():
+            signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+            return connection
+        connection.close()
+
+
+def stand_in(connection: socket.socket) -> None:
+    """Take the client's streams, arguments, folder and environment, and end when it does."""
+    _, streams, _, _ = socket.recv_fds(connection, 1, 3)
+    with connection.makefile("rb") as request:
+        sys.argv, folder, environment = marshal.load(request)
+    for number, stream in enumerate(streams):
+        os.dup2(stream, number)
+        os.close(stream)
+    os.chdir(folder)
+    os.environ.clear()
+    os.environ.update(environment)
+    if (raylet := sys.modules.get("ray._raylet")) is not None:
+        raylet.Config.initialize("")  # again from the environment: `ray.init` has added that calls need a token
+    sys.path.insert(0, os.path.dirname(sys.argv[0]))
+    os.setpgid(0, 0)  # Ray kills a worker's whole group
+    connection.sendall(b"!")
+    threading.Thread(target=_end_with, args=(connection,), name="fork client", daemon=True).start()
+
+
+def _end_with(connection: socket.socket) -> None:
+    try:
+        connection.recv(1)
+    finally:
+        os.kill(os.getpid(), signal.SIGKILL)
+
+
+def main() -> None:
+    """Import, serve, and in each fork run its script."""
+    gc.disable()
+    for module in sys.argv[1:]:
+        import_module(module)
+    gc.freeze()  # a collection would write to each object, and so copy all pages
+    gc.enable()
+    with socket.socket(fileno=os.dup(0)) as listening:
+        connection = fork_for_each_client(listening)
+    stand_in(connection)
+    runpy.run_path(sys.argv[0], run_name="__main__")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,72 @@
+"""Makes a Ray of our own cheap to start: it leaves out the processes that no run needs, and forks the others.
+
+Ray has no options for this, so some of its private functions are replaced. That is done only with the version of Ray
+that it was tested with, and only on Linux: macOS's libraries are not safe in forks. Any other Ray starts as usual.
+"""
+
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+import ray
+from ray._private import node, services
+
+from splitbrain.cluster.live.fork_server import fork_server
+
+TESTED_RAY = "2.60."
+
+NOT_NEEDED = ("start_monitor", "start_log_monitor", "start_api_server")
+"""The methods that start the autoscaler, the relay of workers' output, and the server of the dashboard."""
+
+AGENT_COMMAND, WORKER_FLAGS = "_build_python_executable_command_memory_profileable", "_site_flags"
+"""The functions that give what comes before the script in the commands of agents and workers."""
+
+AGENTS_WATCH_A_PIPE = {"RAY_enable_pipe_based_agent_to_parent_health_check": "true"}
+"""By default Ray's agents end when the raylet is not their parent, and a fork's parent is the fork server."""
+
+NO_JOB_YET = "ffffffff"  # a worker gets its job with its first task
+
+ALWAYS_IMPORTED = ("ray._private.workers.default_worker", "splitbrain.cluster.live.host_loop")
+IMPORTED_IF_USED = ("splitbrain.actors.", "splitbrain.cluster.", "splitbrain.chaos.")
+"""The fork server also imports those modules of these packages that the driver has imported, ..."""
+USES_RAY = "splitbrain.cluster.live."
+"""... but for these. `ray.remote` seeds Ray's generator of ids, and then all forks would draw the same ones."""
+
+
+@contextmanager
+def lean_start(folder: Path) -> Iterator[None]:
+    """Have a Ray that is started within the context be lean. It must end there too.
+
+    Args:
+        folder: a private one, for the fork server's socket.
+
+    Raises: OSError if that socket can't be made.
+    """
+    with ExitStack() as stack:
+        if sys.platform == "linux" and ray.__version__.startswith(TESTED_RAY):
+            # Ray reads these two only when it is imported. A worker ends with the process that the second names.
+            variables = {"RAY_JOB_ID": NO_JOB_YET, "RAY_RAYLET_PID": str(os.getpid())}
+            forked = stack.enter_context(fork_server(folder / "forks", _modules(), variables))
+            stack.enter_context(_replaced(services, AGENT_COMMAND, lambda *_, **__: [sys.executable, *forked]))
+            stack.enter_context(_replaced(services, WORKER_FLAGS, lambda: forked))
+            for method in NOT_NEEDED:
+                stack.enter_context(_replaced(node.Node, method, lambda *_, **__: None))
+        yield
+
+
+def _modules() -> list[str]:
+    used = [name for name in tuple(sys.modules) if name.startswith(IMPORTED_IF_USED)]
+    return [*ALWAYS_IMPORTED, *(name for name in used if not name.startswith(USES_RAY))]
+
+
+@contextmanager
+def _replaced(owner: object, name: str, value: Any) -> Iterator[None]:
+    before = getattr(owner, name)
+    setattr(owner, name, value)
+    try:
+        yield
+    finally:
+        setattr(owner, name, before)
