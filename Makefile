@@ -1,10 +1,14 @@
 # `make demo` and `make test` are each enough on a fresh clone: both install what they need.
-PYTHON ?= $(shell command -v python3.11 || command -v python3)
+# The distribution's Python comes first if it can make a .venv and compile: pyenv's usual build takes a fifth longer.
+SYSTEM_PYTHON = /usr/bin/python3.11
+IS_COMPLETE = import ensurepip, sysconfig; open(sysconfig.get_path("include") + "/Python.h")
+PYTHON ?= $(shell $(SYSTEM_PYTHON) -c '$(IS_COMPLETE)' 2>/dev/null && echo $(SYSTEM_PYTHON) || command -v python3.11 || command -v python3)
 BIN = .venv/bin
 INSTALLED = .venv/.installed
 TOOLS = .venv/.tools
 PIP = $(BIN)/pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
 PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(f["options.extras_require"]["dev"])
+NICE = nice -n 19
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
 COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.pxi')
@@ -45,18 +49,18 @@ demo: install ## leader election on the simulator and on Ray, compared
 lint: setup ## ruff, import contracts, types
 	$(BIN)/ruff check .
 	$(BIN)/lint-imports
-	$(BIN)/mypy
+	$(NICE) $(BIN)/mypy
 
-test: lint ## lint, then all tests but the long ones
-	@$(MAKE) --no-print-directory --jobs=2 --keep-going test-ray test-sim
+# Runs on Ray mostly wait. They are in real time, so all else is nice to them.
+test: setup ## lint, and all tests but the long ones
+	@$(MAKE) --no-print-directory --jobs=3 --keep-going test-ray lint test-sim
 
-# Runs on Ray mostly wait. They are in real time, so the other tests are nice to them.
 test-sim: setup ## the tests that start no Ray
-	@nice -n 19 $(BIN)/pytest -n 2 -m "not long and not ray"
+	@$(NICE) $(BIN)/pytest -n 2 --dist worksteal -m "not long and not ray"
 
 test-ray: setup ## the tests on Ray; what they say is printed once they are through
 	@said=$$(mktemp); \
-	$(BIN)/pytest -m "ray and not long" >$$said 2>&1; failed=$$?; \
+	$(BIN)/pytest -n 2 --dist loadfile -m "ray and not long" >$$said 2>&1; failed=$$?; \
 	cat $$said; rm $$said; exit $$failed
 
 quick: setup ## ruff, and the quick tests of what systems do and what judges say: within a minute

@@ -308,7 +308,8 @@ def write_whole(file: BinaryIO, data: bytes) -> None:
 
 
 class Journal:
-    """An append-only journal of one host. Without a path it keeps its entries in memory only, their times as they are.
+    """An append-only journal of one host. Without a path it keeps its entries in memory only, their times as they are,
+    or only passes them to `follow`.
 
     It flushes by itself every `flush_at` entries; a host that must write before it sends flushes each turn.
     What its level of recording does not keep is passed to `copy_to`, but not written.
@@ -353,7 +354,7 @@ class Journal:
         if self._kept is not None:
             kept = [entry for entry in flushed if type(entry[2]) in self._kept]
         data = b""
-        if self._file is None:
+        if self._file is None and self.follow is None:
             self.entries.extend(map(_entry, kept))
         if self._file is not None or self.copy_to is not None:
             data = self._encoder.encode(flushed)

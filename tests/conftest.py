@@ -24,10 +24,14 @@ hypothesis.settings.load_profile(os.environ.get("SPLITBRAIN_EXAMPLES", "same"))
 os.environ.pop("COLUMNS", None)  # set by pytest-xdist: tables are as wide with as without it
 
 
-def pytest_collection_finish() -> None:
+def pytest_collection() -> None:
     """Keep the garbage collector from looking through thousands of tests and modules again and again."""
-    gc.collect()
+    gc.disable()
+
+
+def pytest_collection_finish() -> None:
     gc.freeze()
+    gc.enable()
     gc.set_threshold(COLLECT_AFTER, 10, 10)
 
 

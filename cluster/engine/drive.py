@@ -154,6 +154,18 @@ class DrivenNode:
         actor.start()
         self.carry_out()
 
+    def take_message(self, sender: NodeId, message: Message) -> None:
+        """Run the handler of a message, and the callback."""
+        self.handlers[type(message)](self.actor, sender, message)
+        if self.look is not None:
+            self.look(self.actor, sender, message)
+
+    def take_timer(self, name: str) -> None:
+        """Run the handler of a timer, and the callback."""
+        self.timers[name](self.actor)
+        if self.look is not None:
+            self.look(name, self.actor)
+
     def end(self) -> None:
         """Release the actor, for the node has crashed or the run is over."""
         self.world = Nowhere(self.world)

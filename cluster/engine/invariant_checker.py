@@ -10,8 +10,8 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import fields as fields_of
 
-from splitbrain.actors.message import Event, Message, NodeId
-from splitbrain.actors.node import Actor, Growing, Handler, TimerHandler, hook_of
+from splitbrain.actors.message import Event, NodeId
+from splitbrain.actors.node import Actor, Growing, hook_of
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.named import named
@@ -46,9 +46,7 @@ class InvariantChecker:
             has_parts = kind.changed_parts is not Actor.changed_parts
             look = self._looking_inside(node) if has_parts else self._looking(node, node.actor, peers=peers)
             look()
-            node.look = look  # for compiled handlers, which are in no table
-            node.handlers = {kind: _after_message(handler, look) for kind, handler in node.handlers.items()}
-            node.timers = {name: _after_timer(name, timer, look) for name, timer in node.timers.items()}
+            node.look = look
 
     def _looking_inside(self, node: DrivenNode) -> Look:
         """The check of an actor with others inside: it looks at those that have changed."""
@@ -114,26 +112,6 @@ class InvariantChecker:
 def _promises(kind: type[Actor]) -> bool:
     """Whether a class of actors has any invariants."""
     return any(getattr(kind, hook) is not getattr(Actor, hook) for hook in ("check", "check_with_peers", "grows"))
-
-
-def _after_message(handler: Handler, look: Look) -> Handler:
-    """A handler that runs the check afterwards."""
-
-    def looked_at(actor: Actor, sender: NodeId, message: Message) -> None:
-        handler(actor, sender, message)
-        look(actor, sender, message)
-
-    return looked_at
-
-
-def _after_timer(name: str, handler: TimerHandler, look: Look) -> TimerHandler:
-    """The same of a timer."""
-
-    def looked_at(actor: Actor) -> None:
-        handler(actor)
-        look(name, actor)
-
-    return looked_at
 
 
 def _invariant(error: Exception) -> str:

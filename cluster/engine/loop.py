@@ -271,11 +271,11 @@ class Loop(Mailboxes):
             self.delivered += 1
             if recorder is not None:
                 recorder.handles(node.id, sender, what, now_ns=self.now_ns)
-            node.handlers[type(what)](node.actor, sender, what)
+            node.take_message(sender, what)
         elif node.timer_due(what, sender):
             if recorder is not None:
                 recorder.fires(node.id, what, now_ns=self.now_ns)
-            node.timers[what](node.actor)
+            node.take_timer(what)
         else:
             return False
         if recorder is not None:

@@ -54,7 +54,7 @@ class WritesLoop(SimLoop):
         point: CrashPoint | None = None,
         down_ns: int = DOWN_NS,
     ) -> None:
-        super().__init__(setup, journal, director)
+        super().__init__(setup, journal, director, watched=False)
         self.writes: list[Write] = []
         self._point = point
         self._down_ns = down_ns

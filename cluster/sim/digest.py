@@ -39,6 +39,17 @@ class Digest:
         return rest.hexdigest()[:32]
 
 
+class NoDigest(Digest):
+    """Discards its input, for runs whose digest nobody asks for."""
+
+    def add_events(self, encoded: bytes) -> None:
+        """See `Digest.add_events`."""
+
+    def drain(self) -> None:
+        """See `Digest.drain`."""
+        self.steps.clear()
+
+
 def _items(encoded: bytes) -> memoryview:
     """The items of an encoded array, without its length."""
     return memoryview(encoded)[_HEADER_BYTES.get(encoded[0], 1) if encoded else 0 :]

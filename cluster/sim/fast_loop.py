@@ -75,7 +75,7 @@ class FastLoop(SimLoop):
                 node = nodes[node_id]
                 if kind == DELIVER and node is not None:
                     delivered += 1
-                    node.handlers[type(what)](node.actor, sender, what)
+                    node.take_message(sender, what)
                 elif kind == DELIVER and (node := busy[node_id]) is not None:
                     waiting = node.mailbox
                     waiting.append((DELIVER, sender, what))
@@ -90,9 +90,9 @@ class FastLoop(SimLoop):
                     delivered += 1
                     node.serving = False
                     _, sender, what = node.mailbox.popleft()
-                    node.handlers[type(what)](node.actor, sender, what)
+                    node.take_message(sender, what)
                 elif kind == TIMER and node is not None and node.timer_due(what, sender):
-                    node.timers[what](node.actor)
+                    node.take_timer(what)
                 elif kind == SYNCED and (node := self.nodes.get(node_id)) is not None and node.incarnation == what[0]:
                     for freed in node.end_sync(what[1]):
                         node.effects += freed

@@ -13,7 +13,7 @@ from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
 from splitbrain.cluster.fabric import Progress, Setup, with_word
 from splitbrain.cluster.journal import NOBODY, Journal
-from splitbrain.cluster.sim.digest import BULK, Digest
+from splitbrain.cluster.sim.digest import BULK, Digest, NoDigest
 from splitbrain.cluster.sim.interrupts import Interrupts
 
 WATCH_EVERY_S = 0.2
@@ -44,6 +44,11 @@ class SimLoop(Loop):
         self._watched_s = time.monotonic()
         self.interrupts = Interrupts()
         journal.copy_to = self.digest.add_events
+
+    def skip_digest(self) -> None:
+        """Make no digest, which saves up to a seventh of the time. Call it before the run."""
+        self.digest = NoDigest()
+        self._journal.copy_to = None
 
     def forward(self, due_ns: int, source: NodeId, target: NodeId, message: Message) -> None:
         """See `Loop.forward`."""

@@ -169,10 +169,15 @@ cdef class QuickSteps:
             self.delivered += 1
             if not self.did_quickly(node, type(what), sender, what):
                 (<dict>node.handlers)[type(what)](node.actor, sender, what)
-        elif not self.turn.fires(what, sender):
+            if node.look is not None:
+                node.look(node.actor, sender, what)
+        elif self.turn.fires(what, sender):
+            if not self.did_quickly(node, what, sender, what):
+                node.timers[what](node.actor)
+            if node.look is not None:
+                node.look(what, node.actor)
+        else:
             return 0
-        elif not self.did_quickly(node, what, sender, what):
-            node.timers[what](node.actor)
         if node.dirty is True and (node.effects or node.record or node.unsaved):
             self.settle(node)
         return self.release(node, node.effects)
@@ -182,12 +187,7 @@ cdef class QuickSteps:
         if (<NodeImpairments>node.impairments).points:
             return False
         quick = (<dict>node.quick).get(name)
-        if quick is None or not (<Quick>quick).run(node.actor, sender, what, self.turn):
-            return False
-        if node.look is not None:
-            given = (what, node.actor) if name is what else (node.actor, sender, what)
-            node.look(*given)
-        return True
+        return quick is not None and (<Quick>quick).run(node.actor, sender, what, self.turn)
 
     cdef int release(self, DrivenNode node, list effects) except -1:
         """See `FastLoop.release`."""
@@ -234,7 +234,11 @@ cdef class QuickSteps:
         cdef bint is_rare = link.impairments is not None or self.loop.recorder is not None
         if is_rare or (bits >> 32) & 0xFFFFF < <unsigned long long>link.duplicate or drawn >= link.trip.spikes_from:
             dues_ns = (<object>link).pass_bits(drawn, self.loop.now_ns, sent[1])
-            self.fast_loop.forward_all(dues_ns, source, sent[0], sent[1])
+            if dues_ns and link.spoils is None and self.loop.recorder is None:
+                for due_ns in <tuple>dues_ns:
+                    self.put((due_ns, self.number(), DELIVER_, sent[0], source, sent[1]))
+            else:
+                self.fast_loop.forward_all(dues_ns, source, sent[0], sent[1])
         elif (bits >> 12) & 0xFFFFF < <unsigned long long>link.loss:
             link.lost += 1
             self.fast_loop.dropped += 1

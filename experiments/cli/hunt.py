@@ -22,11 +22,11 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
+    near,
     store_option,
     text,
     warn,
 )
-from splitbrain.experiments.cli.run_view import near
 from splitbrain.experiments.hunt.hunting import Outcome, hunt, idle_in, quarry_of
 from splitbrain.experiments.hunt.search import Effort, Progress
 from splitbrain.experiments.hunt.shrink import Progress as Shrinking

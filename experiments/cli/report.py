@@ -13,8 +13,7 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, store_option
-from splitbrain.experiments.cli.run_view import near
+from splitbrain.experiments.cli.output import Answer, answering, near, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.report.comparison_page import comparison_page
 from splitbrain.experiments.report.group_page import group_page

@@ -9,7 +9,7 @@ from rich.table import Table
 from rich.text import Text
 
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.cli.output import plain_table
+from splitbrain.experiments.cli.output import near, plain_table
 from splitbrain.experiments.cli.services_table import services_table
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.judge.claims import JudgedClaim
@@ -189,12 +189,6 @@ def ended(summary: Summary) -> Text:
         return Text("failed" if summary.failed is not None else "interrupted", style=RED)
     small = " (machine too small)" if summary.too_small else ""
     return Text(f"ok{small}", style=GREEN) if summary.ok else Text(f"NOT OK{small}", style=RED)
-
-
-def near(path: Path) -> str:
-    """A path relative to the current folder if it is inside it, else unchanged."""
-    here = Path.cwd()
-    return str(path.relative_to(here)) if path.is_relative_to(here) else str(path)
 
 
 def _headline(plan: Plan, summary: Summary) -> Text:

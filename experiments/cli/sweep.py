@@ -18,12 +18,12 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
+    near,
     plain_table,
     store_option,
     text,
     warn,
 )
-from splitbrain.experiments.cli.run_view import near
 from splitbrain.experiments.metrics import KEY_METRICS
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.report.words import broken_lines

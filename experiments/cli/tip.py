@@ -23,11 +23,11 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
+    near,
     plain_table,
     refusal,
     store_option,
 )
-from splitbrain.experiments.cli.run_view import near
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.tip.outcome import Outcome, map_head, map_line

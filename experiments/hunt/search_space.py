@@ -2,6 +2,7 @@
 
 import copy
 import math
+from operator import attrgetter
 from random import Random
 from typing import Any, NamedTuple
 
@@ -43,6 +44,11 @@ class SearchSpace(NamedTuple):
     def safe(self) -> tuple[Kind, ...]:
         """The kinds that may come at any time."""
         return tuple(kind for kind in self.kinds if kind.fault not in UNSAFE)
+
+    @property
+    def has_unsafe(self) -> bool:
+        """Whether some kinds may not."""
+        return not set(UNSAFE).isdisjoint(map(attrgetter("fault"), self.kinds))
 
 
 def log_uniform(rng: Random, least: float, most: float) -> float:

@@ -257,7 +257,7 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
         calm: whether the run includes the calm phase; if not, it ends with the safety phase.
     """
     rng = stream(seed, "hunt", "ground")  # a name that keeps the draws of earlier versions
-    shares = [SELDOM if space.safe != space.kinds else 1.0 for space in swarm.spaces]
+    shares = [SELDOM if space.has_unsafe else 1.0 for space in swarm.spaces]
     (space,) = rng.choices(swarm.spaces, shares)
     document = _varied(space, seed)
     if not calm and space.calm_ns:
@@ -275,7 +275,8 @@ def _varied(space: SearchSpace, seed: int) -> dict[str, Any]:
     document = copy.deepcopy(space.base)
     document["seed"] = seed
     for path, values in space.vary.items():
-        put(document, path, copy.deepcopy(stream(seed, "hunt", "vary", path).choice(values)))
+        value = values[0] if len(values) == 1 else stream(seed, "hunt", "vary", path).choice(values)
+        put(document, path, copy.deepcopy(value) if isinstance(value, dict | list) else value)
     return document
 
 
@@ -284,7 +285,7 @@ def draw_chaos(space: SearchSpace, seed: int, *, servers: tuple[str, ...]) -> It
     safety_ns = space.duration_ns - space.calm_ns
     rng = stream(seed, "hunt", "faults")
     is_quiet = rng.random() < (QUIET if space.elects else QUIET_ANYWAY)
-    is_quiet = is_quiet or space.safe != space.kinds  # only an adversary takes the steps that are unsafe
+    is_quiet = is_quiet or space.has_unsafe  # only an adversary takes the steps that are unsafe
     is_quiet = is_quiet or is_of_outages(space) or bool(space.themes)
     yield from own_faults_of(space, seed, safety_ns)
     steps = [*adversaries_of(space, seed, safety_ns, servers, is_quiet=True)] if is_quiet else []

@@ -14,7 +14,6 @@ import msgspec
 
 from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.digest import Digest
 from splitbrain.cluster.sim.fabric import code_that_failed, loop_of, run_loop
 from splitbrain.cluster.sim.loop import SimLoop, Watch
 from splitbrain.experiments import expect
@@ -26,7 +25,8 @@ from splitbrain.experiments.metrics import METRICS, Sample, after_warm_up, measu
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.recording import Recording, record
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.recorder import Recorder
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.load import Point, Spec, spec_of
@@ -145,30 +145,23 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
     )
 
 
-class _NoDigest(Digest):
-    """A digest that discards its input."""
-
-    def add_events(self, encoded: bytes) -> None:
-        """See `Digest.add_events`."""
-
-    def drain(self) -> None:
-        """See `Digest.drain`."""
-        self.steps.clear()
-
-
-def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = True) -> Ran:
+def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = True, whole: bool = False) -> Ran:
     """Simulate a plan without leaving a trace on disk.
+
+    Args:
+        whole: never cut the run off. Otherwise one without a digest is cut off after `MOST_BULKS`.
 
     Raises: KeyboardInterrupt, after the simulator has stopped.
     """
     journal = Journal(None, host="sim", origin_ns=0, record=plan.record)
+    recorder = Recorder()
+    journal.follow = recorder.take
     loop = loop_of(runner.setup_of(plan, name="trial"), journal, controller, watched=False)
     if not with_digest:
-        loop.digest = _NoDigest()
-        journal.copy_to = None
+        loop.skip_digest()
+        if not whole:
+            _limit(loop)
     failure, failed, is_cut_off = None, "", False
-    if not with_digest:
-        _limit(loop)
     try:
         if run_loop(loop, controller, lambda _: None):
             raise KeyboardInterrupt
@@ -179,8 +172,8 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
         failed = code_that_failed(error, loop) or f"{type(error).__name__}: {error}"
     digest = loop.hexdigest() if with_digest else None
     journal.flush()
-    recording = record(loop.setup.topology, plan.duration_ns, plan.warm_up_ns, journal.entries)
-    recording = plan_actors.with_plan(recording, plan)
+    journal.follow = None  # the loop is in reference cycles, and the recording is freed sooner without it
+    recording = plan_actors.with_plan(recorder.told(loop.setup.topology, plan.duration_ns, plan.warm_up_ns), plan)
     return Ran(
         recording=recording,
         digest=digest,

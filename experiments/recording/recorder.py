@@ -160,6 +160,7 @@ class Recorder:
 
     def told(self, topology: Topology, duration_ns: int, warm_up_ns: int) -> Recording:
         """The recording. `take` must not be called after this."""
+        self._places.clear()  # a reference cycle, which would leave all events to the garbage collector
         return Recording(
             topology=topology,
             duration_ns=duration_ns,

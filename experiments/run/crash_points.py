@@ -111,6 +111,7 @@ class _CheckedLoop(WritesLoop, WithInvariants):
 def _run(plan: Plan, point: CrashPoint | None) -> tuple[WritesLoop, Recording]:
     director, journal = runner.controller_of(plan), Journal(None, host="sim", origin_ns=0)
     loop = _CheckedLoop(runner.setup_of(plan, name="crash-points"), journal, director, point=point)
+    loop.skip_digest()
     if run_loop(loop, director, lambda _: None):
         raise KeyboardInterrupt  # it ended only this run, but is meant for all
     journal.flush()

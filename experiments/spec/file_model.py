@@ -113,8 +113,11 @@ class FileModel:
     def __init__(self, **values: Any) -> None:
         """Take values as `model_validate` reads them; all others have their defaults."""
         keys = _keys_of(type(self))
-        fresh = {name: value.copy() for name, value in keys.fresh.items()}
-        self.__dict__.update(keys.defaults | fresh | values, model_fields_set=frozenset(values))
+        attributes = keys.defaults.copy()  # a step has some 80 keys, and a copy is the fastest way to them
+        for name, value in keys.fresh.items():
+            attributes[name] = value.copy()
+        attributes.update(values, model_fields_set=frozenset(values))
+        object.__setattr__(self, "__dict__", attributes)
 
     def __setattr__(self, name: str, value: Any) -> None:
         raise AttributeError(f"{type(self).__name__} does not change; model_copy makes another one")

@@ -87,7 +87,7 @@ class Probes:
 def _carried_out(probe: Probe) -> Answer:
     """Simulate a plan. Raises BadRequest if its code fails."""
     plan = msgspec.structs.replace(probe.plan, record="history")
-    ran = run_in_memory(plan, runner.controller_of(plan))
+    ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True)
     if ran.failure is not None:
         raise BadRequest(f"a run with seed {plan.seed} failed: {ran.failed}")
     return served(plan, ran.recording, probe.stretch)

@@ -12,7 +12,7 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.spec.load import load_spec
 from splitbrain.experiments.spec.problem import InvalidFile
 
@@ -23,7 +23,7 @@ def run(*lines: tuple[int, str, dict[str, Any]], settings: Any = THREE_VOTE, che
     """Five servers of which three vote at first, through these steps: (at ms, name, settings)."""
     setup = raft_setup(Raft, settings, servers=5, duration_ns=5 * SECOND)
     steps = tuple(Step(name, msgspec.convert(what, FAULTS[name]), at * MS, None, None) for at, name, what in lines)
-    loop_kind = CheckedLoop if checked else SimLoop
+    loop_kind = CheckedLoop if checked else FastLoop
     return simulate(setup, Controller(steps, seed=1, duration_ns=setup.duration_ns), loop_kind=loop_kind)
 
 

@@ -189,7 +189,8 @@ class Mine(Named, label="mine"):
 def test_other_right_classes_of_the_user_are_not_accused(tmp_path: Path, source: str) -> None:
     (tmp_path / "mine.py").write_text(source)
     system = {"use": f"{tmp_path}/mine.py:Mine"}
-    experiment = {"name": "mine", "cluster": {"nodes": 1}, "system": system, "workload": {"append": {"keys": 2}}}
+    workload = {"append": {"keys": 2, "rate": "300/s"}}
+    experiment = {"name": "mine", "cluster": {"nodes": 1}, "system": system, "workload": workload}
     runs = splitbrain.run({**experiment, "duration": "1s", "check": ["linearizable"]}, store=tmp_path / "runs")
     assert runs.ok, runs.verdicts()
     assert len(runs.history().filter("function = 'read' AND outcome = 'ok'").fetchall()) > 5

@@ -228,7 +228,7 @@ def test_starts_and_stops_are_told_with_their_incarnation() -> None:
 
 
 def busy(seed: int = 1, lines: Any = ()) -> Run:
-    return simulate(raft_setup(Raft, seed=seed, duration_ns=2 * SECOND), Script(lines))
+    return simulate(raft_setup(Raft, seed=seed, duration_ns=2 * SECOND), Script(lines), with_digest=True)
 
 
 def test_the_same_setup_gives_the_same_digest_and_another_seed_another() -> None:
@@ -252,14 +252,14 @@ def test_the_digest_tells_a_run_from_one_in_which_anything_else_happened(lever: 
 
 def test_watching_a_run_does_not_change_it() -> None:
     setup = raft_setup(Raft, duration_ns=2 * SECOND)
-    plain = simulate(setup)
+    plain = simulate(setup, with_digest=True)
 
     class Curious(Script):
         def observe(self, node: NodeId, event: Event, time_ns: int) -> None:
             super().observe(node, event, time_ns)
             assert isinstance(self.control, Control)
 
-    assert simulate(setup, Curious()).digest == plain.digest
+    assert simulate(setup, Curious(), with_digest=True).digest == plain.digest
 
 
 def test_a_talkers_run_counts_what_it_delivers() -> None:

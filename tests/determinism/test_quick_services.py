@@ -110,7 +110,7 @@ def digest(kind: type[FastLoop], front: ServiceSettings, back: ServiceSettings, 
         (120 * MS, lambda c: cures.append(c.impair((0,), NodeImpairments(clock_ppm=70_000)))),
         (200 * MS, lambda _: cures.pop()()),
     ]
-    return simulate(setup, Script(lines), loop_kind=kind).digest
+    return simulate(setup, Script(lines), loop_kind=kind, with_digest=True).digest
 
 
 @settings(max_examples=30, deadline=None)

@@ -31,7 +31,7 @@ def digest(kind: type[SimLoop], *, cores: int = 1) -> str:
     crashes = [(at * MS, lambda c, node=node: cures.append(c.crash((node,)))) for at, node in ((900, 0), (1300, 2))]
     starts = [((at + 150) * MS, lambda _: cures.pop(0)()) for at in (900, 1300)]
     cpus = {"cache": CpuModel(message_ns=10_000, request_ns=400_000, cores=cores)}
-    return simulate(replace(setup, cpus=cpus), Script([*crashes, *starts]), loop_kind=kind).digest
+    return simulate(replace(setup, cpus=cpus), Script([*crashes, *starts]), loop_kind=kind, with_digest=True).digest
 
 
 @pytest.mark.parametrize("cores", [1, 2])

@@ -1,9 +1,10 @@
-"""Print what a program would miss that was written against a release: python tests/released/missing.py names.txt"""
+"""Print what a program would miss that was written against a release: python missing.py RELEASE/names.txt ..."""
 
 import inspect
 import re
 import sys
 import warnings
+from functools import cache
 from importlib import import_module
 from pathlib import Path
 
@@ -23,6 +24,7 @@ def offered(names: Path) -> dict[str, list[str]]:
     return found
 
 
+@cache  # most names are in many releases
 def missing(module: str, name: str) -> str | None:
     """What a program would miss that uses this name; None if nothing."""
     path, called, parameters = re.fullmatch(r"([\w.]+)(\()?([^)]*)\)?", name).groups()
@@ -45,7 +47,8 @@ def missing(module: str, name: str) -> str | None:
 
 if __name__ == "__main__":
     warnings.simplefilter("ignore")
-    for module, names in offered(Path(sys.argv[1])).items():
-        for name in names:
-            if lost := missing(module, name):
-                print(lost)
+    for path in map(Path, sys.argv[1:]):
+        for module, names in offered(path).items():
+            for name in names:
+                if lost := missing(module, name):
+                    print(path.parent.name, lost)

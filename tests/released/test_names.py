@@ -14,13 +14,17 @@ WITHDRAWN = {line.split()[0] for line in (HERE / "withdrawn.txt").read_text().sp
 ADVICE = "keep them, or say in splitbrain/old_names.py where they went, or in withdrawn.txt why nobody used them"
 
 
-@pytest.mark.parametrize("names", NAMES, ids=lambda path: path.parent.name)
-def test_what_a_release_offered_is_there(names, tmp_path):
-    """In a process of its own: here the folders of the tests have the old names."""
-    done = subprocess.run(
-        [sys.executable, HERE / "missing.py", names], cwd=tmp_path, capture_output=True, text=True, check=True
-    )
-    assert {line.split()[0] for line in done.stdout.splitlines()} - WITHDRAWN == set(), ADVICE
+@pytest.fixture(scope="module")
+def missed(tmp_path_factory):
+    """Pairs of a release and a name. In a process of its own: here the folders of the tests have the old names."""
+    command, folder = [sys.executable, HERE / "missing.py", *NAMES], tmp_path_factory.mktemp("empty")
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=True)
+    return [line.split()[:2] for line in done.stdout.splitlines()]
+
+
+@pytest.mark.parametrize("release", [path.parent.name for path in NAMES])
+def test_what_a_release_offered_is_there(release, missed):
+    assert {name for of, name in missed if of == release} - WITHDRAWN == set(), ADVICE
 
 
 def test_an_old_name_in_a_class_follows_the_current_one():

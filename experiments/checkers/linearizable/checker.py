@@ -120,8 +120,7 @@ def judge_part(columns: Columns, rules: Model, bound_ns: int, limits: Limits, na
 def check_functions(model: Model, history: Columns, named: str) -> None:
     """Raises UnknownFunction for the first operation whose function the model does not know."""
     unknown = [code for code, function in enumerate(history.functions) if not model.known(function)]
-    rows = np.flatnonzero(np.isin(history.function, unknown))
-    if len(rows):
+    if unknown and len(rows := np.flatnonzero(np.isin(history.function, unknown))):
         check_function(model, history.functions[history.function[rows[0]]], int(rows[0]), named)
 
 

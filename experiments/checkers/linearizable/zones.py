@@ -95,8 +95,8 @@ def _shift(times: Ints, by_ns: int) -> Ints:
 
 def _suitable(history: Columns, initial: object) -> tuple[Operations, NDArray[np.bool_]]:
     """The operations of the keys that this method can decide, and which keys those are."""
-    reads = np.isin(history.function, [code for code, name in enumerate(history.functions) if name in READS])
-    writes = np.isin(history.function, [code for code, name in enumerate(history.functions) if name in WRITES])
+    reads = np.array([name in READS for name in history.functions], dtype=bool)[history.function]
+    writes = np.array([name in WRITES for name in history.functions], dtype=bool)[history.function]
     suitable = np.zeros(len(history.keys), dtype=bool)
     suitable[history.key] = True
     suitable[history.key[~(reads | writes)]] = False
@@ -145,7 +145,7 @@ def _process_order_matters(history: Columns, operations: Operations, bound_ns: i
     order = order[ends[order]]
     same = process[order][1:] == process[order][:-1]
     touches = same & (operations.end[order][:-1] == operations.call[order][1:])
-    return bool(touches.any() or np.isin(operations.call[~ends], operations.end[ends]).any())
+    return bool(touches.any() or (not ends.all() and np.isin(operations.call[~ends], operations.end[ends]).any()))
 
 
 def _ranks(history: Columns, operations: Operations) -> Operations:

@@ -22,7 +22,7 @@ from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.cluster.fabric import ActorSpec
-from splitbrain.cluster.sim.fabric import SimLoop
+from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.membership import membership
@@ -136,7 +136,7 @@ def run_dynamo(
         rtt_ns=rtt_ns,
     )
     chaos = Controller(steps, seed=seed, duration_ns=duration_ns)
-    return simulate(setup, chaos, loop_kind=CheckedLoop if kind is Dynamo else SimLoop)
+    return simulate(setup, chaos, loop_kind=CheckedLoop if kind is Dynamo else FastLoop)
 
 
 def verdict_of(run: Run, promise: str) -> Verdict:

@@ -113,7 +113,7 @@ class Machines:
     def __init__(self, network: Network, *, ahead_s: Sequence[int]) -> None:
         self.hosts = [network.add(number, ahead_s=ahead) for number, ahead in enumerate(ahead_s, start=1)]
         self.head = self.hosts[0]
-        self._succeed([self._raylet(0, "--head --port=6379 --include-dashboard=false")])
+        self._succeed([self._raylet(0, "--head --port=6379 --include-dashboard=false --no-monitor")])
         self._succeed([self._raylet(number, f"--address={self.head.ip}:6379") for number in (1, 2)])
         for host in self.hosts[1:]:
             for module in ("host", "tasks"):
@@ -121,7 +121,7 @@ class Machines:
 
     def _raylet(self, number: int, role: str) -> "subprocess.Popen[str]":
         host, offers = self.hosts[number], json.dumps({f"region_{REGIONS[number]}": 1000})
-        size = f"--num-cpus={number} --object-store-memory=80000000"
+        size = f"--num-cpus={number} --object-store-memory=80000000 --include-log-monitor=false"
         return host.start(f"{RAY} start {role} --node-ip-address={host.ip} {size} --resources='{offers}'")
 
     @staticmethod

@@ -32,6 +32,7 @@ from splitbrain.experiments.workloads.append import Append
 LEAST_S, MOST_S = 9, 90  # that a run takes
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")
 KILLED = "ap-southeast-1"
+SMALL = {"num_cpus": 1, "include_dashboard": False, "include_log_monitor": False, "no_monitor": True}
 
 
 def setup(host_loss: Any) -> Setup:
@@ -72,8 +73,8 @@ def main() -> None:
     folder, host_loss, how = Path(sys.argv[1]), sys.argv[2], sys.argv[3]
     folder.mkdir(parents=True, exist_ok=True)
     with more_time():
-        cluster = Cluster(initialize_head=True, head_node_args={"num_cpus": 1, "resources": {"region_us-east-1": 9}})
-        raylets = {region: cluster.add_node(num_cpus=1, resources={f"region_{region}": 9}) for region in REGIONS[1:]}
+        cluster = Cluster()
+        raylets = {region: cluster.add_node(resources={f"region_{region}": 9}, **SMALL) for region in REGIONS}
     doomed, killed = raylets[KILLED], threading.Event()
 
     def watch(_: Progress) -> None:

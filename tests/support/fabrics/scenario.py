@@ -16,10 +16,11 @@ from splitbrain.actors.settings import MS, SECOND, Settings
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.director import Director
-from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import Entry, Journal
+from splitbrain.cluster.sim.digest import NoDigest
 from splitbrain.cluster.sim.fabric import SimControl
+from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.recording import Recording, record
@@ -156,33 +157,43 @@ class Script(Director):
         self.lines.clear()
 
 
-class CheckedLoop(SimLoop):
+class CheckedLoop(FastLoop):
     """A simulator that asserts each actor's invariants after each of its handlers."""
 
-    def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
-        handled = super().handle(kind, node_id, sender, what)
-        if handled and node_id in self.nodes:
-            self.nodes[node_id].actor.check()
-        return handled
+    def start(self, node_id: NodeId, *args: Any, **options: Any) -> None:
+        super().start(node_id, *args, **options)
+        node = self.nodes.get(node_id)
+        if node is not None and type(node.actor).check is not Actor.check:
+            check = node.actor.check
+            check()
+            node.look = lambda *_: check()
 
 
 class Run(NamedTuple):
     """A simulated run that is over."""
 
-    loop: Loop
+    loop: SimLoop
     entries: list[Entry]
     recording: Recording
-    digest: str
+
+    @property
+    def digest(self) -> str:
+        assert not isinstance(self.loop.digest, NoDigest), "simulate it with_digest"
+        return self.loop.hexdigest()
 
     def actor(self, node: NodeId) -> Any:
         return self.loop.nodes[node].actor
 
 
-def simulate(setup: Setup, director: Director | None = None, *, loop_kind: type[SimLoop] = CheckedLoop) -> Run:
+def simulate(
+    setup: Setup, director: Director | None = None, *, loop_kind: type[SimLoop] = CheckedLoop, with_digest: bool = False
+) -> Run:
     """Run a setup on the simulator as its fabric does, and keep hold of what the nodes ended with."""
     director = director or Script()
     journal = Journal(None, host="sim", origin_ns=0)
-    loop = loop_kind(setup, journal, director)
+    loop = loop_kind(setup, journal, director, watched=False)
+    if not with_digest:
+        loop.skip_digest()
     director.begin(SimControl(loop), loop.record)
     loop.schedule_director()
     for node in range(len(setup.topology.regions)):
@@ -192,7 +203,7 @@ def simulate(setup: Setup, director: Director | None = None, *, loop_kind: type[
     loop.run_until(loop.now_ns + setup.drain_ns, lambda _: None)
     journal.flush()
     recording = record(setup.topology, setup.duration_ns, 0, journal.entries)
-    return Run(loop, journal.entries, recording, loop.hexdigest())
+    return Run(loop, journal.entries, recording)
 
 
 def small_setup(

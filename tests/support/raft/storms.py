@@ -28,7 +28,7 @@ from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.slow_fsync import SlowFsync
-from splitbrain.cluster.sim.fabric import SimLoop
+from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.checkers.linearizable import linearizable
 from splitbrain.experiments.checkers.raft_safety import raft_safety
@@ -89,7 +89,7 @@ def weather(seed: int, kind: type[Actor] = Raft, made_of: Climate | None = None,
     servers = 3 + 2 * (seed % 2)
     setup = raft_setup(kind, settings, servers=servers, seed=seed, duration_ns=DURATION_NS, rtt_ns=made_of.rtt_ns)
     chaos = Controller(storm(seed, made_of, servers), seed=seed, duration_ns=setup.duration_ns)
-    return simulate(setup, chaos, loop_kind=CheckedLoop if kind is Raft else SimLoop)
+    return simulate(setup, chaos, loop_kind=CheckedLoop if kind is Raft else FastLoop)
 
 
 def complaints(run: Run) -> list[str]:

@@ -112,6 +112,7 @@ def complaints(run: Run, *, strict: bool = True) -> list[str]:
     """
     history = [one for one in run.recording.history if one.function == "txn"]
     order = versions_in(run)
+    items = {key: _items(values) for key, values in order.items()}
     authors = {item: place for place, one in enumerate(history) for _, _, item in _writes(one)}
     found, after = [], defaultdict(set)
     for values in order.values():
@@ -123,7 +124,7 @@ def complaints(run: Run, *, strict: bool = True) -> list[str]:
             found.append(f"{one.result} has failed, and is there")
         if one.outcome != "ok":
             continue
-        if any(item not in _items(order.get(key, ())) for _, key, item in _writes(one) if _is_final(one, key, item)):
+        if any(item not in items.get(key, ()) for _, key, item in _writes(one) if _is_final(one, key, item)):
             found.append(f"{one.result} was acknowledged, and is not there")
         for key, value in _reads(one, order):
             values = [None, *order.get(key, ())]
