@@ -9,7 +9,7 @@ from rich.text import Text
 
 from splitbrain.experiments.cli.curves import DRAWN, curves, lines
 from splitbrain.experiments.cli.group_answer import Together
-from splitbrain.experiments.cli.output import is_default_store, plain_table
+from splitbrain.experiments.cli.output import is_default_store, near, plain_table
 from splitbrain.experiments.cli.run_view import (
     GREEN,
     OPERATION_COLUMNS,
@@ -17,7 +17,6 @@ from splitbrain.experiments.cli.run_view import (
     YELLOW,
     cell,
     ended,
-    near,
     print_claims,
     print_models,
     print_staleness,
