@@ -4,6 +4,8 @@ import gc
 import os
 import sys
 from collections.abc import Iterator
+from contextlib import ExitStack
+from unittest.mock import patch
 
 import hypothesis
 import pytest
@@ -49,10 +51,12 @@ def no_copies_left() -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def ray_session() -> Iterator[None]:
-    """One Ray for all tests: it takes 3 to 6 s to start."""
+    """One Ray for all tests. Its workers are forks, whatever files of users earlier tests have loaded."""
     from splitbrain.cluster.live.cluster_start import ray_cluster
 
-    with ray_cluster(None):
+    with ExitStack() as stack:
+        with patch("splitbrain.cluster.live.lean_start.loaded_sources", tuple):
+            stack.enter_context(ray_cluster(None))
         yield
 
 

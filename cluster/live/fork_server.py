@@ -24,7 +24,7 @@ CLIENT = Path(__file__).with_name("fork_client.py")
 
 @contextmanager
 def fork_server(address: Path, modules: Iterable[str], variables: Mapping[str, str]) -> Iterator[list[str]]:
-    """Run a server with this process's import path. Gives the arguments to put between `python` and a script.
+    """Run a server with this copy of splitbrain. Gives the arguments to put between `python` and a script.
 
     Clients wait until the imports are done. Forks outlive the context, but not their clients.
 
@@ -40,7 +40,7 @@ def fork_server(address: Path, modules: Iterable[str], variables: Mapping[str, s
             stdin=listening.fileno(),
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
-            env={**os.environ, **variables, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))},
+            env={**os.environ, **variables},
             process_group=0,  # not reached by an interrupt at the terminal
         )
     try:
@@ -90,6 +90,9 @@ def _end_with(connection: socket.socket) -> None:
 def main() -> None:
     """Import, serve, and in each fork run its script."""
     gc.disable()
+    sys.path.insert(0, str(Path(__file__).parents[3]))  # for this import alone: a user's files may lie there too
+    import_module("splitbrain")
+    del sys.path[0]
     for module in sys.argv[1:]:
         import_module(module)
     gc.freeze()  # a collection would write to each object, and so copy all pages

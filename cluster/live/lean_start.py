@@ -15,6 +15,7 @@ import ray
 from ray._private import node, services
 
 from splitbrain.cluster.live.fork_server import fork_server
+from splitbrain.cluster.own_class import loaded_sources
 
 TESTED_RAY = "2.60."
 
@@ -40,6 +41,9 @@ USES_RAY = "splitbrain.cluster.live."
 def lean_start(folder: Path) -> Iterator[None]:
     """Have a Ray that is started within the context be lean. It must end there too.
 
+    Workers are not forked once a user's own file is loaded. Forks share the seed of `hash`, which would hide the bug of
+    a system whose nodes rely on the same hashes of texts.
+
     Args:
         folder: a private one, for the fork server's socket.
 
@@ -51,7 +55,8 @@ def lean_start(folder: Path) -> Iterator[None]:
             variables = {"RAY_JOB_ID": NO_JOB_YET, "RAY_RAYLET_PID": str(os.getpid())}
             forked = stack.enter_context(fork_server(folder / "forks", _modules(), variables))
             stack.enter_context(_replaced(services, AGENT_COMMAND, lambda *_, **__: [sys.executable, *forked]))
-            stack.enter_context(_replaced(services, WORKER_FLAGS, lambda: forked))
+            if not loaded_sources():
+                stack.enter_context(_replaced(services, WORKER_FLAGS, lambda: forked))
             for method in NOT_NEEDED:
                 stack.enter_context(_replaced(node.Node, method, lambda *_, **__: None))
         yield

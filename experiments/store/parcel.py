@@ -26,10 +26,16 @@ def unpack(parcel: bytes, store: Path) -> Path:
             name = archive.getnames()[0].split("/")[0]
             hidden = store / f".{name}.parcel"
             archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Python has it since 3.11.4
-            archive.extractall(hidden)
+            archive.extractall(hidden, filter(_is_inside, archive))
         path = (store / name).absolute()
         (hidden / name).rename(path)
         hidden.rmdir()
     except OSError as error:
         raise StoreError(f"a run can't be brought into {store}: {error.strerror or error}") from error
     return path
+
+
+def _is_inside(member: tarfile.TarInfo) -> bool:
+    """Whether this is a file or folder that stays inside the folder to which it is extracted."""
+    path = Path(member.name)
+    return (member.isfile() or member.isdir()) and not path.is_absolute() and ".." not in path.parts

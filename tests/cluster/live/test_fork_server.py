@@ -9,10 +9,12 @@ from pathlib import Path
 
 import pytest
 import ray
+from ray._private import services
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.live import lean_start
 from splitbrain.cluster.live.fork_server import CLIENT, fork_server
+from splitbrain.cluster.own_class import Source
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux gets a fork server")
 
@@ -64,6 +66,23 @@ def test_a_fork_ends_when_its_client_is_killed(address, tmp_path):
         assert fork != client.pid
         client.kill()
         until(lambda: not Path(f"/proc/{fork}").exists(), "the fork's end")
+
+
+def test_the_drivers_import_path_hides_no_module_of_the_server(address, tmp_path, monkeypatch):
+    (tmp_path / "own").mkdir()
+    (tmp_path / "own/colorsys.py").write_text("raise SystemExit")
+    monkeypatch.syspath_prepend(tmp_path / "own")
+    with fork_server(address, ["colorsys"], {}) as forked:
+        assert outcome(forked, tmp_path)[2]
+
+
+@pytest.mark.parametrize("sources", [(), (Source("mine.py", ""),)], ids=["built in", "own"])
+def test_workers_have_hash_seeds_of_their_own_for_a_users_code(sources, address, monkeypatch):
+    monkeypatch.setattr(lean_start, "TESTED_RAY", "")
+    monkeypatch.setattr(lean_start, "loaded_sources", lambda: sources)
+    monkeypatch.setattr(services, lean_start.WORKER_FLAGS, list)
+    with lean_start.lean_start(address.parent):
+        assert (str(CLIENT) in getattr(services, lean_start.WORKER_FLAGS)()) == (not sources)
 
 
 class Worker:
