@@ -7,7 +7,7 @@ See `splitbrain.actors.turn`. What is rare is left to the node's own methods.
 include "layout.pxi"
 include "../engine/heap.pxi"
 
-from time import monotonic_ns
+from cpython.time cimport monotonic_ns
 
 from splitbrain.actors.turn cimport Quick, Turn
 
@@ -21,6 +21,7 @@ cdef class HostTurn(Turn):
     """What a compiled handler asks, carried out on a node as `DrivenNode` does it."""
 
     cdef DrivenNode node
+    cdef tuple appending  # the last instruction that `append` has made
 
     cdef int send_unsaved(self, object to, object message) except -1:
         self.node.dirty = True
@@ -28,11 +29,16 @@ cdef class HostTurn(Turn):
         return 0
 
     cdef int append(self, object log, tuple items) except -1:
-        if self.node.instant is False:
-            self.node.dirty = True
-            (<list>self.node.record).append(("append", log, items))
-        else:
+        """Appends in a row become one instruction: a leader makes hundreds in a turn, and each is encoded and applied."""
+        cdef list record = self.node.record
+        if self.node.instant is not False:
             (<object>self.node).append(log, items)
+        elif record and record[len(record) - 1] is self.appending and self.appending[1] == log:
+            (<list>self.appending[2]).extend(items)
+        else:
+            self.node.dirty = True
+            self.appending = ("append", log, list(items))
+            record.append(self.appending)
         return 0
 
     cdef int set_timer(self, object name, long long after_ns) except -1:

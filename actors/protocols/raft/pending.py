@@ -8,7 +8,7 @@ from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.actors.protocols.raft.messages import OperatorsCommand
 
 
-class Waiting(msgspec.Struct, frozen=True):
+class Waiting(msgspec.Struct, frozen=True, gc=False):
     """A client with a command in this leader's log that is not committed yet."""
 
     client: NodeId
