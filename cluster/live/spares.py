@@ -1,4 +1,4 @@
-"""Processes that run no host yet: to start one takes a second of CPU time, so they start before they are needed."""
+"""Processes that run no host yet: to start one takes up to a second of CPU time, so they start ahead."""
 
 import threading
 from collections import defaultdict, deque

@@ -10,7 +10,7 @@ workload: {orders: {clients: 50, phases: [{for: 3s, rate: 500/s}, {for: 2s, rate
 duration: 5s
 seed: 1
 chaos:
-  # On Ray a restart needs a new process, so `orders` is mostly down after its first one. So `events` is down before that too.
+  # On Ray a restart needs a new process, so `orders` may be mostly down after its first one. So `events` is down before that too.
   - {at: 0s, crash: {nodes: events}, for: 20ms}
   - {every: 70ms, count: 40, restart: {nodes: orders, down: 10ms}}
   - {every: 310ms, count: 9, restart: {nodes: events, down: 10ms}}

@@ -11,7 +11,7 @@ from typing import Any, ClassVar
 import pytest
 from msgspec.structs import replace
 from support.fabrics.queueing import BODY, Arrivals, ArrivalSettings, Done, Job, Server, within
-from support.fabrics.scenario import Script, simulate, small_setup
+from support.fabrics.scenario import Script, simulate, simulate_plainly, small_setup
 from support.fabrics.shop import Cache, Part, services_setup
 
 from splitbrain.actors.draws import exponential
@@ -40,7 +40,8 @@ def open_setup(load: float, *, random_size: bool, jobs: int) -> Setup:
 
 def sojourns_ns(setup: Setup) -> list[float]:
     """How long each job was in the system, from its arrival to the end of its service."""
-    return [entry.time_ns - entry.item.sent_ns for entry in simulate(setup).entries if isinstance(entry.item, Done)]
+    entries = simulate_plainly(setup).entries
+    return [entry.time_ns - entry.item.sent_ns for entry in entries if isinstance(entry.item, Done)]
 
 
 @pytest.mark.parametrize("load", [0.3, 0.6, 0.8])
@@ -152,7 +153,7 @@ def test_a_closed_network_has_the_throughput_of_mean_value_analysis(customers: i
         rtt_ns=0,
         duration_ns=round(8000 * cycle_ns),
     )
-    run = simulate(replace(setup, cpu=CpuModel(message_ns=0, byte_ns=1000)))
+    run = simulate_plainly(replace(setup, cpu=CpuModel(message_ns=0, byte_ns=1000)))
     times = [entry.time_ns for entry in run.entries if isinstance(entry.item, Done)]
     gaps = [float(later - earlier) for earlier, later in pairwise(times)]
     assert within(gaps, cycle_ns, narrow=0.15)
@@ -199,7 +200,7 @@ class Burst(Actor):
 def clerk(director: Script | None = None, **models: Any) -> list[tuple[int, int]]:
     """(ms, job or timer) of a clerk that takes 10 ms a job."""
     setup = small_setup([ActorSpec(Clerk, Settings())], [ActorSpec(Burst, Settings())], rtt_ns=0, fsync_ns=0)
-    run = simulate(replace(setup, **(models or {"cpu": CpuModel(message_ns=10 * MS)})), director)
+    run = simulate_plainly(replace(setup, **(models or {"cpu": CpuModel(message_ns=10 * MS)})), director)
     return [(entry.time_ns // MS, entry.item.customer) for entry in run.entries if isinstance(entry.item, Done)]
 
 
@@ -237,7 +238,7 @@ def test_what_waits_for_a_cpu_is_lost_with_its_node() -> None:
 
 def test_clients_have_no_cpu_to_wait_for() -> None:
     setup = small_setup([ActorSpec(Sender, Settings())], [ActorSpec(Server, Settings())], rtt_ns=0)
-    run = simulate(replace(setup, cpu=CpuModel(message_ns=10 * MS)))
+    run = simulate_plainly(replace(setup, cpu=CpuModel(message_ns=10 * MS)))
     assert [entry.time_ns // MS for entry in run.entries if isinstance(entry.item, Done)] == [1, 1, 1, 1]
 
 
@@ -256,7 +257,7 @@ class Sender(Burst):
 
 def test_messages_leave_a_card_one_after_another_at_its_bandwidth() -> None:
     setup = small_setup([ActorSpec(Sender, Settings())], [ActorSpec(Server, Settings())], rtt_ns=0)
-    run = simulate(replace(setup, nic=NicModel(bandwidth_bits_s=1_000_000)))
+    run = simulate_plainly(replace(setup, nic=NicModel(bandwidth_bits_s=1_000_000)))
     times_ns = [entry.time_ns for entry in run.entries if isinstance(entry.item, Done)]
     transfer_ns = size_bytes(Job(0, 0, "x" * 1200)) * 8 * 1000
     assert times_ns == [MS + (number + 1) * transfer_ns for number in range(4)]
@@ -286,7 +287,7 @@ class Writer(Actor):
 
 def written(disk: DiskModel) -> list[tuple[int, int]]:
     """(when durable, when asked for) of each record, in ns."""
-    run = simulate(replace(small_setup([ActorSpec(Writer, Settings())]), disk=disk))
+    run = simulate_plainly(replace(small_setup([ActorSpec(Writer, Settings())]), disk=disk))
     return [(entry.item.customer, entry.item.sent_ns) for entry in run.entries if isinstance(entry.item, Done)]
 
 

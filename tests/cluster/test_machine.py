@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.fabrics.queueing import BODY, Arrivals, ArrivalSettings, Done, Job, Server, within
-from support.fabrics.scenario import simulate, small_setup
+from support.fabrics.scenario import simulate_plainly, small_setup
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import MS, Settings
@@ -33,7 +33,7 @@ class Workshop(Arrivals):
 
 def sojourns_ns(machine: MachineModel, actors: list[ActorSpec], duration_ns: int) -> list[float]:
     """How long jobs take on this machine."""
-    entries = simulate(replace(small_setup(actors, rtt_ns=0, duration_ns=duration_ns), machine=machine)).entries
+    entries = simulate_plainly(replace(small_setup(actors, rtt_ns=0, duration_ns=duration_ns), machine=machine)).entries
     return [entry.time_ns - entry.item.sent_ns for entry in entries if isinstance(entry.item, Done)]
 
 
@@ -97,6 +97,6 @@ def test_a_machine_does_as_much_as_its_cores_can_and_no_more(
     volley_ns = turn + 2 * frame + balls * (send + receive + handle + size * (send_byte + receive_byte))
     setup = small_setup(players * pairs, rtt_ns=0, fsync_ns=0, duration_ns=1000 * MS + 100 * volley_ns)
     smooth = replace(load_profile("aws-2025"), spike_share=0.0)
-    run = simulate(replace(setup, latency=smooth, machine=machine))
+    run = simulate_plainly(replace(setup, latency=smooth, machine=machine))
     volleys = run.loop.delivered / balls
     assert volleys == pytest.approx(100 * min(cores, pairs), abs=2 * pairs + 2)

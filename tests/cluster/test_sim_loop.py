@@ -3,7 +3,7 @@
 from typing import Any, ClassVar
 
 import pytest
-from support.fabrics.scenario import Got, Run, Script, got, raft_setup, simulate, small_setup, talk
+from support.fabrics.scenario import Got, Run, Script, got, raft_setup, simulate_plainly, small_setup, talk
 
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor
@@ -58,12 +58,12 @@ class Batching(Actor):
 
 
 def test_a_timer_of_0_fires_behind_all_that_has_arrived() -> None:
-    run = simulate(small_setup([ActorSpec(Batching, Settings())], duration_ns=MS))
+    run = simulate_plainly(small_setup([ActorSpec(Batching, Settings())], duration_ns=MS))
     assert seen(run) == ["step 1", "step 2", "batch", "begin"]
 
 
 def test_a_message_to_oneself_says_that_the_save_before_it_is_on_disk() -> None:
-    run = simulate(small_setup([ActorSpec(Saving, Settings())], duration_ns=SECOND, fsync_ns=7 * MS))
+    run = simulate_plainly(small_setup([ActorSpec(Saving, Settings())], duration_ns=SECOND, fsync_ns=7 * MS))
     assert seen(run) == ["durable at 7 ms"]
 
 
@@ -176,7 +176,7 @@ def crashed(fsync_ns: int, seed: int = 1) -> list[str]:
         at(605 * MS, lambda control: healing.pop()()),
     ])  # fmt: skip
     setup = small_setup([ActorSpec(Counting, Settings())], fsync_ns=fsync_ns, seed=seed)
-    return seen(simulate(setup, script))
+    return seen(simulate_plainly(setup, script))
 
 
 def test_a_restarted_node_has_its_disk_and_nothing_else() -> None:
@@ -206,7 +206,8 @@ def test_a_sync_that_was_under_way_at_a_crash_means_nothing_to_the_next_incarnat
         at(11 * MS, lambda control: healing.append(control.crash([0]))),
         at(12 * MS, lambda control: healing.pop()()),
     ])  # fmt: skip
-    run = simulate(small_setup([ActorSpec(Counting, Settings())], fsync_ns=30 * MS, duration_ns=200 * MS), script)
+    setup = small_setup([ActorSpec(Counting, Settings())], fsync_ns=30 * MS, duration_ns=200 * MS)
+    run = simulate_plainly(setup, script)
     node = run.loop.nodes[0]
     assert node.incarnation == 1
     assert 0 < node.disk.durable <= node.disk.asked
@@ -228,7 +229,7 @@ def test_starts_and_stops_are_told_with_their_incarnation() -> None:
 
 
 def busy(seed: int = 1, lines: Any = ()) -> Run:
-    return simulate(raft_setup(Raft, seed=seed, duration_ns=2 * SECOND), Script(lines), with_digest=True)
+    return simulate_plainly(raft_setup(Raft, seed=seed, duration_ns=2 * SECOND), Script(lines), with_digest=True)
 
 
 def test_the_same_setup_gives_the_same_digest_and_another_seed_another() -> None:
@@ -252,14 +253,14 @@ def test_the_digest_tells_a_run_from_one_in_which_anything_else_happened(lever: 
 
 def test_watching_a_run_does_not_change_it() -> None:
     setup = raft_setup(Raft, duration_ns=2 * SECOND)
-    plain = simulate(setup, with_digest=True)
+    plain = simulate_plainly(setup, with_digest=True)
 
     class Curious(Script):
         def observe(self, node: NodeId, event: Event, time_ns: int) -> None:
             super().observe(node, event, time_ns)
             assert isinstance(self.control, Control)
 
-    assert simulate(setup, Curious(), with_digest=True).digest == plain.digest
+    assert simulate_plainly(setup, Curious(), with_digest=True).digest == plain.digest
 
 
 def test_a_talkers_run_counts_what_it_delivers() -> None:

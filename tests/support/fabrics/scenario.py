@@ -2,6 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from functools import partial
 from pathlib import Path
 from random import Random
 from typing import Any, ClassVar, NamedTuple
@@ -157,7 +158,7 @@ class Script(Director):
         self.lines.clear()
 
 
-class CheckedLoop(FastLoop):
+class CheckedSimLoop(SimLoop):
     """A simulator that asserts each actor's invariants after each of its handlers."""
 
     def start(self, node_id: NodeId, *args: Any, **options: Any) -> None:
@@ -167,6 +168,10 @@ class CheckedLoop(FastLoop):
             check = node.actor.check
             check()
             node.look = lambda *_: check()
+
+
+class CheckedLoop(CheckedSimLoop, FastLoop):
+    """The same on the fast loop, which users' runs have."""
 
 
 class Run(NamedTuple):
@@ -204,6 +209,10 @@ def simulate(
     journal.flush()
     recording = record(setup.topology, setup.duration_ns, 0, journal.entries)
     return Run(loop, journal.entries, recording)
+
+
+simulate_plainly = partial(simulate, loop_kind=CheckedSimLoop)
+"""For tests of the engine: the readable loop runs the code that hosts on Ray share with it."""
 
 
 def small_setup(
@@ -380,7 +389,7 @@ TALKER = ActorSpec(Talker, TalkerSettings())
 
 def talk(servers: int = 3, director: Director | None = None, **setup: Any) -> Run:
     """Talkers alone."""
-    return simulate(small_setup([TALKER] * servers, **setup), director)
+    return simulate_plainly(small_setup([TALKER] * servers, **setup), director)
 
 
 def got(run: Run, source: NodeId, target: NodeId) -> list[tuple[int, int]]:
