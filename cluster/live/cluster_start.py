@@ -33,7 +33,7 @@ JOB = "RAY_JOB_CONFIG_JSON_ENV_VAR"  # set by `ray job submit` for the driver th
 KNOCK_TIMEOUT_S = 5.0
 PERHAPS_A_TOKEN = "if it asks for a token, set RAY_AUTH_MODE=token here, and RAY_AUTH_TOKEN_PATH to the token's file"
 """Ray itself writes this only to its own log, until it gives up after 20 s."""
-LONGEST_TEMPORARY_FOLDER = 25  # characters
+LONGEST_TEMPORARY_FOLDER = 23  # characters
 OBJECT_STORE_BYTES = 100 * 1024 * 1024  # Ray's minimum is 75 MB; nothing large goes through it
 
 
@@ -114,7 +114,7 @@ def _started_here() -> Iterator[None]:
                     num_cpus=cores(),
                     object_store_memory=OBJECT_STORE_BYTES,
                     _node_ip_address=LOOPBACK,
-                    _temp_dir=str(folder),
+                    _temp_dir=str(folder / "r"),  # Ray opens its own folder to all users
                 )
         except (RayNotStarted, OSError) as error:
             raise FabricError(

@@ -102,6 +102,13 @@ def test_workers_are_forks_that_draw_ids_of_their_own_and_want_a_token_as_the_dr
     assert set(modes) == {ray._raylet.get_authentication_mode()}
 
 
+@pytest.mark.ray
+def test_no_other_user_reaches_the_fork_server(ray_session):
+    folder = Path(ray._private.worker.global_worker.node.get_temp_dir_path()).parent
+    assert (folder / "forks").is_socket() == ray.__version__.startswith(lean_start.TESTED_RAY)
+    assert folder.stat().st_mode & 0o077 == 0
+
+
 def test_the_pinned_ray_is_the_one_that_starts_lean():
-    """Whoever pins another one must try it, or runs start three times as slowly."""
+    """Whoever pins another one must try it, or runs on Ray start slowly again."""
     assert f"\nray=={lean_start.TESTED_RAY}" in (Path(__file__).parents[3] / "constraints.txt").read_text()
