@@ -308,8 +308,7 @@ def write_whole(file: BinaryIO, data: bytes) -> None:
 
 
 class Journal:
-    """An append-only journal of one host. Without a path it keeps its entries in memory only, their times as they are,
-    or only passes them to `follow`.
+    """An append-only journal of one host. Without a path it keeps its entries in memory only, their times as they are.
 
     It flushes by itself every `flush_at` entries; a host that must write before it sends flushes each turn.
     What its level of recording does not keep is passed to `copy_to`, but not written.
@@ -320,6 +319,7 @@ class Journal:
     ) -> None:
         self._kept = KEPT[record]
         self.entries: list[Entry] = []
+        self.holds_entries = path is None
         self.copy_to: Callable[[bytes], None] | None = None  # gets all that is flushed, whatever is kept
         self.follow: Callable[[list[Written]], None] | None = None  # gets what was kept, so that nobody reads it again
         self.pending: list[tuple[int, NodeId, Event]] = []  # always the same list: fast loops append to it directly
@@ -354,7 +354,7 @@ class Journal:
         if self._kept is not None:
             kept = [entry for entry in flushed if type(entry[2]) in self._kept]
         data = b""
-        if self._file is None and self.follow is None:
+        if self.holds_entries:
             self.entries.extend(map(_entry, kept))
         if self._file is not None or self.copy_to is not None:
             data = self._encoder.encode(flushed)

@@ -22,7 +22,7 @@ from ray._private import node, services
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.live.guardian import MARK, dismiss, set_guardian
-from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, lean_start
+from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, lean_start, replaced
 from splitbrain.cluster.live.patience import patient
 from splitbrain.cluster.live.socket import LOOPBACK
 
@@ -175,11 +175,8 @@ class PatientTime:
 @contextlib.contextmanager
 def more_time() -> Iterator[None]:
     """Have Ray be patient with processes that are started within the context; see `PatientTime`."""
-    node.time = PatientTime()
-    try:
+    with replaced(node, "time", PatientTime()):
         yield
-    finally:
-        node.time = time
 
 
 def _init(**options: Any) -> None:

@@ -54,11 +54,11 @@ def lean_start(folder: Path) -> Iterator[None]:
             # Ray reads these two only when it is imported. A worker ends with the process that the second names.
             variables = {"RAY_JOB_ID": NO_JOB_YET, "RAY_RAYLET_PID": str(os.getpid())}
             forked = stack.enter_context(fork_server(folder / "forks", _modules(), variables))
-            stack.enter_context(_replaced(services, AGENT_COMMAND, lambda *_, **__: [sys.executable, *forked]))
+            stack.enter_context(replaced(services, AGENT_COMMAND, lambda *_, **__: [sys.executable, *forked]))
             if not loaded_sources():
-                stack.enter_context(_replaced(services, WORKER_FLAGS, lambda: forked))
+                stack.enter_context(replaced(services, WORKER_FLAGS, lambda: forked))
             for method in NOT_NEEDED:
-                stack.enter_context(_replaced(node.Node, method, lambda *_, **__: None))
+                stack.enter_context(replaced(node.Node, method, lambda *_, **__: None))
         yield
 
 
@@ -68,7 +68,8 @@ def _modules() -> list[str]:
 
 
 @contextmanager
-def _replaced(owner: object, name: str, value: Any) -> Iterator[None]:
+def replaced(owner: object, name: str, value: Any) -> Iterator[None]:
+    """Give an attribute another value for the time of the context."""
     before = getattr(owner, name)
     setattr(owner, name, value)
     try:

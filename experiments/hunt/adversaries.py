@@ -314,7 +314,7 @@ def _themes_of(space: SearchSpace) -> dict[Theme, float]:
         if "commands" in space.checkers:
             return COMMANDED
         return RETIRING if is_of_outages(space) else LEADERLESS
-    return FORCED if len(space.safe) < len(space.kinds) else themes_for(space.checkers)
+    return FORCED if space.has_unsafe else themes_for(space.checkers)
 
 
 def adversaries_of(

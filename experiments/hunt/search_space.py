@@ -47,7 +47,7 @@ class SearchSpace(NamedTuple):
 
     @property
     def has_unsafe(self) -> bool:
-        """Whether some kinds may not."""
+        """Whether some kinds are unsafe at most times."""
         return not set(UNSAFE).isdisjoint(map(attrgetter("fault"), self.kinds))
 
 

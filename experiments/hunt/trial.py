@@ -155,7 +155,7 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
     """
     journal = Journal(None, host="sim", origin_ns=0, record=plan.record)
     recorder = Recorder()
-    journal.follow = recorder.take
+    journal.follow, journal.holds_entries = recorder.take, False
     loop = loop_of(runner.setup_of(plan, name="trial"), journal, controller, watched=False)
     if not with_digest:
         loop.skip_digest()

@@ -1,6 +1,6 @@
 """Extracts the parts of a file: the chosen systems, workloads and faults, their settings, and where nodes are."""
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cache, lru_cache
 from typing import Any, NamedTuple, TypeVar, cast, get_args
 
@@ -51,11 +51,10 @@ __all__ = [
 ]
 
 
-def chosen(choice: FileModel, table: Collection[str]) -> list[str]:
+def chosen(choice: FileModel, table: Iterable[str]) -> list[str]:
     """The names of the table that a file gives a value for."""
-    parts = (field for field in choice.model_fields_set if isinstance(getattr(choice, field), FileModel))
-    given = [field[:-1] for field in parts if field[-1] == "_" and field[:-1] in table]  # few; the table is long
-    return given if len(given) < 2 else [name for name in table if name in given]
+    given = {field.removesuffix("_") for field in choice.model_fields_set}  # few, where the table is long
+    return [name for name in table if name in given and isinstance(getattr(choice, f"{name}_"), FileModel)]
 
 
 def model_of(choice: FileModel, name: str) -> FileModel:

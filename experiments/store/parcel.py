@@ -25,8 +25,10 @@ def unpack(parcel: bytes, store: Path) -> Path:
         with tarfile.open(fileobj=io.BytesIO(parcel), mode="r:gz") as archive:
             name = archive.getnames()[0].split("/")[0]
             hidden = store / f".{name}.parcel"
-            archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Python has it since 3.11.4
-            archive.extractall(hidden, filter(_is_inside, archive))
+            if hasattr(tarfile, "data_filter"):  # Python has it since 3.11.4
+                archive.extractall(hidden, filter="data")
+            else:
+                archive.extractall(hidden, filter(_is_inside, archive))
         path = (store / name).absolute()
         (hidden / name).rename(path)
         hidden.rmdir()
