@@ -401,14 +401,20 @@ def read_journal(path: Path, events: tuple[type[Event], ...]) -> Iterator[Entry]
     return (new(Entry, entry) for written in read_flushes(path, events) for entry in written)
 
 
-def read_flushes(path: Path, events: tuple[type[Event], ...]) -> Iterator[list[Written]]:
-    """The same, as many entries at a time as were written at once."""
+def read_flushes(
+    path: Path, events: tuple[type[Event], ...], *, may_grow: Callable[[], bool] = lambda: False
+) -> Iterator[list[Written]]:
+    """The same, as many entries at a time as were written at once.
+
+    Args:
+        may_grow: called at the end of the file. Waits a moment, and returns False once all has been written.
+    """
     decode_header = msgspec.msgpack.Decoder(Header).decode
     kinds: Any = event_union(events)
     decode = msgspec.msgpack.Decoder(list[tuple[int, NodeId, kinds]]).decode
     header: Header | None = None
     with path.open("rb") as file, path.open("rb") as contents:
-        for size in _value_sizes(file):
+        for size in _value_sizes(_GrowingFile(file, may_grow)):
             value = contents.read(size)
             if header is None or value[0] & 0xF0 == A_MAP:  # a host that Ray started twice has written two headers
                 header = decode_header(value)
@@ -419,7 +425,20 @@ def read_flushes(path: Path, events: tuple[type[Event], ...]) -> Iterator[list[W
             yield written
 
 
-def _value_sizes(file: BinaryIO) -> Iterator[int]:
+class _GrowingFile(NamedTuple):
+    """A file that another process may still append to."""
+
+    file: BinaryIO
+    may_grow: Callable[[], bool]
+
+    def read(self, size: int) -> bytes:
+        while not (data := self.file.read(size)):
+            if not self.may_grow():
+                return self.file.read(size)  # what was written meanwhile
+        return data
+
+
+def _value_sizes(file: _GrowingFile) -> Iterator[int]:
     """The size of each value, up to the end or to the first that a killed process left broken."""
     values = msgpack.Unpacker(file, max_buffer_size=MAX_VALUE_BYTES)
     end = 0

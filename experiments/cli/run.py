@@ -106,6 +106,7 @@ def run_all(
         source=wanted.source,
         address=address,
         metered=metrics_port is not None,
+        second_core=True,
     )
     finished: dict[int, Finished] = {}
     with _endpoint(metrics_port) as endpoint, _watch(wanted.plans, quiet, endpoint) as watch, _interruptible():

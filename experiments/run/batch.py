@@ -35,6 +35,7 @@ class Batch(msgspec.Struct, frozen=True, kw_only=True):
     workers: int | None = None  # processes for simulator runs; None: one a core
     metered: bool = False  # pass the metrics to `watch` too
     keep_going: bool = False  # go on after a run that failed
+    second_core: bool = False  # as in `execute`, for simulator runs that have the machine to themselves
 
 
 def run_batch(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
@@ -96,6 +97,7 @@ def _run_one(batch: Batch, plan: Plan, watch: Callable[[Progress], None]) -> Fin
         source=batch.source,
         address=batch.address,
         metered=batch.metered,
+        second_core=batch.second_core,
     )
 
 
@@ -106,6 +108,7 @@ def _in_pools(batch: Batch, workers: int) -> Iterator[Ended]:
     """Each run in one of several processes."""
     from splitbrain.experiments.run.pool import ProcessDied, in_pools  # here: one run alone takes no pool
 
+    batch = msgspec.structs.replace(batch, second_core=False)
     for place, outcome in in_pools(partial(_in_worker, batch), batch.plans, workers):
         if isinstance(outcome, Exception) and not isinstance(outcome, ProcessDied) and not batch.keep_going:
             raise outcome

@@ -2,7 +2,7 @@
 
 import secrets
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import msgspec
@@ -32,7 +32,7 @@ class Finished(msgspec.Struct, frozen=True, kw_only=True):
     path: Path
     plan: Plan
     summary: Summary
-    recording: Recording | None  # None: nothing readable was recorded
+    recording: Recording | None  # None: nothing readable was recorded, or another process has judged it
 
 
 def new_group() -> str:
@@ -49,6 +49,7 @@ def execute(
     source: bytes | None = None,
     address: str | None = None,
     metered: bool = False,
+    second_core: bool = False,
 ) -> Finished:
     """Run one plan and keep what happened in a folder of the store.
 
@@ -60,11 +61,17 @@ def execute(
         source: the experiment file as it was given, if there is one.
         address: of a running Ray cluster.
         metered: pass the run's metrics to `watch` too.
+        second_core: let a second process seal and judge a long simulated run. Its recording is not returned then.
 
     Raises: StoreError if the store can't be written to; InvalidFile for an error in a file of the user's own.
     """
-    with seldom_collected(), create(store, plan, group=group, source=source) as folder, _written(folder):
-        result, failed, recorder = NOTHING, None, RunRecorder(folder.path, plan)
+    with (
+        seldom_collected(),
+        create(store, plan, group=group, source=source) as folder,
+        _written(folder),
+        closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
+    ):
+        result, failed = NOTHING, None
         try:
             known = about(plan, folder.origin) if metered else None
             result = runner.run_plan(
@@ -121,11 +128,14 @@ def _close(
     watch: Callable[[Progress], None],
 ) -> Finished:
     """Seal and judge what was recorded, and write the summary. A second interrupt leaves the judging out."""
-    recording, judged, interrupted = None, UNJUDGED, result.interrupted and failed is None
+    recording, judged, effects, interrupted = None, UNJUDGED, None, result.interrupted and failed is None
     try:
-        recording, known = recorder.finish()
-        if not failed:
-            judged = judge_run(plan, recording, too_small=result.too_small, known=known)
+        if not failed and (outcome := recorder.outcome()) is not None:
+            judged, effects = outcome
+        else:
+            recording, known = recorder.finish()
+            if not failed:
+                judged = judge_run(plan, recording, too_small=result.too_small, known=known)
         if plan.crash_points and plan.fabric == "sim" and not failed and not interrupted:
             judged = with_crash_points(plan, judged, watch)
     except KeyboardInterrupt:
@@ -139,8 +149,9 @@ def _close(
         ok=judged.ok and not interrupted and failed is None,
         interrupted=interrupted,
         failed=failed,
-        effects=None if recording is None else effects_of(plan, recording),
+        effects=effects if recording is None else effects_of(plan, recording),
     )
+    recorder.close()
     folder.finish(summary)
     drop_journals(folder.path)
     return Finished(path=folder.path, plan=plan, summary=summary, recording=recording)

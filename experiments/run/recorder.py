@@ -9,16 +9,24 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge.onlookers import Onlookers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.run.second_process import Outcome, SecondProcess, fork
 from splitbrain.experiments.store import seal
 from splitbrain.experiments.store.recorded import Sealing
+
+FORK_AFTER = 10_000  # entries; a run with fewer is over before a second process has paid off
 
 
 class RunRecorder:
     """Follows what a run journals. If it has missed entries, as on Ray, or has failed, it reads the journals
     instead."""
 
-    def __init__(self, folder: Path, plan: Plan) -> None:
+    def __init__(self, folder: Path, plan: Plan, *, second_core: bool = False) -> None:
+        """Args:
+        second_core: leave a long run to a second process, if that can be forked; see `outcome`.
+        """
         self._folder, self._plan = folder, plan
+        self._first: list[Written] | None = [] if second_core else None  # entries, until the run is known to be long
+        self._second: SecondProcess | None = None
         self._onlookers: Onlookers | None = None
         self._sealing: Sealing | None = None  # None: it has not seen everything
         self._failed = False
@@ -26,7 +34,17 @@ class RunRecorder:
 
     def follow(self, entries: Sequence[Written]) -> None:
         """Take the next entries. An error must not end the run: it comes again when the journals are read."""
-        if self._failed:
+        if self._first is None:
+            self._seal(entries)
+            return
+        self._first += entries
+        if len(self._first) >= FORK_AFTER:
+            first, self._first = self._first, None
+            self._second = fork(self._folder, self._plan)
+            self._seal(first)
+
+    def _seal(self, entries: Sequence[Written]) -> None:
+        if self._failed or self._second is not None:
             return
         began_s, sealing, self._failed = time.monotonic(), self._sealing, True  # set until all entries are taken
         try:
@@ -40,11 +58,23 @@ class RunRecorder:
         self._sealing, self._failed = sealing, False
         self.took_s += time.monotonic() - began_s
 
+    def outcome(self) -> Outcome | None:
+        """What the second process found; the tables are on disk then. None: there is none or it failed, so `finish`."""
+        return None if self._second is None else self._second.outcome()
+
+    def close(self) -> None:
+        """End the second process, if there is one."""
+        if self._second is not None:
+            self._second.close()
+
     def finish(self) -> tuple[Recording, dict[str, Verdict]]:
         """The recording, whose files are on disk when this returns, and the verdicts of the streaming checkers.
 
         Raises: StoreError if the journals must be read and can't be.
         """
+        self.close()
+        if self._first:
+            self._seal(self._first)
         if self._failed or self._sealing is None or self._onlookers is None:
             self._sealing, onlookers = None, Onlookers(self._plan)
             return seal(self._folder, self._plan, onlookers.follow), onlookers.verdicts()

@@ -88,7 +88,7 @@ class Sealing:
 
     def __init__(self, folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] = lambda _: None) -> None:
         """Args:
-        called with batches of all entries in order of time; its exceptions propagate.
+        follow: called with batches of all entries in order of time; its exceptions propagate.
         """
         self._folder, self._plan, self._follow = folder, plan, follow
         topology = topology_of(plan)
@@ -105,10 +105,11 @@ class Sealing:
         self._recorder.take(entries)
         self._follow(entries)
 
-    def told(self) -> Recording:
+    def told(self, *, keep_journals: bool = False) -> Recording:
         """The recording. The files are on disk when this returns, and only then are the journals deleted.
 
-        If there are too many events to hold, the journals stay for the checkers until `drop_journals` is called.
+        If there are too many events to hold, the journals stay for the checkers until `drop_journals` is called, as
+        they do with `keep_journals`.
 
         Raises: StoreError if the journals must be read once more and can't be.
         """
@@ -123,7 +124,7 @@ class Sealing:
             if not isinstance(recording.history, LongHistory):
                 tables.write_history(folder, recording)
             self._events.write()
-            if not isinstance(recording.events, Reread):
+            if not keep_journals and not isinstance(recording.events, Reread):
                 drop_journals(folder)
             return recording
 
@@ -138,6 +139,17 @@ def seal(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] =
         for entries in _flushes(folder, plan):
             sealing.take(entries)
         return sealing.told()
+
+
+def seal_growing(
+    folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None], *, may_grow: Callable[[], bool]
+) -> Recording:
+    """Like `seal`, for the one journal of a simulation that goes on; `may_grow` as in `read_flushes`. It is kept."""
+    (path,) = (folder / JOURNALS).glob("*.msgpack")
+    sealing = Sealing(folder, plan, follow)
+    for entries in read_flushes(path, event_types(plan), may_grow=may_grow):
+        sealing.take(entries)
+    return sealing.told(keep_journals=True)
 
 
 def _journal_bytes(folder: Path) -> int:
