@@ -3,8 +3,10 @@
 Entries that a snapshot covers may be cut off its front: the log then begins after `base`, the last of them.
 """
 
+from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from operator import attrgetter
 
 from splitbrain.actors.client import Command
 from splitbrain.actors.message import Message
@@ -113,10 +115,10 @@ class Log:
 
     def start_of_term(self, index: int) -> int:
         """The index of the first entry here with the same term as the one at `index`."""
-        term, place, entries = self.term_at(index), index - self.start - 1, self.entries
-        while place > 0 and entries[place - 1].term == term:  # in a long log this passes tens of thousands
-            place -= 1
-        return self.start + 1 + place
+        term, place = self.term_at(index), index - self.start - 1
+        if place <= 0:
+            return index
+        return self.start + 1 + bisect_left(self.entries, term, hi=place, key=attrgetter("term"))  # terms only grow
 
 
 ENTRY_BYTES = 32  # approximate size of an entry without key and value

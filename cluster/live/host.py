@@ -126,7 +126,7 @@ class Host:
         everywhere = dict.fromkeys(topology.regions)
         for source in dict.fromkeys(topology.regions[node] for node in self._loop.starts):
             for target in everywhere:
-                profile.trip(source, target, self._setup.inside_region_rtt_ns).table()
+                profile.trip(source, target, self._setup.inside_region_rtt_ns).packed_table()
 
     def begin(self, origin_ns: int) -> None:
         """Start the nodes at this moment of the monotonic clock, or at once if it has passed."""

@@ -6,6 +6,7 @@ See `splitbrain.actors.turn`. What is rare is left to the node's own methods.
 
 include "layout.pxi"
 include "../engine/heap.pxi"
+include "../models/link.pxi"
 
 from cpython.time cimport monotonic_ns
 
@@ -102,10 +103,11 @@ cdef class HostTurn(Turn):
     def release(self, loop: object, DrivenNode node, list effects) -> None:
         """See `HostLoop.release`."""
         cdef Link link
-        cdef tuple sent, table
+        cdef tuple sent
+        cdef unsigned long long bits
         cdef list mail = None  # to the host of the last receiver: many in a row go to the same node
         cdef list pending = loop._journal.pending
-        cdef long long now_ns = loop.now_ns, due_ns
+        cdef long long now_ns = loop.now_ns
         cdef dict host_of = loop._host_of, links = node.links
         cdef int count = 0
         heeded = loop.forwarder.heeded
@@ -127,15 +129,9 @@ cdef class HostTurn(Turn):
                 continue
             count += 1
             link = <Link>found
-            if not link.draws:
-                (<object>link).refill()
-            bits = (<list>link.draws).pop()
-            if bits >= link.plain_below:
+            bits = draw(link)
+            if bits >= <unsigned long long>link.plain_below:
                 loop.forward_all((<object>link).pass_bits(bits, now_ns, sent[1]), source, target, sent[1])
-                continue
-            table = <tuple>link.table
-            due_ns = now_ns + <long long>table[<unsigned long long>bits & 0xFFF]
-            if due_ns > <long long>link.last_due_ns:
-                link.last_due_ns = due_ns
-            mail.append((link.last_due_ns, source, target, sent[1]))
+            else:
+                mail.append((arrival_ns(link, bits, now_ns), source, target, sent[1]))
         loop.sent += count

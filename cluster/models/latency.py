@@ -6,6 +6,7 @@ Sometimes a trip takes longer by a spike; the spikes' sizes have a heavy tail (P
 regions may take a detour for a minute, in one direction, which makes all its trips longer.
 """
 
+from array import array
 from functools import cache
 from pathlib import Path
 from random import Random
@@ -80,6 +81,15 @@ class Trip(msgspec.Struct, frozen=True, kw_only=True):
     def table(self) -> tuple[int, ...]:
         """4,096 delays in ns; an even draw from them has this distribution."""
         return _delays(self.base_ns, self.scale_ns)
+
+    def packed_table(self) -> "array[int]":
+        """The same in one array, which stays in the processor's cache. All equal trips share it: don't change it."""
+        return _packed_delays(self.base_ns, self.scale_ns)
+
+
+@cache
+def _packed_delays(base_ns: int, scale_ns: int) -> "array[int]":
+    return array("q", _delays(base_ns, scale_ns))
 
 
 @cache

@@ -6,6 +6,8 @@ duplication, 12 a spike. Further numbers that only a few messages need (the size
 from a hash of these bits.
 """
 
+import sys
+from array import array
 from collections import Counter
 from hashlib import blake2b, shake_128
 from math import isqrt
@@ -23,14 +25,15 @@ SHARE = 1 << 20
 BLOCKS = (1, 3, 12, 64)  # draws at a time, the last size repeated: most links carry little, and large blocks are cheap
 MINUTE_NS = 60_000_000_000
 _PLACE = Struct("<QQQ").pack
-_UNPACK = [Struct(f"<{count}Q").unpack for count in BLOCKS]
+_LARGEST_DRAW = (1 << 64) - 1
 
 
 class Link:
     """One directed link. `pass_` is called once for each message.
 
     A fast loop may use its fields: it takes `draws.pop()`, after `refill` if that is empty. For bits below
-    `plain_below` only the delay table and the order matter; for all others it calls `pass_bits`.
+    `plain_below` only the delay table and the order matter; for all others it calls `pass_bits`. Compiled loops rely on
+    the item types of the arrays `draws` and `table`: see `link.pxi`.
     """
 
     __slots__ = (
@@ -59,9 +62,9 @@ class Link:
         self._seed = seed
         self._place = place
         self._blocks = 0
-        self.draws: list[int] = []
+        self.draws = array("Q")
         self.trip = trip
-        self.table = trip.table()
+        self.table = trip.packed_table()
         self.last_due_ns = 0
         self.detour_ns = 0
         self.lost = self.held_up = self.doubled = self.impaired = 0  # messages, since the rules were last combined
@@ -82,14 +85,16 @@ class Link:
         self.loss = round((1 - passing) * SHARE)
         self.duplicate = round((1 - unique) * SHARE)
         plain = not (self.loss or self.duplicate or self.delay_ns or self.impairments)
-        self.plain_below = self.trip.spikes_from if plain else 0
+        self.plain_below = min(self.trip.spikes_from, _LARGEST_DRAW) if plain else 0
 
-    def refill(self) -> list[int]:
-        """Draw the next block of this link's stream: a hash of (seed, link, number of the block)."""
-        size = min(self._blocks, len(BLOCKS) - 1)
-        block = shake_128(self._seed + _PLACE(*self._place, self._blocks)).digest(8 * BLOCKS[size])
+    def refill(self) -> "array[int]":
+        """Draw the next block of this link's stream, once `draws` is empty: a hash of (seed, link, block's number)."""
+        number = self._blocks
         self._blocks += 1
-        self.draws.extend(_UNPACK[size](block))
+        count = BLOCKS[number] if number < len(BLOCKS) else BLOCKS[-1]
+        self.draws.frombytes(shake_128(self._seed + _PLACE(*self._place, number)).digest(8 * count))
+        if sys.byteorder == "big":
+            self.draws.byteswap()
         return self.draws
 
     def draw(self) -> int:

@@ -7,6 +7,7 @@ methods in Python, as there. Messages that an actor names in its table `quick` a
 
 include "layout.pxi"
 include "../engine/heap.pxi"
+include "../models/link.pxi"
 
 import msgspec
 
@@ -41,7 +42,7 @@ cdef class NodeTurn(Turn):
         cdef DrivenNode node = self.node
         cdef Disk disk
         cdef Stored image
-        if node.instant is False or node.record:
+        if node.instant is False or <list>node.record:
             node.dirty = True
             (<list>node.record).append(("append", log, items))
             return 0
@@ -178,13 +179,13 @@ cdef class QuickSteps:
                 node.look(what, node.actor)
         else:
             return 0
-        if node.dirty is True and (node.effects or node.record or node.unsaved):
+        if node.dirty is True and (<list>node.effects or <list>node.record or <list>node.unsaved):
             self.settle(node)
         return self.release(node, node.effects)
 
     cdef bint did_quickly(self, DrivenNode node, object name, object sender, object what) except -1:
         """Let a compiled handler do it, if there is one, no point of its code is to fail and the case is ordinary."""
-        if (<NodeImpairments>node.impairments).points:
+        if <tuple>(<NodeImpairments>node.impairments).points:
             return False
         quick = (<dict>node.quick).get(name)
         return quick is not None and (<Quick>quick).run(node.actor, sender, what, self.turn)
@@ -194,6 +195,7 @@ cdef class QuickSteps:
         cdef tuple sent
         cdef Link link
         cdef dict links
+        cdef unsigned long long bits
         if not effects:
             return 0
         links = node.links
@@ -210,10 +212,8 @@ cdef class QuickSteps:
                 continue
             self.sent += 1
             link = <Link>found
-            if not link.draws:
-                (<object>link).refill()
-            bits = (<list>link.draws).pop()
-            if bits >= link.plain_below:
+            bits = draw(link)
+            if bits >= <unsigned long long>link.plain_below:
                 self.pass_faults(link, bits, node.id, sent)
             else:
                 self.arrive(link, bits, 0, node.id, sent)
@@ -228,12 +228,11 @@ cdef class QuickSteps:
         self.sent += 1
         return self.put((self.loop.now_ns, self.number(), DELIVER_, target, source, message))
 
-    cdef int pass_faults(self, Link link, object drawn, object source, tuple sent) except -1:
+    cdef int pass_faults(self, Link link, unsigned long long bits, object source, tuple sent) except -1:
         """See `Link.pass_bits`: here losses and delays."""
-        cdef unsigned long long bits = drawn
         cdef bint is_rare = link.impairments is not None or self.loop.recorder is not None
-        if is_rare or (bits >> 32) & 0xFFFFF < <unsigned long long>link.duplicate or drawn >= link.trip.spikes_from:
-            dues_ns = (<object>link).pass_bits(drawn, self.loop.now_ns, sent[1])
+        if is_rare or (bits >> 32) & 0xFFFFF < <unsigned long long>link.duplicate or <object>bits >= link.trip.spikes_from:
+            dues_ns = (<object>link).pass_bits(bits, self.loop.now_ns, sent[1])
             if dues_ns and link.spoils is None and self.loop.recorder is None:
                 for due_ns in <tuple>dues_ns:
                     self.put((due_ns, self.number(), DELIVER_, sent[0], source, sent[1]))
@@ -248,11 +247,9 @@ cdef class QuickSteps:
         return 0
 
     cdef int arrive(self, Link link, unsigned long long bits, long long late_ns, object source, tuple sent) except -1:
-        """Let a message arrive after its trip, but not before an earlier one."""
-        cdef long long due_ns = self.turn.now_ns + <long long>(<tuple>link.table)[bits & 0xFFF] + late_ns
-        if due_ns > <long long>link.last_due_ns:
-            link.last_due_ns = due_ns
-        return self.put((link.last_due_ns, self.number(), DELIVER_, sent[0], source, sent[1]))
+        """Let a message arrive, `late_ns` later than without a fault."""
+        due_ns = arrival_ns(link, bits, self.turn.now_ns + late_ns)
+        return self.put((due_ns, self.number(), DELIVER_, sent[0], source, sent[1]))
 
     # what waits for a node's CPU
 
@@ -303,7 +300,7 @@ cdef class QuickSteps:
         if node.instant is True or node.impairments is not HEALTHY or self.fsync_ns is None:
             (<object>node).settle()
             return 0
-        if node.record:
+        if <list>node.record:
             (<list>disk._records).append(tuple(<list>node.record))
             node.record = []
             disk.asked = disk.asked + 1
@@ -313,7 +310,7 @@ cdef class QuickSteps:
             node.dirty = False
             return 0
         node.dirty = True
-        if node.effects:
+        if <list>node.effects:
             node._held.append((disk.asked, node.effects))
             node.effects = []
         return 0
