@@ -11,6 +11,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -18,6 +19,7 @@ from splitbrain.benchmarks.bars import bar
 
 LENGTHS_S = (60, 180)
 BLOCK_MB = 10  # of a bar
+SAMPLE_S = 0.05
 
 EXPERIMENT = """
 name: long
@@ -42,18 +44,37 @@ main()
 class Cost(NamedTuple):
     """What a command took."""
 
-    peak_mb: float  # the most memory that its process held
+    peak_mb: float  # the most memory that its processes held together
     wall_s: float
 
 
 def cost_of(*arguments: str) -> Cost:
-    """Run a command of splitbrain in a process of its own. Raises RuntimeError if it fails."""
-    began_s = time.perf_counter()
-    done = subprocess.run([sys.executable, "-c", COMMAND, *arguments], capture_output=True, text=True, check=False)
-    peak = re.search(r"^VmHWM:\s+(\d+) kB$", done.stderr, re.MULTILINE)
-    if done.returncode or peak is None:
-        raise RuntimeError(f"splitbrain {' '.join(arguments)}: exit code {done.returncode}\n{done.stderr[-2000:]}")
-    return Cost(int(peak[1]) / 1000, time.perf_counter() - began_s)
+    """Run a command of splitbrain in a process of its own. Raises RuntimeError if it fails.
+
+    The system keeps the peak of one process. That of several is sampled, with each page that they share counted once.
+    """
+    began_s, together_kb = time.perf_counter(), 0
+    args = [sys.executable, "-c", COMMAND, *arguments]
+    with subprocess.Popen(args, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as command:
+        errors = None
+        while errors is None:
+            together_kb = max(together_kb, _with_children_kb(command.pid))
+            with suppress(subprocess.TimeoutExpired):
+                errors = command.communicate(timeout=SAMPLE_S)[1]
+    peak = re.search(r"^VmHWM:\s+(\d+) kB$", errors, re.MULTILINE)
+    if command.returncode or peak is None:
+        raise RuntimeError(f"splitbrain {' '.join(arguments)}: exit code {command.returncode}\n{errors[-2000:]}")
+    return Cost(max(int(peak[1]), together_kb) / 1000, time.perf_counter() - began_s)
+
+
+def _with_children_kb(pid: int) -> int:
+    """The proportional set sizes of a process and its children; 0 if one of them has just ended."""
+    try:
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        texts = [Path(f"/proc/{one}/smaps_rollup").read_text() for one in (pid, *children)]
+    except OSError:
+        return 0
+    return sum(int(size) for text in texts for size in re.findall(r"^Pss:\s+(\d+) kB$", text, re.MULTILINE))
 
 
 def costs(length_s: int, folder: Path) -> dict[str, Cost]:

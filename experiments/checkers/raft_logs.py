@@ -34,8 +34,9 @@ class Record(NamedTuple):
     placed: Placed | None  # how this entry was first seen at its index and term; None: another was, in that place
 
     def packed(self) -> bytes:
-        before, node = (self.placed.before, self.placed.node) if self.placed else (0, -1)
-        return RECORD.pack(*self.entry, before, node, self.first_by)
+        (term, process, serial), first_by, placed = self
+        _, before, node = placed or (None, 0, -1)
+        return RECORD.pack(term, process, serial, before, node, first_by)
 
 
 def _unpacked(data: bytes) -> list[Record]:
@@ -93,7 +94,7 @@ class Committed:
         if self._file is None:
             self._file = tempfile.TemporaryFile(prefix="splitbrain-committed-")  # noqa: SIM115 - it lives as long as this
         self._file.seek(self._spilled * RECORD.size)
-        self._file.write(b"".join(record.packed() for record in self._recent[:BLOCK]))
+        self._file.write(b"".join(map(Record.packed, self._recent[:BLOCK])))
         del self._recent[:BLOCK], self._entries[:BLOCK]
         self._spilled += BLOCK
 

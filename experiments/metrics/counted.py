@@ -6,7 +6,7 @@ does not grow with the history.
 """
 
 from collections import Counter
-from functools import cached_property
+from functools import cache, cached_property
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
@@ -145,7 +145,7 @@ class CountedGroup:
         self._ends: Counter[tuple[str, str | None, bool]] = Counter()
         for cell in cells:
             self._ends.update(grid.ends[cell])
-        self._coarse: dict[int, int] | None = None
+        self._histogram = cache(self._count_latencies)
 
     @property
     def total(self) -> int:
@@ -168,7 +168,7 @@ class CountedGroup:
             count for (outcome, error, _), count in self._ends.items() if outcome == "fail" and is_rejection(error)
         )
 
-    @property
+    @cached_property
     def in_flight_max(self) -> int:
         """See `Counted.in_flight_max`."""
         query = f"""
@@ -183,7 +183,7 @@ class CountedGroup:
             most, before = max(most, before + int(more or 0)), before + int(change or 0)
         return most
 
-    @property
+    @cached_property
     def open_ns(self) -> int:
         """See `Counted.open_ns`."""
         query = f"SELECT sum(ended_ns - invoke_ns) FROM history WHERE ended_ns IS NOT NULL AND {self._where}"
@@ -192,9 +192,8 @@ class CountedGroup:
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
         """See `Counted.latency_ns`."""
-        if self._coarse is None:
-            self._coarse = self._histogram(PARTS_NS[0], 0, None)
-        counts, count = self._coarse, sum(self._coarse.values())
+        counts = self._histogram(PARTS_NS[0], 0, None)
+        count = sum(counts.values())
         if count < max(1, at_least):
             return None
         rank, begin_ns = rank_of(count, per_mille), 0
@@ -208,7 +207,7 @@ class CountedGroup:
                 counts = self._histogram(finer_ns, begin_ns, begin_ns + part_ns)
         return begin_ns
 
-    def _histogram(self, part_ns: int, from_ns: int, to_ns: int | None) -> dict[int, int]:
+    def _count_latencies(self, part_ns: int, from_ns: int, to_ns: int | None) -> dict[int, int]:
         """How many latencies lie in each part of a range; parts are numbered from 0 ns on."""
         took = "return_ns - intended_ns"
         stretch = "" if to_ns is None else f"AND {took} >= {from_ns} AND {took} < {to_ns}"

@@ -154,7 +154,10 @@ class ServedBatches(ABC):
     """
 
     def __init__(self) -> None:
+        # Each of these reads all operations, and several labels may mean the same ones.
         self._silences = cache(self._find_silences)
+        self._oks = cache(self._count_oks)
+        self._served_ns = cache(self._find_served_ns)
 
     @abstractmethod
     def by_start(self) -> Iterable[Batch]:
@@ -171,6 +174,9 @@ class ServedBatches(ABC):
 
     def oks(self, span: Span) -> int:
         """See `Served.oks`."""
+        return self._oks(span)
+
+    def _count_oks(self, span: Span) -> int:
         found = (one.ok & (one.ended_ns >= span.begin_ns) & (one.ended_ns < span.end_ns) for one in self.by_start())
         return sum(int(one.sum()) for one in found)
 
@@ -221,11 +227,11 @@ class ServedBatches(ABC):
         served_ns = whole_ns = 0
         for node in sorted({*self.of_node, *in_vain}):
             its = self.of_node.get(node) or ServedColumns(())
-            of_node = its._served_ns(in_vain[node], span)
+            of_node = its._served_ns(tuple(in_vain[node]), span)
             served_ns, whole_ns = served_ns + of_node[0], whole_ns + of_node[1]
         return served_ns / whole_ns if whole_ns else None
 
-    def _served_ns(self, unsent_ns: Sequence[int], span: Span) -> tuple[int, int]:
+    def _find_served_ns(self, unsent_ns: tuple[int, ...], span: Span) -> tuple[int, int]:
         """For one client node: the time that counts as up, and the time that counts at all (without lulls)."""
         import numpy as np
 

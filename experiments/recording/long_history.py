@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.recording import parquet
-from splitbrain.experiments.recording.stored_values import JSON_COLUMNS, OPERATION, operation_of, value_of
+from splitbrain.experiments.recording.stored_values import JSON_COLUMNS, OPERATION, operation_of, values_of
 
 if TYPE_CHECKING:
     import duckdb
@@ -51,9 +51,9 @@ class SmallDatabase:
         import duckdb  # here, since a short history does not need it
 
         self._spill = tempfile.TemporaryDirectory(prefix="splitbrain-duckdb-")
-        self._connection = duckdb.connect()
+        self._connection = duckdb.connect(config={"threads": 1})
         self._connection.execute(
-            f"SET memory_limit = '{DUCKDB_MB}MB'; SET threads = 1; "
+            f"SET memory_limit = '{DUCKDB_MB}MB'; "
             f"SET temp_directory = {parquet.quoted(self._spill.name)};"
             "SET enable_external_file_cache = false"  # the operating system caches these files anyway
         )
@@ -232,7 +232,7 @@ class Piece:
         columns = ", ".join(f'"{name}"' for name in ("place", *names))
         found = self.history.arrays(f"SELECT {columns} FROM history WHERE list_contains(?, key)", list(self.keys))
         fields = {name: column.tolist() for name, column in found.items()}
-        return fields | {name: list(map(value_of, fields[name])) for name in JSON_COLUMNS if name in fields}
+        return fields | {name: values_of(fields[name]) for name in JSON_COLUMNS if name in fields}
 
     def by_key(self) -> Iterator[tuple[str, list[Placed]]]:
         """All operations of each key."""

@@ -52,6 +52,11 @@ def value_of(text: str) -> Any:
     return _immutable(from_json(text))
 
 
+def values_of(texts: Sequence[str]) -> list[Any]:
+    """Like `value_of` for many texts at once."""
+    return [_immutable(value) if type(value) is list else value for value in from_json(f"[{','.join(texts)}]")]
+
+
 def _immutable(value: Any) -> Any:
     return tuple(map(_immutable, value)) if isinstance(value, list) else value
 

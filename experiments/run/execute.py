@@ -151,7 +151,7 @@ def _close(
         failed=failed,
         effects=effects if recording is None else effects_of(plan, recording),
     )
-    recorder.close()
+    recorder.close()  # after an interrupt a second process may still write
     folder.finish(summary)
     drop_journals(folder.path)
     return Finished(path=folder.path, plan=plan, summary=summary, recording=recording)

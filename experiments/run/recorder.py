@@ -17,8 +17,7 @@ FORK_AFTER = 10_000  # entries; a run with fewer is over before a second process
 
 
 class RunRecorder:
-    """Follows what a run journals. If it has missed entries, as on Ray, or has failed, it reads the journals
-    instead."""
+    """Follows what a run journals; reads the journals instead if it has missed entries, as on Ray, or has failed."""
 
     def __init__(self, folder: Path, plan: Plan, *, second_core: bool = False) -> None:
         """Args:
@@ -75,6 +74,7 @@ class RunRecorder:
         self.close()
         if self._first:
             self._seal(self._first)
+            self._first = None
         if self._failed or self._sealing is None or self._onlookers is None:
             self._sealing, onlookers = None, Onlookers(self._plan)
             return seal(self._folder, self._plan, onlookers.follow), onlookers.verdicts()

@@ -4,6 +4,7 @@ The process is a fork, and does what `execute` would do afterwards. It leaves th
 any way, nothing is lost: the caller does the same work itself, and meets the error there if it is one of the run.
 """
 
+import gc
 import os
 import signal
 import threading
@@ -44,6 +45,7 @@ class SecondProcess(NamedTuple):
         """Say that the journal is complete, and wait until the run is sealed and judged; None if that failed."""
         try:
             self.connection.send(None)
+            gc.collect()  # the simulated nodes are in reference cycles, and judging needs their memory
             outcome: Outcome = self.connection.recv()
         except Exception:  # it has ended, or a verdict of the user's own can't be unpickled
             return None
@@ -59,14 +61,14 @@ class SecondProcess(NamedTuple):
 def fork(folder: Path, plan: Plan) -> SecondProcess | None:
     """Start the process for a run that goes on.
 
-    Returns: None without a second core, beside another thread, whose locks a fork would inherit, or without memory.
+    Returns: None without a second core; beside another thread, whose locks a fork would inherit; or if forking fails.
     """
     if cores() == 1 or threading.active_count() > 1:
         return None
-    import multiprocessing  # here: a short run needs none of it
+    with suppress(Exception):  # such as too little memory, or a caller that may have no children
+        import multiprocessing  # here: a short run needs none of it
 
-    context = multiprocessing.get_context("fork")
-    with suppress(OSError):
+        context = multiprocessing.get_context("fork")
         ours, theirs = context.Pipe()
         with theirs:
             process = context.Process(target=_main, args=(folder, plan, theirs, ours))

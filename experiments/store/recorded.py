@@ -24,7 +24,8 @@ from splitbrain.experiments.store.folder import StoredRun, open_run
 JOURNALS = "journal"
 AT_ONCE = 4_096  # entries
 LOOKS_EVERY = 64  # batches of entries between checks of the journals' size
-MANY_BYTES = 8_000_000  # of journals; these usually have more events than a recording holds
+MANY_ENTRIES = 500_000  # of a run; these usually have more events than a recording holds
+MANY_BYTES = 8_000_000  # of journals; the same
 LONG_BYTES = 40_000_000  # of journals; if they hold fewer events than that, these are too large to be held
 
 
@@ -94,16 +95,22 @@ class Sealing:
         topology = topology_of(plan)
         self._events = tables.EventParts(folder, topology)
         self._recorder = Recorder(again=Entries(folder, plan), history=tables.HistoryParts(folder, topology))
-        self._taken = 0  # times
+        self._batches = self._entries = 0  # taken so far
 
     def take(self, entries: Sequence[Written]) -> None:
         """The next entries, of all hosts in order of time."""
-        if self._taken % LOOKS_EVERY == 0 and _journal_bytes(self._folder) >= MANY_BYTES:
+        if self._batches % LOOKS_EVERY == 0 and entries and self._will_be_many(entries[0][0]):
             self._recorder.hold_less()
-        self._taken += 1
+        self._batches += 1
+        self._entries += len(entries)
         self._events.take(entries)
         self._recorder.take(entries)
         self._follow(entries)
+
+    def _will_be_many(self, now_ns: int) -> bool:
+        """Whether the events will be too many to hold, by the pace so far. A wrong guess costs only time."""
+        at_this_pace = self._entries * self._plan.duration_ns > MANY_ENTRIES * max(1, now_ns)
+        return at_this_pace or _journal_bytes(self._folder) >= MANY_BYTES
 
     def told(self, *, keep_journals: bool = False) -> Recording:
         """The recording. The files are on disk when this returns, and only then are the journals deleted.

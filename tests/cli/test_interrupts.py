@@ -13,6 +13,7 @@ from support.command import LONG, SMALL, ended, splitbrain, start, write
 from support.fabrics.processes import processes_marked
 from support.waiting import PATIENCE_S, until
 
+from splitbrain.cluster.available_cores import cores
 from splitbrain.experiments.store import StoredRun, runs
 
 
@@ -115,6 +116,21 @@ def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     checked = splitbrain("check", "@last", "--json", store=store)
     assert checked.document["verdicts"]["linearizable"]["checked"] > 0
     assert "it has not been judged" in splitbrain("show", "@last", store=store).out
+
+
+@pytest.mark.skipif(cores() == 1, reason="a run has a second process only with a second core")
+@pytest.mark.parametrize(("stop", "state"), [(terminate_all, "interrupted"), (subprocess.Popen.kill, "cut off")])
+def test_the_second_process_of_a_long_run_ends_with_it(
+    tmp_path: Path, mark: str, stop: Callable[["subprocess.Popen[str]"], None], state: str
+) -> None:
+    store = tmp_path / "s"
+    process = start("run", write(tmp_path, LONG), "--json", store=store, SPLITBRAIN_TEST=mark)
+    until(lambda: len(processes_marked(mark)) == 2, "the second process")
+    stop(process)
+    assert "Traceback" not in ended(process).err
+    gone(mark)
+    assert [run.state for run in runs(store)] == [state]
+    assert splitbrain("check", "@last", "--json", store=store).document["verdicts"]["linearizable"]["checked"] > 0
 
 
 def test_two_runs_started_in_the_same_second_do_not_clash(tmp_path: Path) -> None:

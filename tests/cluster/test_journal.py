@@ -1,6 +1,9 @@
 """Journals are read as far as they are whole, whoever wrote them."""
 
-from splitbrain.cluster.journal import Entry, Journal, NodeStarted, read_journal
+from hypothesis import given
+from hypothesis import strategies as st
+
+from splitbrain.cluster.journal import Entry, Journal, NodeStarted, read_flushes, read_journal
 
 
 def test_a_host_that_was_started_twice_has_written_one_journal(tmp_path):
@@ -10,3 +13,23 @@ def test_a_host_that_was_started_twice_has_written_one_journal(tmp_path):
         with Journal(path, host="h0", origin_ns=origin_ns) as journal:
             journal.write(origin_ns + 7, 1, NodeStarted(0, "h0"))
     assert list(read_journal(path, ())) == [Entry(7, 1, NodeStarted(0, "h0"))] * 2
+
+
+@given(sizes=st.lists(st.integers(0, 60), max_size=12))
+def test_a_journal_is_read_whole_in_whatever_portions_it_grows(tmp_path_factory, sizes):
+    """The last portion comes between the reader's last look and the word that all is written."""
+    folder = tmp_path_factory.mktemp("journal")
+    with Journal(folder / "whole", host="h0", origin_ns=0, flush_at=2) as journal:
+        for time_ns in range(9):
+            journal.write(time_ns, 1, NodeStarted(time_ns, "h0"))
+    portions = iter(sizes)
+    with (folder / "whole").open("rb") as whole, (folder / "growing").open("wb", buffering=0) as growing:
+
+        def may_grow():
+            size = next(portions, None)
+            growing.write(whole.read(size))
+            return size is not None
+
+        read = list(read_flushes(folder / "growing", (), may_grow=may_grow))
+    assert read == list(read_flushes(folder / "whole", ()))
+    assert len(read) == 5

@@ -1,0 +1,102 @@
+"""A run has the same summary and tables whether a second process judges it or not, and whatever happens to that."""
+
+import multiprocessing
+import os
+import signal
+
+import msgspec
+import pytest
+
+from splitbrain.actors.protocols.raft.elections import Elections
+from splitbrain.experiments.hunt.trial import plan_of
+from splitbrain.experiments.run import recorder, second_process
+from splitbrain.experiments.run.execute import execute
+from splitbrain.experiments.store import recorded, tables
+
+DOCUMENT = {
+    "name": "second",
+    "cluster": {"nodes": 3},
+    "system": "raft",
+    "workload": {"register": {"clients": 5, "rate": "100/s"}},
+    "duration": "3s",
+    "chaos": [{"at": "1s", "crash": {"nodes": "leader"}, "for": "500ms"}],
+    "check": ["linearizable", "raft-safety", "election-safety"],
+    "expect": ["availability > 99.99%"],
+}
+
+
+@pytest.fixture(autouse=True)
+def forks_soon(monkeypatch):
+    """As on a machine with two cores, in a command without the threads that earlier tests have left."""
+    monkeypatch.setattr(recorder, "FORK_AFTER", 200)
+    monkeypatch.setattr(second_process, "cores", lambda: 2)
+    monkeypatch.setattr("threading.active_count", lambda: 1)
+
+
+def run(store, *, second_core):
+    """Whether this process has judged the run; and what the run has left, without what differs between any two."""
+    before = multiprocessing.active_children()
+    done = execute(plan_of(DOCUMENT, 1), store, group="g", watch=lambda _: None, second_core=second_core)
+    assert set(multiprocessing.active_children()) <= set(before)
+    files = {path.name: path.suffix == ".parquet" and path.read_bytes() for path in done.path.iterdir()}
+    assert files[tables.HISTORY]
+    return done.recording is not None, msgspec.structs.replace(done.summary, run="", dir="", wall_s=0), files
+
+
+def test_the_second_process_finds_the_same(tmp_path):
+    _, summary, files = run(tmp_path, second_core=False)
+    assert run(tmp_path, second_core=True) == (False, summary, files)
+    assert [verdict.valid for verdict in summary.verdicts.values()] == [True] * 3
+    assert (summary.ok, summary.effects.injected) == (False, 1)
+
+
+def refuse(*_, **__):
+    raise OSError("no room")
+
+
+def die(*_, **__):
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+@pytest.mark.parametrize("failure", [refuse, die])
+@pytest.mark.parametrize(
+    ("owner", "step"),
+    [(recorded.Sealing, "take"), (tables.EventParts, "write"), (second_process, "effects_of")],
+    ids=["while the run goes on", "between the tables", "after the tables"],
+)
+def test_nothing_is_lost_if_it_fails(tmp_path, monkeypatch, capfd, owner, step, failure):
+    alone = run(tmp_path, second_core=False)
+    first, right = os.getpid(), getattr(owner, step)
+    monkeypatch.setattr(owner, step, lambda *given: (right if os.getpid() == first else failure)(*given))
+    assert run(tmp_path, second_core=True) == alone
+    assert capfd.readouterr() == ("", "")
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("splitbrain.experiments.run.recorder.FORK_AFTER", 1_000_000),
+        ("splitbrain.experiments.run.second_process.cores", lambda: 1),
+        ("threading.active_count", lambda: 2),
+        ("os.fork", refuse),
+    ],
+    ids=["a short run", "one core", "another thread", "no fork"],
+)
+def test_the_first_process_does_all_where_a_second_is_no_help(tmp_path, monkeypatch, name, value):
+    alone = run(tmp_path, second_core=False)
+    monkeypatch.setattr(name, value)
+    assert run(tmp_path, second_core=True) == alone
+
+
+def test_a_run_whose_node_fails_keeps_what_it_recorded(tmp_path, monkeypatch):
+    become_leader = Elections.become_leader
+
+    def fail_after_the_crash(self):
+        if self.node.monotonic_ns() > 1_000_000_000:
+            raise LookupError("a mistake")
+        become_leader(self)
+
+    monkeypatch.setattr(Elections, "become_leader", fail_after_the_crash)
+    alone = run(tmp_path, second_core=False)
+    assert "LookupError" in alone[1].failed
+    assert run(tmp_path, second_core=True) == alone
