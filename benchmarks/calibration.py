@@ -24,7 +24,8 @@ from splitbrain.benchmarks import load, raft
 from splitbrain.benchmarks.heap_loop import BareNode, HeapLoop
 from splitbrain.benchmarks.volleys import SERVED_AT_NS, Ball, Player, PlayerSettings, cargo_of
 from splitbrain.cluster.fabric import ActorSpec, DiskModel
-from splitbrain.cluster.journal import Traffic, read_journal
+from splitbrain.cluster.journal import Traffic
+from splitbrain.cluster.journal_reader import read_journal
 from splitbrain.cluster.live.cluster_start import ray_cluster
 from splitbrain.cluster.live.fabric import run
 from splitbrain.cluster.models.capacity import Capacity, Cost, MachineModel

@@ -18,7 +18,8 @@ from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
-from splitbrain.cluster.journal import Journal, Traffic, read_journal
+from splitbrain.cluster.journal import Journal, Traffic
+from splitbrain.cluster.journal_reader import read_journal
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.workloads.siblings import Siblings
 

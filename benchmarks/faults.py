@@ -18,7 +18,8 @@ from splitbrain.benchmarks.prober import WITNESS, Prober, ProberSettings
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup, load_fabric
-from splitbrain.cluster.journal import Entry, FaultHealed, FaultInjected, NodeStopped, Traffic, read_journal
+from splitbrain.cluster.journal import Entry, FaultHealed, FaultInjected, NodeStopped, Traffic
+from splitbrain.cluster.journal_reader import read_journal
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.workloads.register import Register
 

@@ -7,7 +7,8 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import FabricResult, Setup
-from splitbrain.cluster.journal import Entry, Traffic, read_journal
+from splitbrain.cluster.journal import Entry, Traffic
+from splitbrain.cluster.journal_reader import read_journal
 
 
 def cores_used(journal: list[Entry]) -> float:

@@ -16,7 +16,8 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
 from splitbrain.cluster.fabric import Progress, Setup, with_word
-from splitbrain.cluster.journal import NOBODY, Journal, Traffic, event_union
+from splitbrain.cluster.journal import NOBODY, Journal, Traffic
+from splitbrain.cluster.journal_reader import event_union
 from splitbrain.cluster.live.event_forwarder import COPIED, COPY_HEADER
 from splitbrain.cluster.live.fleet import CALL_TIMEOUT_S, Fleet
 from splitbrain.cluster.live.host import Ending

@@ -9,7 +9,7 @@ from rich.text import Text
 
 from splitbrain.experiments.cli.curves import DRAWN, curves, lines
 from splitbrain.experiments.cli.group_answer import Together
-from splitbrain.experiments.cli.output import is_default_store, near, plain_table
+from splitbrain.experiments.cli.output import is_default_store, plain_table
 from splitbrain.experiments.cli.run_view import (
     GREEN,
     OPERATION_COLUMNS,
@@ -29,6 +29,7 @@ from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.report.surfaces import surfaces
 from splitbrain.experiments.report.words import all_broken, broken_lines, figure, metrics_named
 from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store.summary import GroupExpected
 from splitbrain.experiments.text_table import TextTable, natural_width
 

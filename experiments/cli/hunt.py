@@ -22,7 +22,6 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
-    near,
     store_option,
     text,
     warn,
@@ -33,6 +32,7 @@ from splitbrain.experiments.hunt.shrink import Progress as Shrinking
 from splitbrain.experiments.hunt.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
+from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import load_spec
 
 TOLD_EVERY_S = 5.0

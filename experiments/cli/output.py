@@ -204,9 +204,3 @@ def _nothing_but_the_document() -> Iterator[None]:
 @contextmanager
 def _as_it_is() -> Iterator[None]:
     yield
-
-
-def near(path: Path) -> str:
-    """A path relative to the current folder if it is inside it, else unchanged."""
-    here = Path.cwd()
-    return str(path.relative_to(here)) if path.is_relative_to(here) else str(path)

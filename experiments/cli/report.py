@@ -13,13 +13,14 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, near, store_option
+from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.report.comparison_page import comparison_page
 from splitbrain.experiments.report.group_page import group_page
 from splitbrain.experiments.report.page import Page
 from splitbrain.experiments.report.run_page import Commands, run_page
 from splitbrain.experiments.report.source import opened
+from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import InvalidFile, load_spec
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.folder import EXPERIMENT

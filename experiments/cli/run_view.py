@@ -9,7 +9,7 @@ from rich.table import Table
 from rich.text import Text
 
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.cli.output import near, plain_table
+from splitbrain.experiments.cli.output import plain_table
 from splitbrain.experiments.cli.services_table import services_table
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.judge.claims import JudgedClaim
@@ -23,6 +23,7 @@ from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.report.words import judged_by, recovery_text, seconds, what_broke
+from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import Expected, Summary
 from splitbrain.experiments.store.summary import Effects
 

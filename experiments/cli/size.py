@@ -16,11 +16,11 @@ from splitbrain.experiments.cli.output import (
     Answer,
     answering,
     experiment_argument,
-    near,
     plain_table,
     store_option,
 )
 from splitbrain.experiments.cli.run_view import GREEN, RED, YELLOW
+from splitbrain.experiments.short_path import near
 from splitbrain.experiments.size.sizing import Held, Sizing, Sum, sizing_of
 from splitbrain.experiments.size.units import Quantity, number_text, text_of, unit_text
 from splitbrain.experiments.spec.catalogue import names_of_experiments

@@ -18,7 +18,6 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
-    near,
     plain_table,
     store_option,
     text,
@@ -38,6 +37,7 @@ from splitbrain.experiments.run.sweep import (
     write_parquet,
     write_plan,
 )
+from splitbrain.experiments.short_path import near
 
 LOST_SHOWN = 5
 

@@ -23,12 +23,12 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
-    near,
     plain_table,
     refusal,
     store_option,
 )
 from splitbrain.experiments.run.request import Changes, overrides
+from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.tip.outcome import Outcome, map_head, map_line
 from splitbrain.experiments.tip.page import tip_page

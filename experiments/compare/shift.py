@@ -20,7 +20,7 @@ from splitbrain.experiments.compare.estimate import Values, as_ratio, estimate
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.metrics.percentiles import percentile
 from splitbrain.experiments.recording import parquet
-from splitbrain.experiments.recording.long_history import short_connection
+from splitbrain.experiments.recording.databases import short_connection
 from splitbrain.experiments.store import StoredRun, StoreError
 from splitbrain.experiments.store.tables import HISTORY
 

@@ -21,7 +21,7 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.experiments.plan.actors import event_types, topology_of
 from splitbrain.experiments.recording import Recording, parquet, record
-from splitbrain.experiments.recording.long_history import small_connection
+from splitbrain.experiments.recording.databases import small_connection
 from splitbrain.experiments.recording.stored_values import OPERATION, from_json, operation_of
 from splitbrain.experiments.store import StoredRun, StoreError, load_recording, tables
 from splitbrain.experiments.store.recorded import lacking

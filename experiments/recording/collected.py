@@ -10,7 +10,8 @@ from splitbrain.actors.history import Invoke, Joiner, Operation, Return
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.recording import long_history, parquet
-from splitbrain.experiments.recording.long_history import LongHistory, short_connection, small_connection
+from splitbrain.experiments.recording.databases import short_connection, small_connection
+from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.stored_values import JSON_COLUMNS, OPERATION, all_to_json
 
 PART = 20_480  # rows that are written at once

@@ -5,20 +5,18 @@ keys, or `ask`, for a query that DuckDB answers. Nothing here holds more than RO
 allowed.
 """
 
-import os
-import tempfile
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import contextmanager
 from copy import copy
 from dataclasses import dataclass
-from functools import cache
 from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.recording import parquet
+from splitbrain.experiments.recording.databases import QueriedFile, small_connection
 from splitbrain.experiments.recording.stored_values import JSON_COLUMNS, OPERATION, operation_of, values_of
 
 if TYPE_CHECKING:
@@ -28,8 +26,6 @@ if TYPE_CHECKING:
 ROWS = 4_096  # that are fetched at once
 BATCH = 100_000  # operations in a range of time
 ENDLESS_NS = 1 << 62
-DUCKDB_MB = 96  # memory limit of a query
-LARGE_BYTES = 4_000_000  # a larger file gets a connection with a memory limit
 HELD = 100_000
 """Operations that may be held at once: about 50 MB."""
 
@@ -44,67 +40,6 @@ class Placed(NamedTuple):
     operation: Operation
 
 
-class SmallDatabase:
-    """DuckDB with little memory: the rest goes to disk. Rows keep their order."""
-
-    def __init__(self) -> None:
-        import duckdb  # here, since a short history does not need it
-
-        self._spill = tempfile.TemporaryDirectory(prefix="splitbrain-duckdb-")
-        self._connection = duckdb.connect(config={"threads": 1})
-        self._connection.execute(
-            f"SET memory_limit = '{DUCKDB_MB}MB'; "
-            f"SET temp_directory = {parquet.quoted(self._spill.name)};"
-            "SET enable_external_file_cache = false"  # the operating system caches these files anyway
-        )
-
-    def cursor(self) -> "duckdb.DuckDBPyConnection":
-        """A connection of its own to the same database."""
-        connection = self._connection.cursor()
-        connection.execute("SET enable_caching_operators = false")  # else a filter can reorder rows
-        return connection
-
-    def close(self) -> None:
-        self._connection.close()
-        self._spill.cleanup()
-
-
-@contextmanager
-def small_connection() -> "Iterator[duckdb.DuckDBPyConnection]":
-    """A connection to a new database with a low memory limit."""
-    database = SmallDatabase()
-    try:
-        yield database.cursor()
-    finally:
-        database.close()
-
-
-@cache
-def _short_database(process: int) -> "duckdb.DuckDBPyConnection":
-    """The database for short queries, one per process: a forked process can't use its parent's."""
-    import duckdb
-
-    database = duckdb.connect(config={"threads": 1})  # each extra thread takes memory, which may be short
-    return database.execute("SET enable_external_file_cache = false")
-
-
-def short_connection() -> "duckdb.DuckDBPyConnection":
-    """A connection for short queries; close it afterwards. Rows keep their order.
-
-    All such connections of a process share one database, because opening another takes longer than such a query. So
-    create no tables there.
-    """
-    connection = _short_database(os.getpid()).cursor()
-    connection.execute("SET enable_caching_operators = false")  # as in `SmallDatabase`
-    return connection
-
-
-def connection_for(path: Path) -> "AbstractContextManager[duckdb.DuckDBPyConnection]":
-    """A connection for reading this file, with a low memory limit if the file is large."""
-    is_large = path.exists() and path.stat().st_size > LARGE_BYTES
-    return small_connection() if is_large else short_connection()
-
-
 class LongHistory(Sequence[Operation]):
     """The operations of a `history.parquet`, in order of invocation; all, or those for which a condition holds."""
 
@@ -113,7 +48,7 @@ class LongHistory(Sequence[Operation]):
         self._count = count
         self._where = "true"
         self._values: tuple[Any, ...] = ()
-        self._database: list[SmallDatabase] = []  # shared by all views of this history; opened by the first query
+        self._file = QueriedFile(path)  # shared by all views of this history
 
     def __len__(self) -> int:
         return self._count
@@ -177,11 +112,10 @@ class LongHistory(Sequence[Operation]):
 
     @contextmanager
     def _asked(self, query: str, values: Sequence[Any]) -> "Iterator[duckdb.DuckDBPyConnection]":
-        if not self._database:
-            self._database.append(SmallDatabase())
-        with self._database[0].cursor() as connection:
+        path = self._file.path_for_query()
+        with self._file.database.cursor() as connection:
             whole = f"WITH history AS (SELECT * FROM ({NUMBERED}) WHERE {self._where}) {query}"
-            yield connection.execute(whole, [parquet.exactly(self.path), *self._values, *values])
+            yield connection.execute(whole, [parquet.exactly(path), *self._values, *values])
 
     def pieces(self) -> Iterator["Piece"]:
         """All operations, whole keys at a time: as many as may be held, or one large key.

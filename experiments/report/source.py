@@ -29,7 +29,8 @@ from splitbrain.cluster.journal import (
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import event_types, models_of, topology_of
 from splitbrain.experiments.recording import Recording, parquet, record
-from splitbrain.experiments.recording.long_history import HELD, LongHistory, small_connection
+from splitbrain.experiments.recording.databases import small_connection
+from splitbrain.experiments.recording.long_history import HELD, LongHistory
 from splitbrain.experiments.recording.stored_values import OPERATION, operation_of
 from splitbrain.experiments.store import StoredRun, StoreError, tabled, tables
 

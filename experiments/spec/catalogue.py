@@ -3,6 +3,8 @@
 import os
 from pathlib import Path
 
+from splitbrain.experiments.short_path import near
+
 CATALOG = Path(__file__).resolve().parents[1] / "catalog"
 
 
@@ -21,5 +23,4 @@ def names_of_experiments() -> list[str]:
 
 def path_of(experiment: str) -> str:
     """A file of the catalogue as it can be typed: from the current folder if that is shorter."""
-    path = CATALOG / f"{experiment}.yaml"
-    return str(path.relative_to(Path.cwd())) if path.is_relative_to(Path.cwd()) else str(path)
+    return near(CATALOG / f"{experiment}.yaml")

@@ -18,7 +18,7 @@ def pack(folder: Path) -> bytes:
 def unpack(parcel: bytes, store: Path) -> Path:
     """Put a packed folder into a store; it appears whole or not at all. Returns its path.
 
-    Raises: StoreError if it can't be written.
+    Raises: StoreError if it can't be written, or is no packed folder.
     """
     try:
         store.mkdir(parents=True, exist_ok=True)
@@ -27,13 +27,17 @@ def unpack(parcel: bytes, store: Path) -> Path:
             hidden = store / f".{name}.parcel"
             if hasattr(tarfile, "data_filter"):  # Python has it since 3.11.4
                 archive.extractall(hidden, filter="data")
+            elif all(map(_is_inside, archive)):
+                archive.extractall(hidden)
             else:
-                archive.extractall(hidden, filter(_is_inside, archive))
+                raise tarfile.TarError("it has a link, or a path that leads outside")
         path = (store / name).absolute()
         (hidden / name).rename(path)
         hidden.rmdir()
     except OSError as error:
         raise StoreError(f"a run can't be brought into {store}: {error.strerror or error}") from error
+    except tarfile.TarError as error:
+        raise StoreError(f"a run can't be brought into {store}: {error}") from error
     return path
 
 

@@ -8,7 +8,7 @@ import duckdb
 import msgspec
 
 from splitbrain.experiments.recording import parquet
-from splitbrain.experiments.recording.long_history import connection_for
+from splitbrain.experiments.recording.databases import connection_for
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.store.naming import some
 

@@ -12,7 +12,8 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Written, read_flushes, read_journal
+from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Written
+from splitbrain.cluster.journal_reader import read_flushes, read_journal
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import event_types, topology_of, with_plan
 from splitbrain.experiments.recording import Common, Recorder, Recording, Reread, record

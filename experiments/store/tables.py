@@ -19,14 +19,8 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Written
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.recording import Common, Recording, parquet, too_many
-from splitbrain.experiments.recording.long_history import (
-    HELD,
-    ROWS,
-    LongHistory,
-    connection_for,
-    short_connection,
-    small_connection,
-)
+from splitbrain.experiments.recording.databases import connection_for, short_connection, small_connection
+from splitbrain.experiments.recording.long_history import HELD, ROWS, LongHistory
 from splitbrain.experiments.recording.stored_values import (
     JSON_COLUMNS,
     OPERATION,

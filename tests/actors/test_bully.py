@@ -4,7 +4,8 @@ import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode, Script, client_pool, command, simulate, small_setup, tell
+from support.fabrics.fake_node import FakeNode, command, tell
+from support.fabrics.scenario import Script, client_pool, simulate, small_setup
 
 from splitbrain.actors.client import Reply, Request
 from splitbrain.actors.election import RoleChanged

@@ -7,7 +7,7 @@ import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode, tell
+from support.fabrics.fake_node import FakeNode, tell
 
 from splitbrain.actors.client import Client, ClientSettings, Redirect, Reply, Request
 from splitbrain.actors.errors import ERRORS

@@ -4,7 +4,8 @@ import math
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import FakeNode, Run, Script, command, simulate, small_setup, tell
+from support.fabrics.fake_node import FakeNode, command, tell
+from support.fabrics.scenario import Run, Script, simulate, small_setup
 
 from splitbrain.actors.client import Request
 from splitbrain.actors.node import Stored

@@ -3,7 +3,7 @@
 import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import command
+from support.fabrics.fake_node import command
 
 from splitbrain.actors.request import Command
 from splitbrain.actors.state.key_value import KeyValue

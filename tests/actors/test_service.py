@@ -3,7 +3,8 @@
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import simulate, tell
+from support.fabrics.fake_node import tell
+from support.fabrics.scenario import simulate
 from support.fabrics.served import CLIENT, Kinds, answers, ask, open_calls, reply, served
 from support.fabrics.shop import services_setup
 

@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import FakeNode, tell
+from support.fabrics.fake_node import FakeNode, tell
 from support.fabrics.served import Kinds, answers, ask, open_calls, reply, served
 
 from splitbrain.actors import service_caller

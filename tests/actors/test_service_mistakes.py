@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 from support.fabrics.served import answers, ask, served
 
 from splitbrain.actors.history import CallBegan

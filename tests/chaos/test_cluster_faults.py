@@ -8,7 +8,8 @@ import msgspec
 import pytest
 from support.dynamo.storms import STRICT_PROMISES, complaints, fast, run_dynamo
 from support.fabrics.levers import Levers
-from support.fabrics.scenario import RAFT, Run, lost_appends, raft_setup, simulate
+from support.fabrics.oracles import lost_appends
+from support.fabrics.scenario import RAFT, Run, raft_setup, simulate
 from support.fabrics.stage import Stage, crash, step
 
 from splitbrain.actors.election import RoleChanged

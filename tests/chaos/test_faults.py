@@ -1,7 +1,8 @@
 """Each fault on the simulator: what it does is measured while it lasts, and gone once it is healed."""
 
 import pytest
-from support.fabrics.scenario import MS, SECOND, Run, got, talk
+from support.fabrics.scenario import MS, SECOND, Run
+from support.fabrics.talkers import got, talk
 
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.fault import Fault

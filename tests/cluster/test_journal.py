@@ -3,7 +3,8 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.cluster.journal import Entry, Journal, NodeStarted, read_flushes, read_journal
+from splitbrain.cluster.journal import Entry, Journal, NodeStarted
+from splitbrain.cluster.journal_reader import read_flushes, read_journal
 
 
 def test_a_host_that_was_started_twice_has_written_one_journal(tmp_path):

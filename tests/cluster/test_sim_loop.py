@@ -3,7 +3,8 @@
 from typing import Any, ClassVar
 
 import pytest
-from support.fabrics.scenario import Got, Run, Script, got, raft_setup, simulate_plainly, small_setup, talk
+from support.fabrics.scenario import Run, Script, raft_setup, simulate_plainly, small_setup
+from support.fabrics.talkers import Got, got, talk
 
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor

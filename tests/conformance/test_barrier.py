@@ -7,9 +7,10 @@ from typing import Any
 
 import msgspec
 import pytest
+from support.fabrics.oracles import lost_appends, terms_with_two_leaders
 from support.fabrics.pace import LONGEST_NS, Paced
 from support.fabrics.runs import Ended, RunOn, is_alive
-from support.fabrics.scenario import REGION, lost_appends, raft_setup, small_setup, terms_with_two_leaders
+from support.fabrics.scenario import REGION, raft_setup, small_setup
 from support.fabrics.witnesses import Heard, Noting, Process, Said, Saver
 
 from splitbrain.actors.election import RoleChanged

@@ -1,8 +1,9 @@
 """Many Raft groups, on every fabric: a server crashes, and comes back with the logs and snapshots of all its groups."""
 
+from support.fabrics.oracles import lost_appends
 from support.fabrics.pace import LONGEST_NS, Paced
 from support.fabrics.runs import RunOn
-from support.fabrics.scenario import lost_appends, raft_setup
+from support.fabrics.scenario import raft_setup
 
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
 from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings

@@ -4,9 +4,10 @@ from typing import Any
 
 import msgspec
 import pytest
+from support.fabrics.oracles import lost_appends
 from support.fabrics.pace import LONGEST_NS, Paced
 from support.fabrics.runs import Ended, RunOn
-from support.fabrics.scenario import RAFT, lost_appends, raft_setup
+from support.fabrics.scenario import RAFT, raft_setup
 
 from splitbrain.actors.events.logs import Compacted
 from splitbrain.actors.protocols.raft.raft import Raft

@@ -3,7 +3,7 @@
 from typing import Any, NamedTuple
 
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 NODES = 3
 

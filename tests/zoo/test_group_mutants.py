@@ -5,7 +5,7 @@ from typing import Any
 
 import msgspec
 import pytest
-from support.fabrics.scenario import FakeNode, command
+from support.fabrics.fake_node import FakeNode, command
 from support.raft.groups import down, elected, happened, longest_wait_s, run_groups
 
 from splitbrain.actors.client import Request

@@ -7,8 +7,9 @@ import pytest
 from support.dynamo.alone import preference, server
 from support.dynamo.ring_stories import STORIES, Line, add, crash, members, remove, replace, tell, undone
 from support.dynamo.storms import complaints, fast, run_dynamo
-from support.fabrics.scenario import FakeNode, simulate, small_setup
-from support.fabrics.scenario import tell as say
+from support.fabrics.fake_node import FakeNode
+from support.fabrics.fake_node import tell as say
+from support.fabrics.scenario import simulate, small_setup
 
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.message import NodeId

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from support.dynamo.ring_stories import Line, add, crash, remove, replace, tell
 from support.dynamo.storms import complaints, fast
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 from support.raft.alone import disk, raft
 from support.raft.storms import Climate, complaints, weather
 

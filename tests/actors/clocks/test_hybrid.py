@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.clocks import STORIES, told
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.clocks.hybrid import FarAhead, HybridClock, Stamp
 from splitbrain.actors.settings import MS

@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.clocks.synced import JUMP_NS, SLEW_PPM, SyncedClock, answer_of
 from splitbrain.actors.flow import Busy

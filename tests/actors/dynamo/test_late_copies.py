@@ -5,7 +5,7 @@ from typing import Any
 import msgspec
 import pytest
 from support.dynamo.alone import KEY, preference, server
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 
 from splitbrain.actors.message import Message
 from splitbrain.actors.node import Stored

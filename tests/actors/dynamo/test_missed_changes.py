@@ -10,7 +10,7 @@ import pytest
 from support.dynamo.alone import KEY, server
 from support.dynamo.ring_stories import Line, add, crash, members, remove, replace, tell, undone
 from support.dynamo.storms import complaints, fast
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.node import Actor, Stored
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo

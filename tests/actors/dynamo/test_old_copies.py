@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 from support.dynamo.alone import KEY, preference, server
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 
 from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, LEFT, Exchange, Rumour
 from splitbrain.actors.protocols.dynamo.messages import Answer, CompareRoots, Get, Put, ReadReplica

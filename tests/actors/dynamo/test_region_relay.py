@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import FakeNode, tell
+from support.fabrics.fake_node import FakeNode, tell
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo

@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 from support.dynamo.alone import KEY, preference, server
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 
 from splitbrain.actors.node import Stored
 from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, Rumour

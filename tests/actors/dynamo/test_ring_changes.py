@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 import pytest
 from support.dynamo.alone import KEY, preference, server
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 
 from splitbrain.actors.node import Stored
 from splitbrain.actors.operator import ChangeMembers

@@ -4,7 +4,7 @@ import pytest
 from support.dynamo.ring_stories import ENDS, FOUR, STORIES, Line, add, crash, members, remove, replace, tell, undone
 from support.dynamo.ring_storms import disorders, drawn_run
 from support.dynamo.storms import complaints, fast
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.node import Stored

@@ -3,7 +3,8 @@
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import FakeNode, Run, Script, simulate, small_setup, tell
+from support.fabrics.fake_node import FakeNode, tell
+from support.fabrics.scenario import Run, Script, simulate, small_setup
 
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.message import Event

@@ -4,7 +4,9 @@ from typing import Any
 
 import msgspec
 import pytest
-from support.fabrics.scenario import RAFT, FakeNode, Run, lost_appends, raft_setup, simulate, tell
+from support.fabrics.fake_node import FakeNode, tell
+from support.fabrics.oracles import lost_appends
+from support.fabrics.scenario import RAFT, Run, raft_setup, simulate
 from support.raft.alone import disk, entries, raft
 
 from splitbrain.actors.events.logs import LogRotten

@@ -2,7 +2,7 @@
 
 import msgspec
 import pytest
-from support.fabrics.scenario import command
+from support.fabrics.fake_node import command
 from support.raft.cluster import PLAIN, RaftCluster
 from support.raft.invariants import Violation
 

@@ -3,7 +3,7 @@
 import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode, command, tell
+from support.fabrics.fake_node import FakeNode, command, tell
 from support.raft.alone import CLIENT, append, candidate, disk, entries, entry, heartbeat, leader, raft
 
 from splitbrain.actors.client import Request

@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import command, tell
+from support.fabrics.fake_node import command, tell
 from support.raft.alone import CLIENT, agree, append, disk, entries, entry, leader, raft, terms
 
 from splitbrain.actors.client import Reply, Request

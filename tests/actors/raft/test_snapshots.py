@@ -4,7 +4,7 @@ import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import command
+from support.fabrics.fake_node import command
 from support.raft.cluster import PLAIN, RaftCluster
 
 from splitbrain.actors.protocols.raft.messages import AppendEntries, InstallSnapshot, SnapshotTaken

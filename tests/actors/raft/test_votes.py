@@ -1,7 +1,7 @@
 """Raft §5.1, §5.2 and §5.4.1: terms, votes, and who may become leader."""
 
 import pytest
-from support.fabrics.scenario import command, tell
+from support.fabrics.fake_node import command, tell
 from support.raft.alone import CLIENT, append, candidate, disk, entries, entry, heartbeat, leader, raft, terms
 
 from splitbrain.actors.client import Redirect, Request

@@ -1,6 +1,6 @@
 """The counter in front of the transactional store."""
 
-from support.fabrics.scenario import FakeNode, command, tell
+from support.fabrics.fake_node import FakeNode, command, tell
 
 from splitbrain.actors.node import Stored
 from splitbrain.actors.request import Reply, Request

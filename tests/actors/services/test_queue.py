@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 from support.stores.driven import DrivenStore
 
 from splitbrain.actors.node import Stored

@@ -1,7 +1,7 @@
 """The client of transactions: of several servers, only one has the transaction that it began."""
 
 import pytest
-from support.fabrics.scenario import FakeNode, tell
+from support.fabrics.fake_node import FakeNode, tell
 
 from splitbrain.actors.client import ClientSettings, Redirect, Reply, Request
 from splitbrain.actors.services.transactions.client import TransactionClient

@@ -12,7 +12,7 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Invoke, Return, operations
 from splitbrain.cluster.journal import Entry, NodeStarted
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.recording import Reread, long_history, of_kinds, record, recording
+from splitbrain.experiments.recording import Reread, databases, long_history, of_kinds, record, recording
 from splitbrain.experiments.recording.long_history import LongHistory, by_key
 from splitbrain.experiments.store import tables
 
@@ -81,3 +81,20 @@ def test_events_of_some_kinds_are_those_kinds_in_order_whether_they_are_held_or_
     assert isinstance(run, Reread) is (len(items) > 5)
     assert list(run) == whole
     assert list(of_kinds(run, *kinds)) == [one for one in whole if isinstance(one.event, tuple(kinds))]
+
+
+@pytest.mark.parametrize("has_room", [True, False])
+def test_a_history_reads_the_same_before_and_after_its_file_is_copied(tmp_path, monkeypatch, has_room):
+    monkeypatch.setattr(databases, "LARGE_BYTES", 0)
+    parts = tables.HistoryParts(tmp_path, TOPOLOGY)
+    for process in range(20):
+        parts.take(process, 3, Invoke(process, "register", "write", f"k{process % 3}", (process, None), process))
+    history = parts.told()
+    before = list(history.only("key = ?", "k1").placed())
+    file = history._file
+    if not has_room:
+        file.database.folder = tmp_path / "nowhere"
+    for _ in range(databases.COPY_AT):
+        assert list(history.only("key = ?", "k1").placed()) == before
+    assert [one.place for one in before] == list(range(1, 20, 3))
+    assert (file.path_for_query() != history.path) is has_room

@@ -1,7 +1,9 @@
 """Many plans of one command: all run, whatever becomes of one of their processes."""
 
+import io
 import os
 import signal
+import tarfile
 import threading
 import time
 from pathlib import Path
@@ -154,3 +156,13 @@ def test_a_folder_of_a_task_comes_home_whole(plans: list[Plan], tmp_path: Path) 
     assert (run.path, run.state, run.origin.group) == (path, "complete", "g7")
     assert (path / "experiment.yaml").read_bytes() == b"name: small\n"
     assert encode(run.plan) == encode(plans[0])
+
+
+def test_a_parcel_with_a_path_that_leads_outside_is_refused(tmp_path: Path) -> None:
+    parcel = io.BytesIO()
+    with tarfile.open(fileobj=parcel, mode="w:gz") as archive:
+        for name in ("run/plan.json", "run/../../../outside"):
+            archive.addfile(tarfile.TarInfo(name))
+    with pytest.raises(StoreError, match="can't be brought into"):
+        unpack(parcel.getvalue(), tmp_path / "s")
+    assert not list(tmp_path.rglob("outside"))

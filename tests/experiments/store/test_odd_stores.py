@@ -10,7 +10,7 @@ from support.command import Said, splitbrain, write
 
 from splitbrain import experiments
 from splitbrain.experiments.recording import parquet
-from splitbrain.experiments.recording.long_history import small_connection
+from splitbrain.experiments.recording.databases import small_connection
 from splitbrain.experiments.store import open_run
 from splitbrain.experiments.store.tables import EVENTS, HISTORY, write_rows
 

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.node import Actor, Stored
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo

@@ -16,7 +16,8 @@ from support.fabrics.network import CHECKOUT, Host, Network
 from support.waiting import PATIENCE_S
 
 from splitbrain import Run, load_run
-from splitbrain.cluster.journal import Entry, read_journal
+from splitbrain.cluster.journal import Entry
+from splitbrain.cluster.journal_reader import read_journal
 
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")
 NEEDED = ("unshare", "nsenter", "ip", "nft", "tar")

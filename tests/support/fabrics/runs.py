@@ -5,7 +5,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from splitbrain.cluster.fabric import FabricResult, Setup
-from splitbrain.cluster.journal import Entry, Traffic, read_journal
+from splitbrain.cluster.journal import Entry, Traffic
+from splitbrain.cluster.journal_reader import read_journal
 
 
 class Ended(NamedTuple):

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from support.fabrics.scenario import FakeNode, tell
+from support.fabrics.fake_node import FakeNode, tell
 
 from splitbrain.actors.flow import Busy, Refused
 from splitbrain.actors.request import Command, Reply, TimedRequest

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from support.fabrics.scenario import FakeNode, command, tell
+from support.fabrics.fake_node import FakeNode, command, tell
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Stored

@@ -4,16 +4,8 @@ from collections.abc import Callable, Iterable
 from random import Random
 from typing import Any, NamedTuple
 
-from support.fabrics.scenario import (
-    RAFT,
-    CheckedLoop,
-    Run,
-    acknowledged,
-    lost_appends,
-    raft_setup,
-    simulate,
-    terms_with_two_leaders,
-)
+from support.fabrics.oracles import acknowledged, lost_appends, terms_with_two_leaders
+from support.fabrics.scenario import RAFT, CheckedLoop, Run, raft_setup, simulate
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.node import Actor

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.node import Stored
 from splitbrain.actors.request import Command, Reply, TimedRequest

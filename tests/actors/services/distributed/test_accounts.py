@@ -1,7 +1,7 @@
 """A place with accounts by itself: what it answers to messages that come twice, late, or in the wrong order."""
 
 import pytest
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 from support.stores.accounts import CLIENT, COORDINATOR, Place
 
 from splitbrain.actors.request import Command, Reply, TimedRequest

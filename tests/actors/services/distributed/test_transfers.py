@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode, tell
+from support.fabrics.fake_node import FakeNode, tell
 from support.stores.distributed import bank, complaints, rows_of, storm, weather
 
 from splitbrain.actors.election import RoleChanged

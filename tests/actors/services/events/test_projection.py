@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 from hypothesis import example, given
 from hypothesis import strategies as st
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.node import Stored
 from splitbrain.actors.services.events.projection import Projection

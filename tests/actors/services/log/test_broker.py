@@ -4,7 +4,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 from support.stores.driven import DrivenStore
 
 from splitbrain.actors.node import Stored

@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 from support.stores.driven import DrivenStore
 
 from splitbrain.actors.events.streams import Evicted

@@ -3,7 +3,7 @@
 from typing import Any, Literal
 
 import pytest
-from support.fabrics.scenario import FakeNode
+from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.consumer import NOWHERE, Consumer, GroupSettings, Held, Record

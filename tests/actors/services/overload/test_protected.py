@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 from support.fabrics.served import CLIENT, answers, ask, open_calls, reply, served
 
 from splitbrain.actors.request import Command, TimedRequest

@@ -2,7 +2,7 @@
 
 from hypothesis import given
 from hypothesis import strategies as st
-from support.fabrics.scenario import tell
+from support.fabrics.fake_node import tell
 from support.fabrics.served import CLIENT, served
 
 from splitbrain.actors.request import Command, TimedRequest

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from support.fabrics.scenario import FakeNode, command, tell
+from support.fabrics.fake_node import FakeNode, command, tell
 
 from splitbrain.actors.request import Reply, Request
 from splitbrain.actors.services.regions.replica import News

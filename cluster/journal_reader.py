@@ -1,0 +1,84 @@
+"""Reads journals, at any moment of a run. What a killed process left half-written at the end is cut off."""
+
+from collections.abc import Callable, Iterable, Iterator
+from pathlib import Path
+from typing import Any, BinaryIO, NamedTuple
+
+import msgpack
+import msgspec
+
+from splitbrain.actors.message import Event, NodeId
+from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Header, Written
+
+MAX_VALUE_BYTES = 64 * 1024 * 1024
+A_MAP = 0x80  # how a small map begins in MessagePack; entries are an array
+
+
+def event_union(events: Iterable[type[Event]]) -> Any:
+    """One type for all that a journal can hold: these events and the fabric's own."""
+    union: Any = None
+    for kind in dict.fromkeys((*events, *FABRIC_EVENTS)):
+        union = kind if union is None else union | kind
+    return union
+
+
+def read_journal(path: Path, events: tuple[type[Event], ...]) -> Iterator[Entry]:
+    """The entries of one journal file, in the order of writing, as far as it is whole.
+
+    Args:
+        events: the types that the run's actors emit; the fabric's own are known.
+
+    Raises: msgspec.DecodeError if it is no journal, or holds an event of an unknown type.
+    """
+    new = tuple.__new__  # as Entry(...) does, but for a call in Python: there are millions
+    return (new(Entry, entry) for written in read_flushes(path, events) for entry in written)
+
+
+def read_flushes(
+    path: Path, events: tuple[type[Event], ...], *, may_grow: Callable[[], bool] = lambda: False
+) -> Iterator[list[Written]]:
+    """The same, as many entries at a time as were written at once.
+
+    Args:
+        may_grow: called at the end of the file. Waits a moment, and returns False once all has been written.
+    """
+    decode_header = msgspec.msgpack.Decoder(Header).decode
+    kinds: Any = event_union(events)
+    decode = msgspec.msgpack.Decoder(list[tuple[int, NodeId, kinds]]).decode
+    header: Header | None = None
+    with path.open("rb") as file, path.open("rb") as contents:
+        for size in _value_sizes(_GrowingFile(file, may_grow)):
+            value = contents.read(size)
+            if header is None or value[0] & 0xF0 == A_MAP:  # a host that Ray started twice has written two headers
+                header = decode_header(value)
+                continue
+            written = decode(value)
+            if origin_ns := header.origin_ns:
+                written = [(time_ns - origin_ns, node, item) for time_ns, node, item in written]
+            yield written
+
+
+class _GrowingFile(NamedTuple):
+    """A file that another process may still append to."""
+
+    file: BinaryIO
+    may_grow: Callable[[], bool]
+
+    def read(self, size: int) -> bytes:
+        while not (data := self.file.read(size)):
+            if not self.may_grow():
+                return self.file.read(size)  # what was written meanwhile
+        return data
+
+
+def _value_sizes(file: _GrowingFile) -> Iterator[int]:
+    """The size of each value, up to the end or to the first that a killed process left broken."""
+    values = msgpack.Unpacker(file, max_buffer_size=MAX_VALUE_BYTES)
+    end = 0
+    while True:
+        try:
+            values.skip()
+        except (msgpack.OutOfData, msgpack.FormatError, msgpack.StackError, ValueError):
+            return
+        begin, end = end, values.tell()
+        yield end - begin
