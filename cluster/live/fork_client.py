@@ -27,5 +27,4 @@ def ran_in_a_fork(server: str, command: list[str]) -> bool:
 
 
 if __name__ == "__main__" and not ran_in_a_fork(sys.argv[1], sys.argv[2:]):
-    print("splitbrain's fork server is gone, so this process starts slowly", file=sys.stderr, flush=True)
     os.execv(sys.executable, [sys.executable, *sys.argv[2:]])
