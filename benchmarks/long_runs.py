@@ -51,7 +51,7 @@ class Cost(NamedTuple):
 def cost_of(*arguments: str) -> Cost:
     """Run a command of splitbrain in a process of its own. Raises RuntimeError if it fails.
 
-    The system keeps the peak of one process. That of several is sampled, with each page that they share counted once.
+    The system keeps the peak of one process. That of several is sampled, so a short one may be missed.
     """
     began_s, together_kb = time.perf_counter(), 0
     args = [sys.executable, "-c", COMMAND, *arguments]
@@ -67,14 +67,14 @@ def cost_of(*arguments: str) -> Cost:
     return Cost(max(int(peak[1]), together_kb) / 1000, time.perf_counter() - began_s)
 
 
-def _with_children_kb(pid: int) -> int:
-    """The proportional set sizes of a process and its children; 0 if one of them has just ended."""
+def _with_children_kb(pid: int, size: str = "Rss") -> int:
+    """The resident memory of a process, and its descendants' shares of theirs; 0 for one that has just ended."""
     try:
         children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-        texts = [Path(f"/proc/{one}/smaps_rollup").read_text() for one in (pid, *children)]
+        own = re.findall(rf"^{size}:\s+(\d+) kB$", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)
     except OSError:
         return 0
-    return sum(int(size) for text in texts for size in re.findall(r"^Pss:\s+(\d+) kB$", text, re.MULTILINE))
+    return sum(map(int, own)) + sum(_with_children_kb(int(child), "Pss") for child in children)
 
 
 def costs(length_s: int, folder: Path) -> dict[str, Cost]:

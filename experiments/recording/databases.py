@@ -99,8 +99,8 @@ class QueriedFile:
         """Opened by the first query."""
         return SmallDatabase()
 
-    def path_for_query(self) -> Path:
-        """The file or its copy, which has the same rows in the same order."""
+    def begin_query(self) -> Path:
+        """Count a query. Returns what it should read: the file, or its copy with the same rows in the same order."""
         self._queries += 1
         if self._queries == COPY_AT and _is_large(self._path):
             self._copy()

@@ -112,7 +112,7 @@ class LongHistory(Sequence[Operation]):
 
     @contextmanager
     def _asked(self, query: str, values: Sequence[Any]) -> "Iterator[duckdb.DuckDBPyConnection]":
-        path = self._file.path_for_query()
+        path = self._file.begin_query()
         with self._file.database.cursor() as connection:
             whole = f"WITH history AS (SELECT * FROM ({NUMBERED}) WHERE {self._where}) {query}"
             yield connection.execute(whole, [parquet.exactly(path), *self._values, *values])

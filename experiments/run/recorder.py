@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.cluster.journal import Written
@@ -9,7 +10,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge.onlookers import Onlookers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.run.second_process import Outcome, SecondProcess, fork
+from splitbrain.experiments.run.second_process import Outcome, SecondProcess, can_fork
 from splitbrain.experiments.store import seal
 from splitbrain.experiments.store.recorded import Sealing
 
@@ -33,17 +34,18 @@ class RunRecorder:
 
     def follow(self, entries: Sequence[Written]) -> None:
         """Take the next entries. An error must not end the run: it comes again when the journals are read."""
-        if self._first is None:
+        if self._first is not None:
+            self._first += entries
+            if len(self._first) < FORK_AFTER:
+                return
+            entries, self._first = self._first, None
+            with suppress(OSError):
+                self._second = SecondProcess(self._folder, self._plan) if can_fork(self._folder) else None
+        if self._second is None:
             self._seal(entries)
-            return
-        self._first += entries
-        if len(self._first) >= FORK_AFTER:
-            first, self._first = self._first, None
-            self._second = fork(self._folder, self._plan)
-            self._seal(first)
 
     def _seal(self, entries: Sequence[Written]) -> None:
-        if self._failed or self._second is not None:
+        if self._failed:
             return
         began_s, sealing, self._failed = time.monotonic(), self._sealing, True  # set until all entries are taken
         try:

@@ -25,6 +25,7 @@ from splitbrain.experiments.store.folder import StoredRun, open_run
 JOURNALS = "journal"
 AT_ONCE = 4_096  # entries
 LOOKS_EVERY = 64  # batches of entries between checks of the journals' size
+GUESS_AT = 20_000  # entries, from whose pace the length of a run that goes on is guessed
 MANY_ENTRIES = 500_000  # of a run; these usually have more events than a recording holds
 MANY_BYTES = 8_000_000  # of journals; the same
 LONG_BYTES = 40_000_000  # of journals; if they hold fewer events than that, these are too large to be held
@@ -95,23 +96,27 @@ class Sealing:
         self._folder, self._plan, self._follow = folder, plan, follow
         topology = topology_of(plan)
         self._events = tables.EventParts(folder, topology)
-        self._recorder = Recorder(again=Entries(folder, plan), history=tables.HistoryParts(folder, topology))
-        self._batches = self._entries = 0  # taken so far
+        self._history = tables.HistoryParts(folder, topology)
+        self._recorder = Recorder(again=Entries(folder, plan), history=self._history)
+        self._taken = 0  # times
 
     def take(self, entries: Sequence[Written]) -> None:
         """The next entries, of all hosts in order of time."""
-        if self._batches % LOOKS_EVERY == 0 and entries and self._will_be_many(entries[0][0]):
+        if self._taken % LOOKS_EVERY == 0 and _journal_bytes(self._folder) >= MANY_BYTES:
             self._recorder.hold_less()
-        self._batches += 1
-        self._entries += len(entries)
+        self._taken += 1
         self._events.take(entries)
         self._recorder.take(entries)
         self._follow(entries)
 
-    def _will_be_many(self, now_ns: int) -> bool:
-        """Whether the events will be too many to hold, by the pace so far. A wrong guess costs only time."""
-        at_this_pace = self._entries * self._plan.duration_ns > MANY_ENTRIES * max(1, now_ns)
-        return at_this_pace or _journal_bytes(self._folder) >= MANY_BYTES
+    def expect(self, entries: int, *, times: float) -> None:
+        """The run will have so many times the entries that were taken: what will be too much to hold is let go now.
+
+        If the guess is wrong, `told` reads that again.
+        """
+        self._history.expect(times)
+        if entries * times > MANY_ENTRIES:
+            self._recorder.hold_less()
 
     def told(self, *, keep_journals: bool = False) -> Recording:
         """The recording. The files are on disk when this returns, and only then are the journals deleted.
@@ -154,9 +159,12 @@ def seal_growing(
 ) -> Recording:
     """Like `seal`, for the one journal of a simulation that goes on; `may_grow` as in `read_flushes`. It is kept."""
     (path,) = (folder / JOURNALS).glob("*.msgpack")
-    sealing = Sealing(folder, plan, follow)
+    sealing, count = Sealing(folder, plan, follow), 0
     for entries in read_flushes(path, event_types(plan), may_grow=may_grow):
         sealing.take(entries)
+        before, count = count, count + len(entries)
+        if before < GUESS_AT <= count:
+            sealing.expect(count, times=plan.duration_ns / max(1, entries[-1][0]))
     return sealing.told(keep_journals=True)
 
 

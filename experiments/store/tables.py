@@ -116,8 +116,14 @@ class HistoryParts:
         self._joiner = Joiner(WAITING)
         self._held: list[tuple[int, Operation]] = []
         self._file: ParquetFile | None = None  # None: all are held
+        self._most_held = HELD
         self._written = 0
         self._in_order = True
+
+    def expect(self, times: float) -> None:
+        """The history will be so many times as long as now. If that is too long to hold, writing begins early."""
+        if len(self._held) * times > HELD:
+            self._most_held = PART
 
     def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> None:
         """See `splitbrain.experiments.recording.History.take`."""
@@ -136,12 +142,14 @@ class HistoryParts:
         if not self._in_order:
             _sort(draft(self._folder / HISTORY))
         keep(self._folder / HISTORY)
+        if self._written <= HELD:  # it was expected to be longer
+            return read_history(self._folder)
         write_seconds(self._folder)
         return LongHistory(self._folder / HISTORY, self._written)
 
     def _add(self, given: list[tuple[int, Operation]]) -> None:
         self._held += given
-        while len(self._held) > (HELD if self._file is None else PART):
+        while len(self._held) > (self._most_held if self._file is None else PART):
             self._file = self._file or ParquetFile(draft(self._folder / HISTORY), {"place": "BIGINT"} | HISTORY_COLUMNS)
             self._write_part(self._file)
 

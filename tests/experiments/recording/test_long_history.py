@@ -97,4 +97,4 @@ def test_a_history_reads_the_same_before_and_after_its_file_is_copied(tmp_path, 
     for _ in range(databases.COPY_AT):
         assert list(history.only("key = ?", "k1").placed()) == before
     assert [one.place for one in before] == list(range(1, 20, 3))
-    assert (file.path_for_query() != history.path) is has_room
+    assert (file.begin_query() != history.path) is has_room

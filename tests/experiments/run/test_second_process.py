@@ -1,14 +1,15 @@
 """A run has the same summary and tables whether a second process judges it or not, and whatever happens to that."""
 
-import multiprocessing
 import os
 import signal
+import tempfile
 
 import msgspec
 import pytest
 
 from splitbrain.actors.protocols.raft.elections import Elections
 from splitbrain.experiments.hunt.trial import plan_of
+from splitbrain.experiments.recording import recording
 from splitbrain.experiments.run import recorder, second_process
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.store import recorded, tables
@@ -26,18 +27,19 @@ DOCUMENT = {
 
 
 @pytest.fixture(autouse=True)
-def forks_soon(monkeypatch):
+def forks_soon(monkeypatch, tmp_path_factory):
     """As on a machine with two cores, in a command without the threads that earlier tests have left."""
     monkeypatch.setattr(recorder, "FORK_AFTER", 200)
     monkeypatch.setattr(second_process, "cores", lambda: 2)
     monkeypatch.setattr("threading.active_count", lambda: 1)
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path_factory.mktemp("temporary")))
 
 
-def run(store, *, second_core):
+def run(store, *, second_core, document=DOCUMENT):
     """Whether this process has judged the run; and what the run has left, without what differs between any two."""
-    before = multiprocessing.active_children()
-    done = execute(plan_of(DOCUMENT, 1), store, group="g", watch=lambda _: None, second_core=second_core)
-    assert set(multiprocessing.active_children()) <= set(before)
+    temporary = set(os.listdir(tempfile.gettempdir()))
+    done = execute(plan_of(document, 1), store, group="g", watch=lambda _: None, second_core=second_core)
+    assert set(os.listdir(tempfile.gettempdir())) <= temporary
     files = {path.name: path.suffix == ".parquet" and path.read_bytes() for path in done.path.iterdir()}
     assert files[tables.HISTORY]
     return done.recording is not None, msgspec.structs.replace(done.summary, run="", dir="", wall_s=0), files
@@ -48,6 +50,36 @@ def test_the_second_process_finds_the_same(tmp_path):
     assert run(tmp_path, second_core=True) == (False, summary, files)
     assert [verdict.valid for verdict in summary.verdicts.values()] == [True] * 3
     assert (summary.ok, summary.effects.injected) == (False, 1)
+
+
+@pytest.mark.parametrize("held", [100, 400], ids=["rightly", "wrongly"])
+def test_it_finds_the_same_of_a_run_that_it_expects_to_be_long(tmp_path, monkeypatch, held):
+    """The run is stopped long before its planned end."""
+    document = DOCUMENT | {"duration": "60s", "chaos": {"steps": DOCUMENT["chaos"], "stop_when": ["node recovers"]}}
+    for name, value in {"GUESS_AT": 300, "MANY_ENTRIES": 1_000}.items():
+        monkeypatch.setattr(recorded, name, value)
+    for name, value in {"HELD": held, "PART": 50}.items():
+        monkeypatch.setattr(tables, name, value)
+    monkeypatch.setattr(recording, "MANY_OF_A_KIND", 50)
+    alone = execute(plan_of(document, 1), tmp_path / "alone", group="g", watch=lambda _: None)
+    assert 100 < len(alone.recording.history) < 400
+    summary = msgspec.structs.replace(alone.summary, run="", dir="", wall_s=0)
+    assert run(tmp_path, second_core=True, document=document)[:2] == (False, summary)
+
+
+OWN = """
+from splitbrain.experiments.workloads.register import Register
+
+class Bytes(Register, frozen=True):
+    def call(self, rng, unique, seen):
+        return super().call(rng, unique, seen)._replace(function="write", value=str(unique).encode())
+"""
+
+
+def test_a_run_with_the_users_own_code_is_judged_by_the_events_as_they_were_emitted(tmp_path):
+    (tmp_path / "own.py").write_text(OWN)
+    document = DOCUMENT | {"workload": {"use": f"{tmp_path / 'own.py'}:Bytes", "rate": "100/s"}}
+    assert run(tmp_path, second_core=True, document=document) == run(tmp_path, second_core=False, document=document)
 
 
 def refuse(*_, **__):

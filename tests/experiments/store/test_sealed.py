@@ -7,7 +7,7 @@ from splitbrain.experiments.hunt.trial import plan_of
 from splitbrain.experiments.recording import Recorder
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.recorder import RunRecorder
-from splitbrain.experiments.store import recorded, tables
+from splitbrain.experiments.store import tables
 from splitbrain.experiments.store.recorded import JOURNALS
 
 DOCUMENT = {
@@ -54,11 +54,3 @@ def test_a_recorder_that_fails_ends_no_run_and_reads_the_journals(tmp_path, monk
 
     monkeypatch.setattr(fails, "take", failing)
     assert record(tmp_path / "failed", DOCUMENT, watched=True) == whole
-
-
-def test_a_run_that_only_seemed_to_be_long_has_all_its_events_in_memory(tmp_path, monkeypatch):
-    whole = record(tmp_path / "whole", DOCUMENT, watched=True)
-    monkeypatch.setattr(recorded, "LOOKS_EVERY", 1)
-    monkeypatch.setattr(recorded, "MANY_ENTRIES", 1)
-    monkeypatch.setattr("splitbrain.experiments.recording.recording.MANY_OF_A_KIND", 10)
-    assert record(tmp_path / "guessed", DOCUMENT, watched=True) == whole
