@@ -1,6 +1,7 @@
 """Makes garbage collection rare: a run creates millions of objects, and few of them are in reference cycles."""
 
 import gc
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count
@@ -21,6 +22,16 @@ def collect_seldom() -> None:
 def collect_last_run() -> None:
     """Free a short run's nodes while they are in the processor's cache; the next run then reuses that memory."""
     gc.collect(1)
+
+
+def release_last_run() -> None:
+    """Free a long run's nodes, which are in reference cycles, and give their memory back to the system.
+
+    Python's cache of attribute lookups keeps a few hundred short strings alive, and each of them a megabyte around it.
+    """
+    gc.collect()
+    clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache  # the first: since 3.13
+    clear_caches()
 
 
 _times = count()  # counts the calls of `seldom_collected`

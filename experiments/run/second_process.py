@@ -4,7 +4,6 @@ The process is a fork, and does what `execute` would do afterwards. It leaves th
 So if it fails, the caller can do the same work from that journal. `docs/decisions/second-process.md` has the reasons.
 """
 
-import gc
 import os
 import select
 import signal
@@ -19,6 +18,7 @@ from splitbrain.cluster.available_cores import cores
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.judge.onlookers import Onlookers
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.run.collecting import release_last_run
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.store.own_code import CODE
 from splitbrain.experiments.store.recorded import JOURNALS, seal_growing
@@ -62,7 +62,7 @@ class SecondProcess:
     def outcome(self) -> Outcome | None:
         """Say that the journal is complete, and wait until the run is sealed and judged; None if that failed."""
         os.write(self._complete, b"!")
-        gc.collect()  # the simulated nodes are in reference cycles, and judging needs their memory
+        release_last_run()  # judging needs that memory
         with suppress(OSError):
             outcome: Outcome | None = self._result()
             return outcome
