@@ -125,6 +125,7 @@ def test_the_second_process_of_a_long_run_ends_with_it(
 ) -> None:
     store = tmp_path / "s"
     process = start("run", write(tmp_path, LONG), "--json", store=store, SPLITBRAIN_TEST=mark)
+    under_way(store, 1)  # before that, git is a second process for a moment
     until(lambda: len(processes_marked(mark)) == 2, "the second process")
     stop(process)
     assert "Traceback" not in ended(process).err
