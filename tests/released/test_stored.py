@@ -10,6 +10,7 @@ import pytest
 from support.command import splitbrain as called
 
 import splitbrain
+from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.judge import judge_run
 
 HERE = Path(__file__).parent
@@ -36,6 +37,11 @@ def command(*words, store, codes=(0,)):
     return said
 
 
+def test_the_last_release_has_a_stored_run_of_each_of_its_systems():
+    plans = [splitbrain.load_run(folder).stored.plan for folder in (HERE / "d2d33dd" / "store").glob("2*")]
+    assert len({part.system.name for plan in plans for part in plan.parts} & set(SYSTEMS)) == 46
+
+
 @pytest.mark.parametrize(("folder", "expected"), EXPECTED)
 def test_a_run_is_read_whole(folder, expected):
     run = splitbrain.load_run(folder)
@@ -47,7 +53,7 @@ def test_a_run_is_read_whole(folder, expected):
         "faults": [fault.fault for fault in recording.faults],
         "verdicts": {name: verdict.valid for name, verdict in run.verdicts.items()},
         "metrics": len(run.metrics),
-        "latency_p50_ms": run.metrics["latency_p50_ms"],
+        "latency_p50_ms": run.metrics.get("latency_p50_ms"),
     } == expected
 
 
@@ -114,7 +120,8 @@ def test_programs_of_a_release_run(script, tmp_path):
 
 def test_a_run_and_its_repetition_by_today_have_the_same_figures(store):
     """What a metric means may have changed since; the same operations give the same values all the same."""
-    run = next(path for path in sorted(store.glob("2*")) if "ray" not in path.name)
+    simulated = [path for path in sorted(store.glob("2*")) if "ray" not in path.name]
+    run = next((path for path in simulated if "released-bully" in path.name), simulated[0])  # not corrected since
     again = json.loads(command("run", str(run / "plan.json"), "--json", store=store).out)
     told = json.loads(command("compare", run.name, again["runs"][0]["run"], "--all", "--json", store=store).out)
     assert told["identical"]
