@@ -41,6 +41,7 @@ class Slot:
     service: str = ""  # the service that it calls
     until_ns: int = 0  # when it gives up
     to: NodeId = NOBODY  # the only server to ask, if the caller named one
+    redirected_by: tuple[NodeId, ...] = ()  # the servers that have redirected it since its last pause
 
 
 class Route(msgspec.Struct):
@@ -116,7 +117,7 @@ class Caller(Actor):
 
     def launch(self, slot: Slot, target: NodeId, now_ns: int) -> None:
         """Send the command that a slot has just opened, and schedule its time-out and first retry."""
-        slot.attempts, slot.target = 1, target
+        slot.attempts, slot.target, slot.redirected_by = 1, target, ()
         self.node.send(target, self.request_for(slot, now_ns))
         self.limit(slot, now_ns)
         if self.patience.retry.attempts > 1:
@@ -236,23 +237,25 @@ class Caller(Actor):
         return "copy-refused" if outcome_of(error) == "fail" else error
 
     def on_redirect(self, server: NodeId, redirect: Redirect) -> None:
-        """Ask the leader that the redirect names, or any server after a pause.
+        """Send the command to the leader that the redirect names, or to any server after a pause.
 
-        A command for one named server goes to that server again, after a pause.
+        It pauses if no leader is named, or one that has redirected it since its last pause: else servers that name each
+        other would pass it around at network speed. A command for one named server goes there again, after a pause.
         """
         slot = self.slot_of(redirect.process, redirect.serial)
         if slot is None or slot.target != server:
             return
         route = self.routes[slot.service]
-        if redirect.leader is not None and redirect.leader != server:
+        slot.redirected_by += (server,)
+        if redirect.leader is not None and redirect.leader not in slot.redirected_by:
             route.leader = redirect.leader
             if slot.to == NOBODY:
                 self.ask(slot, redirect.leader)
                 return
-        if route.leader == server:
+        if route.leader == server or (route.leader == redirect.leader and route.leader in slot.redirected_by):
             route.leader = None
         pause_ns = self.patience.retry_pause_ns
-        slot.target = NOBODY
+        slot.target, slot.redirected_by = NOBODY, ()
         self.pauses.append((self.node.monotonic_ns() + pause_ns, slot.process, slot.serial))
         if len(self.pauses) == 1:
             self.node.set_timer("pause", pause_ns)

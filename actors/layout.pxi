@@ -26,6 +26,7 @@ cdef extern class splitbrain.actors.caller.Slot [object SlotFields, check_size i
     cdef object attempts
     cdef object open
     cdef object process
+    cdef object redirected_by
     cdef object resting
     cdef object serial
     cdef object service
@@ -51,6 +52,7 @@ cdef extern class splitbrain.actors.service_caller.Call [object CallFields, chec
     cdef object attempts
     cdef object open
     cdef object process
+    cdef object redirected_by
     cdef object resting
     cdef object serial
     cdef object service
@@ -92,10 +94,10 @@ check({
     "splitbrain.actors.request.Request": "command",
     "splitbrain.actors.request.TimedRequest": "command left_ns",
     "splitbrain.actors.request.Reply": "error process serial value",
-    "splitbrain.actors.caller.Slot": "attempts open process resting serial service target to until_ns",
+    "splitbrain.actors.caller.Slot": "attempts open process redirected_by resting serial service target to until_ns",
     "splitbrain.actors.caller.Route": "leader near servers silent silent_ns",
     "splitbrain.actors.service_caller.Asked": "began_ns came_ns client command until_ns",
-    "splitbrain.actors.service_caller.Call": "attempts open process resting serial service target to until_ns asked began_ns promise",
+    "splitbrain.actors.service_caller.Call": "attempts open process redirected_by resting serial service target to until_ns asked began_ns promise",
     "splitbrain.actors.flow.Promise": "done flows heard value waiting why",
     "splitbrain.actors.flow.Flow": "done flows heard value waiting why answers request steps",
     "splitbrain.actors.flow.Flows": "alive ended ready request running",

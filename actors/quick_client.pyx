@@ -71,7 +71,7 @@ cdef class Desk:
         else:
             target = self.choose(self.route.near, now_ns)
         slot.until_ns = now_ns + self.timeout_ns
-        slot.attempts = 1
+        slot.attempts, slot.redirected_by = 1, ()
         self.ask(slot, target, turn, now_ns)
         self.limit(slot, turn)
         return self.plan_retry(slot, turn, now_ns) if self.asks_again else 0
@@ -302,13 +302,14 @@ cdef class FollowRedirect(Quick):
         if slot.to != NOBODY or slot.service:
             return False
         leader = what.leader
-        if leader is not None and leader != sender:
+        slot.redirected_by = slot.redirected_by + (sender,)
+        if leader is not None and leader not in slot.redirected_by:
             desk.route.leader = leader
             desk.ask(slot, leader, turn, turn.monotonic_ns())
             return True
-        if desk.route.leader == sender:
+        if desk.route.leader == sender or desk.route.leader == leader:
             desk.route.leader = None
-        slot.target = NOBODY
+        slot.target, slot.redirected_by = NOBODY, ()
         desk.pauses.append((turn.monotonic_ns() + desk.pause_ns, slot.process, slot.serial))
         if len(desk.pauses) == 1:
             turn.set_timer("pause", desk.pause_ns)

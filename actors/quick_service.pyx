@@ -77,7 +77,7 @@ cdef class Desk:
         if to is None:
             route = <Route>found
             to = self.engine.choose(route, route.near) if route.leader is None else route.leader
-        call.target = to
+        call.target, call.redirected_by = to, ()
         turn.effects.append((to, TimedRequest(command, until_ns - now_ns)))
         self.limit(call, until_ns, now_ns)
         return promise

@@ -222,6 +222,33 @@ def test_without_a_leader_the_pool_asks_again_after_a_pause():
     assert [one[1:] for one in requests(node)] == [(0, 1)]
 
 
+@pytest.mark.parametrize("circle", [2, 3])
+def test_servers_that_name_each_other_get_a_command_once_between_two_pauses(circle: int) -> None:
+    client, node = pool(1)
+    for _ in range(4):
+        first = target = client.slots[0].target
+        node.forget()
+        for hop in range(1, circle + 1):
+            leader = (first + hop % circle) % 3
+            tell(client, target, Redirect(0, 1, leader))
+            target = leader
+        assert len(requests(node)) == circle - 1
+        assert client.leader is None, "the leader may be outside the circle"
+        pass_time(client, node, node.clock_ns + 50 * MS)
+        assert len(requests(node)) == circle
+
+
+def test_a_server_that_redirected_one_command_may_be_named_for_the_next():
+    client, node = pool(1)
+    (first, _, _) = requests(node)[0]
+    other = (first + 1) % 3
+    tell(client, first, Redirect(0, 1, other))
+    tell(client, other, ok(0, 1))
+    node.forget()
+    tell(client, other, Redirect(0, 2, first))
+    assert requests(node) == [(first, 0, 2)]
+
+
 def test_a_redirect_by_a_server_that_was_not_asked_is_ignored():
     """It answers an earlier send; the server asked since may already have taken the command."""
     client, node = pool(1)

@@ -7,7 +7,7 @@ import pytest
 from support.fabrics.compiled_parts import needs_compiled
 
 from splitbrain.actors.caller import Caller
-from splitbrain.actors.client import Client, ClientSettings
+from splitbrain.actors.client import Client, ClientSettings, Redirect, Request
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import MS
@@ -36,9 +36,9 @@ METHODS = sorted(
 )
 
 
-def ran(kind: type[Client], steps: Any) -> str:
+def ran(kind: type[Client], steps: Any, system: type[Raft] = Raft) -> str:
     """The digest of a short run in which clients of this kind ask a Raft that has no leader at first."""
-    servers = [ActorSpec(Raft, RaftSettings(election_timeout_ns=(20 * MS, 40 * MS), heartbeat_ns=5 * MS))] * 3
+    servers = [ActorSpec(system, RaftSettings(election_timeout_ns=(20 * MS, 40 * MS), heartbeat_ns=5 * MS))] * 3
     pools = [
         ActorSpec(
             kind,
@@ -81,6 +81,17 @@ def calls(method: str, steps: Any) -> tuple[int, str]:
 def test_a_run_with_compiled_clients_has_the_same_digest() -> None:
     assert set(Client.quick) > {"arrival", "deadline", "retry"}
     assert ran(Client, QuickSteps) == ran(Client, None)
+
+
+class NamesTheNext(Raft):
+    """Each server redirects to the next one."""
+
+    def on_request(self, client: int, request: Request) -> None:
+        self.node.send(client, Redirect(request.command.process, request.command.serial, (self.node.id + 1) % 3))
+
+
+def test_compiled_clients_pause_alike_when_servers_name_each_other() -> None:
+    assert ran(Client, QuickSteps, NamesTheNext) == ran(Client, None, NamesTheNext)
 
 
 class Pinned(Client):
