@@ -46,14 +46,15 @@ class Checker(NamedTuple):
     finds: tuple[str, ...] = ()  # anomalies, by their names in ANOMALIES
     follower: Callable[[Topology], Follower] | None = None  # judges the run of one system without its recording
     properties: tuple[str, ...] = ()  # those whose violation it detects, named as in `breaks` of `chaos/zoo`
+    fits_bound: bool = False  # whether it chooses its bound by the run, if the file gives none
 
     def __call__(self, run: Recording) -> Verdict:
         """The verdict on a run."""
         run = with_forgotten_refusals(run)
         if self.of_run is None:
             return self.function(run.history)
-        within_ns = run.within_ns if self.within_ns is None else {self.name: self.within_ns, **run.within_ns}
-        return self.of_run(msgspec.structs.replace(run, within_ns=within_ns))
+        default = {} if self.within_ns is None or self.fits_bound else {self.name: self.within_ns}
+        return self.of_run(msgspec.structs.replace(run, within_ns=default | run.within_ns))
 
     def understands(self, workload: type[Workload]) -> bool:
         """Whether it knows this workload's model; otherwise it might call a correct system invalid."""

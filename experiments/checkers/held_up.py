@@ -76,10 +76,10 @@ def held_up_in(run: Recording) -> list[Span]:
 def faults_in(run: Recording) -> list[Span]:
     """The spans of the faults that can delay work."""
     run = run.whole or run
-    return [Span(one.earliest_ns, _end_ns(one, run)) for one in run.faults if one.fault not in DELAY_NOTHING]
+    return [Span(one.earliest_ns, end_of(one, run)) for one in run.faults if one.fault not in DELAY_NOTHING]
 
 
-def _end_ns(fault: FaultRecord, run: Recording) -> int:
+def end_of(fault: FaultRecord, run: Recording) -> int:
     """When a fault no longer delays work. A change that stays, such as an upgrade, ends with its last restart."""
     kind, end_ns = FAULTS.get(fault.fault), run.fault_end_ns(fault)
     if kind is None or not kind.stays:

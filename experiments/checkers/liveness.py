@@ -5,91 +5,34 @@ with a calm: no new faults, and those that last hit only a minority of the serve
 Source: the liveness mode of TigerBeetle's simulator; here judged from the record alone.
 """
 
-from collections import defaultdict, deque
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from heapq import heappop, heappush
-from typing import NamedTuple
+from typing import Any, Literal
+
+from msgspec.structs import replace
 
 from splitbrain.actors.election import RoleChanged
-from splitbrain.actors.errors import is_answered
-from splitbrain.actors.history import Operation
+from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.state.configuration import Configuration
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.faults.flapping import Flapping
 from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers.calm import WITHIN_NS, Calm, calm_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.raft_quorums import blocking_learners, in_force, without_a_vote
+from splitbrain.experiments.checkers.held_up import end_of
+from splitbrain.experiments.checkers.hung_requests import Streak, Streaks, described, keys_of
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import FaultRecord, Observed, of_kinds
+from splitbrain.experiments.checkers.waits import Waits
+from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.in_groups import may_have_groups
 from splitbrain.experiments.recording.leadership import beliefs
 
-WITHIN_NS = 10_000_000_000
 PAUSES = 2  # a pause between operations counts as waiting if it is no longer than the bound divided by this
-NOTICED = 3  # the bound divided by this is the time to notice a silent server; the rest is for election and answers
 UNSTEADY = (Loss, Flapping)  # some messages of a server still arrive under these
-LET_GO_AT = 1_000  # operations held before the ended ones are dropped
-
-
-class Calm(NamedTuple):
-    """The end of a run in which nothing new breaks."""
-
-    start_ns: int
-    end_ns: int  # the workload's
-    ailing: frozenset[NodeId]  # servers outside the core
-
-
-def calm_of(
-    faults: Sequence[FaultRecord],
-    *,
-    duration_ns: int,
-    topology: Topology,
-    within_ns: int = WITHIN_NS,
-    events: Iterable[Observed] = (),
-    deciders: Sequence[NodeId] | None = None,
-) -> Calm | str:
-    """The calm at a run's end, or why there is none. The healthy servers must be a core of each configuration.
-
-    A fault that only the run's end healed lasts through the calm. An operator's command is over at once. A server whose
-    log is corrupt does not vote until a leader has brought it up to date, so it is outside the core until then.
-
-    Args:
-        within_ns: the bound that is judged; a leader may take a part of it to notice that a server fell silent.
-        events: the run's; membership changes and corrupted logs are read from them.
-        deciders: the servers that vote before any such change; None: all.
-    """
-    start_ns, faulty, began_ns = 0, set[NodeId](), duration_ns
-    for fault in faults:
-        kind = FAULTS.get(fault.fault)
-        lasts = kind is None or not kind.is_momentary
-        if lasts and (fault.healed_ns is None or fault.healed_ns >= duration_ns):
-            faulty.update(fault.nodes)
-            start_ns = max(start_ns, fault.injected_ns)
-            if kind is None or not issubclass(kind, LinkFault):  # else it still answers sometimes
-                began_ns = min(began_ns, fault.injected_ns)
-        else:
-            start_ns = max(start_ns, fault.healed_ns if lasts and fault.healed_ns is not None else fault.injected_ns)
-    faulty |= without_a_vote(events, start_ns, duration_ns)
-    faulty &= set(topology.servers)
-    healthy = [node for node in topology.servers if node not in faulty]
-    first = Configuration(tuple(topology.servers if deciders is None else deciders))
-    noticed_ns = began_ns + within_ns // NOTICED
-    for configuration in in_force(
-        events, first, calm_ns=start_ns, duration_ns=duration_ns, noticed_ns=noticed_ns, ailing=faulty
-    ):
-        if configuration.election(healthy) != "won":
-            halves = [half for half in (configuration.voters, configuration.outgoing) if half]
-            voters = " and of ".join(map(topology.names, halves))
-            who = f"{topology.names(faulty)} {'is' if len(faulty) == 1 else 'are'} faulty"
-            return f"{who} until the end of the run, and the others are not a majority of the voters {voters}"
-    blocking = blocking_learners(events, first, healthy, duration_ns=duration_ns)
-    if blocking:
-        return f"no leader can be elected: {topology.names(blocking)} is a learner by its log, and refuses all votes"
-    return Calm(start_ns, duration_ns, frozenset(faulty))
+LOSE_NOTHING = ("delay", "duplicate", "jitter", "reorder", "slow_cpu", "slow_fsync")
 
 
 def liveness(
@@ -103,13 +46,32 @@ def liveness(
     deciders: Sequence[NodeId] | None = None,
     in_groups: bool = False,
 ) -> Verdict:
-    """Once all faults are over, at least one waiting client gets an answer within every `within_ns`.
+    """Once all faults are over, requests are answered within `within_ns`: of the whole system, and of each key.
+
+    Any file may name it: `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It judges the calm, from the end
+    of the last fault to the end of the workload, which must be as long as the bound. Without `of`, each service that
+    gets requests in the calm is judged, by those of clients and of other services. It is invalid if for that long
+
+    - requests are pending, but for pauses half as long, and none is answered; or
+    - no request of one key, or of one function, is answered. One of them must have waited for the whole bound, or
+      at least 3 must have failed in a row, more than the failures of other requests explain.
+
+    An answer is `ok`, or a definite no such as `refused: ...` or a failed compare. Time-outs, `no-leader`, `failed` and
+    `busy` are none. But where a service sheds the requests of some keys and answers others, or a rate limit refuses
+    all, the verdict is unknown. A request that a fault may have lost does not count while its client waits long for it.
+
+    Without `within` the bound is 10 s, or if that is more, three times the longest time-out in the services' settings
+    plus twice the longest time that a request took. A `within` must allow for the same: detecting a failure, an
+    election, a client's time-out, and some round trips.
+
+    A fault that lasts to the end excuses a wait, so the verdict is valid or unknown; unless it hits only a minority of
+    a system that declares its voters (`Actor.deciders`), as Raft and replicated services do.
 
     Args:
-        in_groups: whether each key has a few servers of its own. Then each key is judged separately, and only if no
-            server is faulty: one server may be half of those that hold a key.
+        in_groups: whether each key has a few servers of its own. Then it is judged only if no server is faulty: one
+            server may be half of those that hold a key.
 
-    Returns: invalid with the longest wait; unknown if the calm is shorter than that, or no client sent an operation.
+    Returns: invalid with the longest wait, or the keys; unknown if the calm is too short, or has no requests.
     """
     calm = calm_of(
         faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
@@ -122,24 +84,123 @@ def liveness(
     if in_groups and calm.ailing:
         reason = f"a group may have lost its majority: faults lasted to the end on {topology.names(calm.ailing)}"
         return Verdict(valid="unknown", checked=0, reason=reason)
-    waits: dict[str, Waits] = defaultdict(lambda: Waits(calm, within_ns // PAUSES))
+    waits, streaks = Waits(calm, within_ns // PAUSES), Streaks(calm.start_ns, calm.end_ns, within_ns)
+    for one in _not_lost(history, faults, calm.start_ns + within_ns // PAUSES):
+        waits.take(one)
+        streaks.take(one)
+    answers, (longest_ns, since_ns, asked) = waits.end()
+    valid: bool | Literal["unknown"] = True if answers else "unknown"
+    reason = "" if answers else "no request was answered, nor pending for as long as the bound"
+    evidence: dict[str, Any] = {"calm_ms": (calm.end_ns - calm.start_ns) / 1e6, "longest_ms": longest_ns / 1e6}
+    evidence |= {"answers": answers, "pending": asked, "within_ms": within_ns / 1e6}
+    if longest_ns >= within_ns:
+        errors = _errors_in(history, since_ns, since_ns + longest_ns)
+        valid, reason = False, _stuck(since_ns, longest_ns, asked, calm, topology)
+        reason += f" ({', '.join(f'{count} {error}' for error, count in errors.most_common(3))})" if errors else ""
+        if (limping := limping_leader(events, faults, calm, since_ns)) is not None:
+            valid, name = "unknown", topology.name(limping)
+            reason = f"{name} loses many of its messages, but enough arrive for it to stay the leader"
+        elif list(errors) == ["busy: too-many-requests"]:
+            valid, reason = "unknown", f"{reason}; a rate limit may allow none for that long"
+    elif hung := streaks.hung():
+        valid, reason = _of_keys(hung, calm, topology)
+        evidence["keys"] = sorted(keys_of(hung))
+    elif not answers and not asked:
+        reason = "no requests"
+    method = "the longest wait for an answer in the calm"
+    return Verdict(valid=valid, checked=answers, method=method, reason=reason, evidence=evidence)
+
+
+def _not_lost(history: Iterable[Operation], faults: Iterable[FaultRecord], until_ns: int) -> Iterator[Operation]:
+    """The operations but those that a fault may have lost, if their clients still wait for them at `until_ns`."""
+    losing = [one for one in faults if one.fault not in LOSE_NOTHING and not _is_momentary(one)]
+    healed_ns = [one.healed_ns for one in losing if one.healed_ns is not None and one.healed_ns < until_ns]
+    lost_until_ns = max([*healed_ns, *(one.injected_ns for one in losing)], default=-1)
     for one in history:
-        waits[one.key if in_groups else ""].take(one)
-    ended = [those.end() for those in waits.values()]
-    answers = sum(count for count, _ in ended)
-    longest_ns, since_ns, asked = max((longest for _, longest in ended), default=(0, calm.start_ns, 0))
-    stuck = longest_ns >= within_ns
-    if stuck and (limping := limping_leader(events, faults, calm, since_ns)) is not None:
-        reason = f"{topology.name(limping)} loses many of its messages, but enough arrive for it to stay the leader"
-        return Verdict(valid="unknown", checked=answers, reason=reason)
-    evidence = {"calm_ms": (calm.end_ns - calm.start_ns) / 1e6, "longest_ms": longest_ns / 1e6, "answers": answers}
-    return Verdict(
-        valid=False if stuck else True if answers else "unknown",
-        checked=answers,
-        method="the longest wait for an answer in the calm",
-        reason=_stuck(since_ns, longest_ns, asked, calm, topology) if stuck else "" if answers else "no requests",
-        evidence=evidence,
-    )
+        if one.invoke_ns > lost_until_ns or (one.ended_ns is not None and one.ended_ns <= until_ns):
+            yield one
+
+
+def _is_momentary(fault: FaultRecord) -> bool:
+    return fault.fault in FAULTS and FAULTS[fault.fault].is_momentary
+
+
+def _errors_in(history: Iterable[Operation], since_ns: int, until_ns: int) -> Counter[str]:
+    """How often each error ended a request in a time."""
+    return Counter(one.error for one in history if one.error and since_ns < (one.ended_ns or 0) < until_ns)
+
+
+def _of_keys(hung: list[Streak], calm: Calm, topology: Topology) -> tuple[Literal[False, "unknown"], str]:
+    """The verdict and its reason, where some requests hang while others are answered."""
+    unexplained = [streak for streak in hung if not streak.is_shed]
+    if not unexplained:
+        return "unknown", f"{described(hung)}. But the service refused them as busy, which load may explain"
+    if calm.ailing:
+        return "unknown", f"{described(unexplained)}. But faults lasted to the end on {topology.names(calm.ailing)}"
+    since = f"no fault began or ended after {calm.start_ns / 1e6:.1f} ms"
+    return False, f"{described(unexplained)}; other requests were answered, and {since}"
+
+
+def liveness_of(run: Recording) -> Verdict:
+    """`liveness` of a run or of one of its services, with a bound that fits the run unless the file gives one."""
+    whole = run.whole or run
+    faults = [_with_last_restart(fault, whole) for fault in run.faults]
+    excuses = [fault for fault in faults if _excuses(fault, run)]
+    faults = [replace(fault, healed_ns=fault.injected_ns) if fault in excuses else fault for fault in faults]
+
+    def within(within_ns: int) -> Verdict:
+        return liveness(
+            run.history,
+            faults,
+            duration_ns=run.asked_until_ns,
+            topology=run.topology,
+            within_ns=within_ns,
+            events=run.events,
+            deciders=run.deciders,
+            in_groups=may_have_groups(run),
+        )
+
+    verdict = within(run.within_ns.get("liveness", WITHIN_NS))
+    if verdict.valid is False and "liveness" not in run.within_ns and (fitted_ns := _fitted_ns(run)) > WITHIN_NS:
+        stalled, verdict = verdict.reason, within(fitted_ns)
+        if verdict.valid == "unknown" and not verdict.evidence:  # the calm is too short for it
+            remedy = f"the time-outs of this run allow {fitted_ns / 1e9:.1f} s; make it longer, or set `within`"
+            verdict = replace(verdict, reason=f"{stalled}. But {remedy}")
+    if verdict.valid is False and (lasting := [one.fault for one in excuses if one.fault != "add_node"]):
+        reason = f"{verdict.reason}. But {lasting[0]} lasted to the end of the run: heal it earlier"
+        return replace(verdict, valid="unknown", reason=reason)
+    if verdict.reason == "no requests" and _shows_calls(whole):
+        return replace(verdict, evidence=verdict.evidence | {"idle": True})
+    return verdict
+
+
+def _with_last_restart(fault: FaultRecord, run: Recording) -> FaultRecord:
+    """A fault as it affects progress: an upgrade or a new setting stays, but is over with its last restart."""
+    return replace(fault, healed_ns=end_of(fault, run)) if fault.fault in ("upgrade", "configure") else fault
+
+
+def _fitted_ns(run: Recording) -> int:
+    """A bound that allows for the time-outs of services and clients, and through the answers for round trips."""
+    ended = (one for one in run.history if one.ended_ns is not None)
+    request_ns = max(((one.ended_ns or 0) - one.invoke_ns for one in ended), default=0)
+    return 3 * max((known.longest_timeout_ns for known in run.known_of.values()), default=0) + 2 * request_ns
+
+
+def _excuses(fault: FaultRecord, run: Recording) -> bool:
+    """Whether a fault lasts to the end, and hits anything but the voters that are judged; `calm_of` counts those."""
+    if _is_momentary(fault) or (fault.healed_ns is not None and fault.healed_ns < run.asked_until_ns):
+        return False
+    topology = run.topology
+    servers = [node for node in fault.nodes if node < topology.server_count]
+    known = [run.known_of.get(topology.service_of(node)) for node in servers]
+    is_own = bool(servers) and all(node in topology.servers for node in servers)
+    return not is_own or not all(one is None or one.has_voters for one in known)
+
+
+def _shows_calls(run: Recording) -> bool:
+    """Whether a service without recorded requests really had none."""
+    known = run.known_of.values()
+    return any(CallBegan in one.system_events for one in known) or all(one.shows_calls for one in known)
 
 
 def limping_leader(
@@ -161,77 +222,6 @@ def limping_leader(
     role_events = [one for one in of_kinds(events, RoleChanged, NodeStopped) if one.time_ns < calm.end_ns]
     latest = max(beliefs(role_events, calm.end_ns), key=lambda belief: belief.term, default=None)
     return latest.node if latest is not None and latest.start_ns <= since_ns and latest.node in unsteady else None
-
-
-class Waits:
-    """The longest wait for an answer in a calm, from operations in order of invocation; it holds those that are open.
-
-    A wait lasts from an answer, or from the first invocation of those that are open if that came later, to the next.
-    """
-
-    def __init__(self, calm: Calm, pause_ns: int) -> None:
-        self._calm = calm
-        self._pause_ns = pause_ns  # a longer pause between operations ends a wait
-        self._since_ns = calm.start_ns  # the last answer
-        self._ends: list[int] = []  # of answers to come, a heap
-        self._open: deque[Operation] = deque()  # open ones, and ended ones behind them in the queue
-        self._let_go_at = LET_GO_AT
-        self._answers = 0
-        self._longest: tuple[int, int, int] | None = None  # how long, since when, how many were open
-
-    def take(self, operation: Operation) -> None:
-        """Add one operation: all answers up to its invocation are known."""
-        while self._ends and self._ends[0] <= operation.invoke_ns:
-            self._answer()
-        if operation.ended_ns is None or operation.ended_ns > self._since_ns:
-            self._open.append(operation)
-        if len(self._open) > self._let_go_at:
-            self._open = deque(one for one in self._open if one.ended_ns is None or one.ended_ns > self._since_ns)
-            self._let_go_at = max(LET_GO_AT, 2 * len(self._open))
-        end_ns, calm = operation.return_ns, self._calm
-        if end_ns is not None and calm.start_ns <= end_ns < calm.end_ns and is_answered(operation):
-            heappush(self._ends, end_ns)
-
-    def end(self) -> tuple[int, tuple[int, int, int]]:
-        """Returns: how many answers there were, and the longest wait: how long, since when, how many were open."""
-        while self._ends:
-            self._answer()
-        self._wait_until(self._calm.end_ns)
-        return self._answers, self._longest or (0, self._calm.start_ns, 0)
-
-    def _answer(self) -> None:
-        end_ns = heappop(self._ends)
-        self._answers += 1
-        self._wait_until(end_ns)
-        self._since_ns = end_ns
-
-    def _wait_until(self, end_ns: int) -> None:
-        start_ns, waiting = self._since_ns, self._open
-        while waiting and waiting[0].ended_ns is not None and waiting[0].ended_ns <= start_ns:
-            waiting.popleft()
-        if not waiting or waiting[0].invoke_ns >= end_ns:
-            return
-        if self._longest is not None and end_ns - max(start_ns, waiting[0].invoke_ns) < self._longest[0]:
-            return
-        for since_ns, until_ns, asked in self._asking(start_ns, end_ns):
-            self._longest = max(self._longest or (0, 0, 0), (until_ns - since_ns, since_ns, asked))
-
-    def _asking(self, start_ns: int, end_ns: int) -> Iterator[tuple[int, int, int]]:
-        """The times without an answer in which operations were open, except for short pauses, and how many were."""
-        since_ns = until_ns = asked = 0
-        for one in self._open:
-            if one.invoke_ns >= end_ns:
-                break
-            if one.ended_ns is not None and one.ended_ns <= start_ns:
-                continue
-            if asked and one.invoke_ns > until_ns + self._pause_ns:
-                yield since_ns, until_ns, asked
-                asked = 0
-            if not asked:
-                since_ns = until_ns = max(start_ns, one.invoke_ns)
-            until_ns = max(until_ns, end_ns if one.ended_ns is None else min(end_ns, one.ended_ns))
-            asked += 1
-        yield since_ns, until_ns, asked
 
 
 def _stuck(since_ns: int, longest_ns: int, asked: int, calm: Calm, topology: Topology) -> str:
@@ -302,17 +292,9 @@ def _seats(events: list[Observed], node: NodeId, at_ns: int) -> bool:
 LIVENESS = Checker(
     "liveness",
     liveness,
-    lambda run: liveness(
-        run.history,
-        run.faults,
-        duration_ns=run.asked_until_ns,
-        topology=run.topology,
-        within_ns=run.within_ns["liveness"],
-        events=run.events,
-        deciders=run.deciders,
-        in_groups=may_have_groups(run),
-    ),
+    liveness_of,
     within_ns=WITHIN_NS,
+    fits_bound=True,
     properties=("liveness", "availability"),
     bytes_an_operation=0,
 )

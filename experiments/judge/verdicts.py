@@ -85,9 +85,13 @@ def _understood(checker: str, run: Recording) -> Recording:
 
 
 def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
-    """One verdict on all services that the checker can judge: invalid if one is, else unknown if one is."""
+    """One verdict on all services that the checker can judge: invalid if one is, else unknown if one is.
+
+    A part whose verdict says that it was `idle` had nothing to judge, and leaves the verdict to the others.
+    """
     judgeable = {name: view for name, view in views.items() if CHECKERS[checker].is_told(view.system_events or ())}
     verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}
+    verdicts = {name: one for name, one in verdicts.items() if not one.evidence.get("idle")} or verdicts
     wrong = worst_of(verdicts.values())
     worst = next(name for name, verdict in verdicts.items() if verdict is wrong)
     return Verdict(

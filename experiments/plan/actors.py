@@ -1,7 +1,10 @@
 """The actors of a plan: their classes and settings, the clients, and the facts that checkers need about them."""
 
 from collections import Counter
+from collections.abc import Iterator
+from inspect import getattr_static
 from itertools import islice
+from typing import Any
 
 import msgspec
 
@@ -21,6 +24,8 @@ from splitbrain.experiments.plan.plan import PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.recording import KnownOf, Recording
 from splitbrain.experiments.spec.systems import recorded_events, system_named
 from splitbrain.experiments.workloads.named import workload_named
+
+TIMEOUT_WORDS = ("timeout", "session", "lease", "idle", "patience", "visibility", "transaction", "lag", "ask", "pause")
 
 
 def system_class(plan: Plan) -> type[Actor]:
@@ -109,9 +114,20 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             quorums={name: one for name, one in quorums.items() if one is not None},
             shows_calls=part.system.name in SYSTEMS and (CallBegan in events or CallBegan not in kind.events),
             only_coordinates=kind.only_coordinates,
+            has_voters=getattr_static(kind, "deciders") is not getattr_static(Actor, "deciders"),
+            longest_timeout_ns=max(_timeouts_ns(msgspec.to_builtins(settings)), default=0),
         )
         first += part.servers
     return found
+
+
+def _timeouts_ns(settings: dict[str, Any]) -> Iterator[int]:
+    """The durations among some settings, nested ones too, whose names say that they are time-outs."""
+    for name, value in settings.items():
+        if isinstance(value, dict):
+            yield from _timeouts_ns(value)
+        elif str(name).endswith("_ns") and any(word in name.split("_") for word in TIMEOUT_WORDS):
+            yield from (one for one in (value if isinstance(value, list | tuple) else [value]) if isinstance(one, int))
 
 
 def _asked_services(plan: Plan) -> list[str]:

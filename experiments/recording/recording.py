@@ -81,6 +81,8 @@ class KnownOf(msgspec.Struct, frozen=True):
     quorums: dict[str, Quorums] = {}  # by workload; none for a system without a choice
     shows_calls: bool = False  # whether the record has all that it asks of other services
     only_coordinates: bool = False  # whether it keeps none of its callers' keys
+    has_voters: bool = False  # whether it declares servers of which a majority is enough to answer
+    longest_timeout_ns: int = 0  # of its settings that say how long it waits for a server or a client
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):

@@ -62,7 +62,7 @@ def test_of_many_groups_each_key_needs_its_own_answers() -> None:
     """Other groups answer all the time, while nobody does for this key."""
     stuck = [msgspec.structs.replace(read(at_s, at_s + 0.5, "info"), key="other") for at_s in (4.0, 4.5, 5.0)]
     history = sorted([*answers(*(step / 2 for step in range(1, 20))), *stuck], key=lambda one: one.invoke_ns)
-    assert liveness(history, [], **BOUNDS).valid is True
+    assert "'other'" in liveness(history, [], **BOUNDS).reason
     assert liveness(history, [], **BOUNDS, in_groups=True).valid is False
     assert liveness(history, [fault(1, 10, 0)], **BOUNDS, in_groups=True).valid == "unknown"
 
