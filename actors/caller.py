@@ -15,7 +15,7 @@ from splitbrain.actors.draws import one_of
 from splitbrain.actors.errors import OWN_WORDS, outcome_of
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.request import Command, Redirect, Request
+from splitbrain.actors.request import Command, IncarnationRequest, Redirect, Request, TimedRequest, WrongIncarnation
 from splitbrain.actors.retry_budget import RetryBudget
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.workload import Retry
@@ -42,6 +42,8 @@ class Slot:
     until_ns: int = 0  # when it gives up
     to: NodeId = NOBODY  # the only server to ask, if the caller named one
     redirected_by: tuple[NodeId, ...] = ()  # the servers that have redirected it since its last pause
+    incarnation: int = 0  # of the service that it was last sent to
+    in_doubt: bool = False  # whether it was sent to another incarnation before, which may have carried it out
 
 
 class Route(msgspec.Struct):
@@ -82,6 +84,7 @@ class Caller(Actor):
         self.slots: list[Slot] = []
         self.places: dict[int, int] = {}  # process -> index of its slot
         self.routes: dict[str, Route] = {}  # by service
+        self.incarnations: dict[NodeId, int] = {}  # of the servers that have named theirs; 0 for all others
         # Entries name the process, not the slot, because a slot's new process restarts its serials.
         self.deadlines: list[Due] = []
         self.pauses: list[Due] = []
@@ -118,7 +121,8 @@ class Caller(Actor):
     def launch(self, slot: Slot, target: NodeId, now_ns: int) -> None:
         """Send the command that a slot has just opened, and schedule its time-out and first retry."""
         slot.attempts, slot.target, slot.redirected_by = 1, target, ()
-        self.node.send(target, self.request_for(slot, now_ns))
+        slot.incarnation, slot.in_doubt = self.incarnations.get(target, 0), False
+        self.node.send(target, addressed(self.request_for(slot, now_ns), slot.incarnation))
         self.limit(slot, now_ns)
         if self.patience.retry.attempts > 1:
             self.plan_retry(slot)
@@ -135,8 +139,10 @@ class Caller(Actor):
 
     def ask(self, slot: Slot, target: NodeId) -> None:
         """Send a slot's open command to a server."""
-        slot.target = target
-        self.node.send(target, self.request_for(slot, self.node.monotonic_ns()))
+        incarnation = self.incarnations.get(target, 0)
+        slot.in_doubt |= incarnation != slot.incarnation
+        slot.target, slot.incarnation = target, incarnation
+        self.node.send(target, addressed(self.request_for(slot, self.node.monotonic_ns()), incarnation))
 
     # choosing a server
 
@@ -230,9 +236,11 @@ class Caller(Actor):
     def told(self, slot: Slot, error: str | None) -> str | None:
         """The error to record for a reply.
 
-        Services keep no sessions, so if one of several copies was refused, another may have been carried out.
+        A service's refusal covers only the copies that reach one incarnation of one server. After a retry or a restart
+        another may have carried the command out.
         """
-        if error is None or slot.attempts == 1 or error.partition(": ")[0] not in OWN_WORDS:
+        is_single = slot.attempts == 1 and not slot.in_doubt
+        if error is None or is_single or error.partition(": ")[0] not in OWN_WORDS:
             return error
         return "copy-refused" if outcome_of(error) == "fail" else error
 
@@ -241,8 +249,14 @@ class Caller(Actor):
 
         It pauses if no leader is named, or one that has redirected it since its last pause: else servers that name each
         other would pass it around at network speed. A command for one named server goes there again, after a pause.
+        A server that only names its incarnation gets the command again at once.
         """
         slot = self.slot_of(redirect.process, redirect.serial)
+        if isinstance(redirect, WrongIncarnation):
+            self.incarnations[server] = redirect.incarnation
+            if slot is not None and slot.target == server and slot.incarnation < redirect.incarnation:
+                self.ask(slot, server)
+            return
         if slot is None or slot.target != server:
             return
         route = self.routes[slot.service]
@@ -262,6 +276,13 @@ class Caller(Actor):
 
     handlers: ClassVar = {Redirect: on_redirect}
     timers: ClassVar = {"deadline": on_deadline, "pause": on_pause, "retry": on_retry}
+
+
+def addressed(request: Message, incarnation: int) -> Message:
+    """A request as it is sent to this incarnation of a service."""
+    if incarnation and isinstance(request, TimedRequest):
+        return IncarnationRequest(request.command, request.left_ns, incarnation)
+    return request
 
 
 def waits_of(retry: Retry) -> tuple[int, ...]:

@@ -60,6 +60,7 @@ class Client(Caller):
         "load": Load,
         "slots": list[Slot],
         "routes": dict[str, Route],
+        "incarnations": dict[int, int],
         "budgets": dict[str, RetryBudget],
         "issued": int,
         "fresh": int,

@@ -24,6 +24,8 @@ cdef extern class splitbrain.actors.request.Reply [object ReplyFields, check_siz
 
 cdef extern class splitbrain.actors.caller.Slot [object SlotFields, check_size ignore]:
     cdef object attempts
+    cdef object in_doubt
+    cdef object incarnation
     cdef object open
     cdef object process
     cdef object redirected_by
@@ -46,10 +48,13 @@ cdef extern class splitbrain.actors.service_caller.Asked [object AskedFields, ch
     cdef object came_ns
     cdef object client
     cdef object command
+    cdef object copies
     cdef object until_ns
 
 cdef extern class splitbrain.actors.service_caller.Call [object CallFields, check_size ignore]:
     cdef object attempts
+    cdef object in_doubt
+    cdef object incarnation
     cdef object open
     cdef object process
     cdef object redirected_by
@@ -89,16 +94,29 @@ cdef extern class splitbrain.actors.flow.Flows [object FlowsFields, check_size i
     cdef object request
     cdef object running
 
+cdef extern class splitbrain.actors.request.IncarnationRequest [object IncarnationRequestFields, check_size ignore]:
+    cdef object command
+    cdef object left_ns
+    cdef object incarnation
+
+cdef extern class splitbrain.actors.copies.Copies [object CopiesFields, check_size ignore]:
+    cdef object command
+    cdef object left_ns
+    cdef object pending
+    cdef object reply
+
 check({
     "splitbrain.actors.request.Command": "function key process serial value",
     "splitbrain.actors.request.Request": "command",
     "splitbrain.actors.request.TimedRequest": "command left_ns",
     "splitbrain.actors.request.Reply": "error process serial value",
-    "splitbrain.actors.caller.Slot": "attempts open process redirected_by resting serial service target to until_ns",
+    "splitbrain.actors.caller.Slot": "attempts in_doubt incarnation open process redirected_by resting serial service target to until_ns",
     "splitbrain.actors.caller.Route": "leader near servers silent silent_ns",
-    "splitbrain.actors.service_caller.Asked": "began_ns came_ns client command until_ns",
-    "splitbrain.actors.service_caller.Call": "attempts open process redirected_by resting serial service target to until_ns asked began_ns promise",
+    "splitbrain.actors.service_caller.Asked": "began_ns came_ns client command copies until_ns",
+    "splitbrain.actors.service_caller.Call": "attempts in_doubt incarnation open process redirected_by resting serial service target to until_ns asked began_ns promise",
     "splitbrain.actors.flow.Promise": "done flows heard value waiting why",
     "splitbrain.actors.flow.Flow": "done flows heard value waiting why answers request steps",
     "splitbrain.actors.flow.Flows": "alive ended ready request running",
+    "splitbrain.actors.request.IncarnationRequest": "command left_ns incarnation",
+    "splitbrain.actors.copies.Copies": "command left_ns pending reply",
 })

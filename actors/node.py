@@ -16,7 +16,7 @@ from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.layout import fields_of
 from splitbrain.actors.message import Event, Message, NodeId
-from splitbrain.actors.request import Request, TimedRequest
+from splitbrain.actors.request import Redirect, Request, TimedRequest, WrongIncarnation
 from splitbrain.actors.settings import Settings
 
 if TYPE_CHECKING:
@@ -166,6 +166,8 @@ class Actor:
         cls.handlers = {message: latest(handler) for message, handler in cls.handlers.items()}
         if Request in cls.handlers:
             cls.handlers.setdefault(TimedRequest, cls.handlers[Request])
+        if Redirect in cls.handlers:
+            cls.handlers.setdefault(WrongIncarnation, cls.handlers[Redirect])
         cls.timers = {name: latest(handler) for name, handler in cls.timers.items()}
 
     @classmethod

@@ -29,7 +29,7 @@ cdef class Desk:
     cdef object client, call, calls, name, drawn, choices, waits_ns, jitter
     cdef str prefix
     cdef list slots, idle, backlog, deadlines, retries, pauses
-    cdef dict places, seen
+    cdef dict places, seen, incarnations
     cdef Route route
     cdef long long timeout_ns, pause_ns, pool, pools
     cdef bint is_open  # operations arrive at a rate
@@ -45,6 +45,7 @@ cdef class Desk:
         self.deadlines, self.retries = client.deadlines, client.retries
         self.pauses, self.pause_ns = client.pauses, workload.retry_pause_ns
         self.places, self.seen, self.route = client.places, client.seen, client.routes[""]
+        self.incarnations = client.incarnations
         self.timeout_ns, self.pool, self.pools = workload.timeout_ns, settings.pool, settings.pools
         self.is_open, self.any_server = workload.is_open, settings.any_server
         self.near_reads, self.asks_again = workload.read_at == "near", workload.retry.attempts > 1
@@ -73,6 +74,7 @@ cdef class Desk:
         slot.until_ns = now_ns + self.timeout_ns
         slot.attempts, slot.redirected_by = 1, ()
         self.ask(slot, target, turn, now_ns)
+        slot.in_doubt = False
         self.limit(slot, turn)
         return self.plan_retry(slot, turn, now_ns) if self.asks_again else 0
 
@@ -111,6 +113,9 @@ cdef class Desk:
 
     cdef int ask(self, Slot slot, object target, Turn turn, long long now_ns) except -1:
         """See `Caller.ask`."""
+        incarnation = self.incarnations.get(target, 0) if self.incarnations else 0
+        if incarnation != slot.incarnation:
+            slot.incarnation, slot.in_doubt = incarnation, True
         slot.target = target
         turn.effects.append((target, self.request_for(slot, now_ns)))
         return 0
@@ -132,7 +137,9 @@ cdef class Desk:
         return turn.set_timer("deadline", self.timeout_ns) if len(deadlines) == 1 else 0
 
     cdef object request_for(self, Slot slot, long long now_ns):
-        """See `Client.request_for`."""
+        """See `Client.request_for` and `caller.addressed`."""
+        if self.any_server and slot.incarnation:
+            return IncarnationRequest(slot.open, <long long>slot.until_ns - now_ns, slot.incarnation)
         return TimedRequest(slot.open, <long long>slot.until_ns - now_ns) if self.any_server else Request(slot.open)
 
     cdef int ask_again(self, Slot slot, Turn turn, long long now_ns) except -1:

@@ -29,11 +29,11 @@ cdef long long FOREVER = FOREVER_
 cdef class Desk:
     """The engine of one service as compiled handlers see it; its `call` replaces the engine's while they run."""
 
-    cdef object engine, service
-    cdef dict functions, routes, places
+    cdef object engine, service, silent
+    cdef dict functions, routes, places, incarnations, heard
     cdef list slots, idle, deadlines
     cdef Flows flows
-    cdef long long timeout_ns
+    cdef long long timeout_ns, incarnation
     cdef bint takes_all  # there is no number of workers
     cdef bint asks_plainly  # nor one of connections, and each call asks once
     cdef Turn turn  # of the compiled handler at work; None: whatever runs is called by Python
@@ -43,6 +43,8 @@ cdef class Desk:
         self.engine, self.service, self.flows = engine, service, engine.flows
         self.functions, self.routes, self.places = engine.functions, engine.routes, engine.places
         self.slots, self.idle, self.deadlines = engine.slots, engine.idle, engine.deadlines
+        self.incarnations, self.incarnation = engine.incarnations, engine.incarnation
+        self.heard, self.silent = engine.heard, engine.silent
         self.timeout_ns = settings.timeout_ns
         self.takes_all = settings.workers is None and not engine.protected
         self.asks_plainly = settings.connections is None and settings.retry.attempts == 1 and not engine.protected
@@ -78,7 +80,11 @@ cdef class Desk:
             route = <Route>found
             to = self.engine.choose(route, route.near) if route.leader is None else route.leader
         call.target, call.redirected_by = to, ()
-        turn.effects.append((to, TimedRequest(command, until_ns - now_ns)))
+        call.incarnation, call.in_doubt = self.incarnations.get(to, 0) if self.incarnations else 0, False
+        if call.incarnation:
+            turn.effects.append((to, IncarnationRequest(command, until_ns - now_ns, call.incarnation)))
+        else:
+            turn.effects.append((to, TimedRequest(command, until_ns - now_ns)))
         self.limit(call, until_ns, now_ns)
         return promise
 
@@ -136,9 +142,15 @@ cdef class Desk:
     cdef int answer(self, Asked asked, object value, object error) except -1:
         """See `ServiceEngine.answer`."""
         cdef Command command = <Command>asked.command
+        cdef Copies copies = <Copies>asked.copies
         if type(value) not in ATOMS:
             value = self.engine.sendable(value, command.function)
-        self.turn.effects.append((asked.client, Reply(command.process, command.serial, error, value)))
+        reply = Reply(command.process, command.serial, error, value)
+        if copies.reply is None and copies.pending == 1:  # the only copy
+            copies.pending, copies.reply = 0, reply
+        else:
+            reply = (<object>copies).settle(reply)
+        self.turn.effects.append((asked.client, reply))
         return 0
 
     # flows
@@ -207,10 +219,19 @@ cdef class TakeRequest(Quick):
         function = desk.functions.get(command.function)
         if function is None or not desk.takes_all:
             return False
-        left_ns = (<TimedRequest>what).left_ns if type(what) is TimedRequest else FOREVER
+        if desk.incarnation != ((<IncarnationRequest>what).incarnation if type(what) is IncarnationRequest else 0):
+            return False
+        copies = desk.heard.get(command.process)
+        if copies is not None and <long long>command.serial <= <long long>(<Command>(<Copies>copies).command).serial:
+            return False
+        next_ns = desk.silent.next_ns
+        if next_ns is None or now_ns >= <long long>next_ns:  # it is time to forget silent processes
+            return False
+        left_ns = FOREVER if type(what) is Request else (<TimedRequest>what).left_ns
+        desk.heard[command.process] = copies = Copies(command, left_ns, 1)
         desk.turn = turn
         try:
-            desk.work(<tuple>function, Asked(sender, command, now_ns, now_ns + left_ns), command)
+            desk.work(<tuple>function, Asked(sender, command, now_ns, now_ns + left_ns, -1, copies), command)
         finally:
             desk.turn = None
         return True
@@ -237,4 +258,4 @@ cdef class TakeReply(Quick):
         return True
 
 
-QUICK = {Request: TakeRequest(), TimedRequest: TakeRequest(), Reply: TakeReply()}
+QUICK = {Request: TakeRequest(), TimedRequest: TakeRequest(), IncarnationRequest: TakeRequest(), Reply: TakeReply()}

@@ -40,3 +40,20 @@ class Redirect(Message, frozen=True):
     process: int
     serial: int
     leader: NodeId | None
+
+
+class IncarnationRequest(TimedRequest, frozen=True):
+    """A request that only this incarnation of a service may carry out. A `TimedRequest` is for incarnation 0.
+
+    A server forgets its answers when it restarts, so it must not take a copy of what an earlier incarnation has had.
+
+    Source: Birrell and Nelson, "Implementing remote procedure calls", 1984: a restarted server breaks all bindings.
+    """
+
+    incarnation: int
+
+
+class WrongIncarnation(Redirect, frozen=True):
+    """The request was for another incarnation than this one, which did not take it. The other one may have."""
+
+    incarnation: int

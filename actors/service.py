@@ -12,7 +12,7 @@ A fabric starts a service as it starts any actor: an `ActorSpec(Greeter, Service
 a `Topology` that says which node belongs to which service.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from inspect import iscoroutinefunction
 from types import FunctionType
 from typing import Any, ClassVar
@@ -23,7 +23,7 @@ from splitbrain.actors.history import CallBegan, CallEnded, Retried
 from splitbrain.actors.layout import compiled
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.request import Redirect, Reply, Request
+from splitbrain.actors.request import IncarnationRequest, Redirect, Reply, Request
 from splitbrain.actors.service_caller import Asked, ServiceSettings
 from splitbrain.actors.service_engine import FlowFailed, Function, ServiceEngine, Worked, function_of
 
@@ -34,12 +34,14 @@ class Service(Actor):
     """A server whose functions are its methods `on_NAME(self, key)` or `on_NAME(self, key, value)`.
 
     The return value is the answer. `raise Refused("sold out")` refuses, and promises that nothing was done. If the
-    failure of a call is not caught, the caller gets an indefinite error. Requests may arrive twice.
+    failure of a call is not caught, the caller gets an indefinite error. The copies of a request get answers
+    that agree, but a retry runs the function again, unless that is listed in `at_most_once`.
     """
 
     settings_type = ServiceSettings
     any_server = True
     functions: ClassVar[Mapping[str, Function]] = {}
+    at_most_once: ClassVar[Collection[str]] = ()  # functions that one incarnation does not run again for a retry
     engine_type: ClassVar[type[ServiceEngine]] = ServiceEngine
     quick: ClassVar = compiled("splitbrain.actors.quick_service.QUICK") or {}
 
@@ -133,6 +135,7 @@ class Service(Actor):
     # Lambdas, because `Actor.__init_subclass__` would replace a named handler by a subclass's method of that name.
     handlers: ClassVar = {
         Request: lambda self, client, request: self._engine.on_request(client, request),
+        IncarnationRequest: lambda self, client, request: self._engine.on_request(client, request),
         Reply: lambda self, server, reply: self._engine.on_reply(server, reply),
         Redirect: lambda self, server, redirect: self._engine.on_redirect(server, redirect),
     }

@@ -7,6 +7,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.actors.caller import NOBODY, Caller, Due, Slot
+from splitbrain.actors.copies import Copies
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.flow import Flows, Promise, failure
 from splitbrain.actors.history import CallBegan, CallEnded, Retried
@@ -52,6 +53,7 @@ class Asked(msgspec.Struct):
     came_ns: int  # when it arrived, by this node's monotonic clock
     until_ns: int  # when its caller stops waiting
     began_ns: int = -1  # when a worker started on it, if workers are limited
+    copies: Copies | None = None  # shared by all its copies, once it is accepted
 
     @property
     def name(self) -> str:

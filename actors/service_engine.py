@@ -2,17 +2,18 @@
 
 from bisect import insort
 from collections import deque
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from inspect import CO_VARARGS, iscoroutinefunction
 from typing import Any, NamedTuple
 
 from splitbrain.actors.caller import FOREVER
+from splitbrain.actors.copies import Copies
 from splitbrain.actors.flow import Failed, Flow, Flows, Named, Promise, Steps
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Event, NodeId, Value
 from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.request import Reply, Request, TimedRequest
-from splitbrain.actors.service_caller import ATOMS, Asked, ServiceCaller, ServiceSettings, plain
+from splitbrain.actors.request import IncarnationRequest, Reply, Request, TimedRequest, WrongIncarnation
+from splitbrain.actors.service_caller import ATOMS, FIRST_PROCESS, Asked, ServiceCaller, ServiceSettings, plain
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.watched_flows import WatchedFlows
 
@@ -54,8 +55,10 @@ class ServiceEngine(ServiceCaller):
         self.functions = functions
         self.working = 0
         self.queued: deque[Asked] = deque()
-        self.heard: dict[int, tuple[int, int]] = {}  # process -> its last serial, and the number of its copies accepted
-        self.silent = Idle[int, tuple[int, int]](OLDEST_COPY_NS)
+        self.incarnation = service.node.incarnation  # it takes only the requests that name this
+        self.at_most_once: Collection[str] = getattr(service, "at_most_once", ())
+        self.heard: dict[int, Copies] = {}  # process -> the copies of its last request
+        self.silent = Idle[int, Copies](OLDEST_COPY_NS)
         self.may_refuse = settings.queue is not None
         self.protected = False  # whether overload protection is on: see `services/overload`
         self.unheard: deque[tuple[int, Flow]] = deque()  # failed flows, and when to emit `FlowFailed` for them
@@ -67,15 +70,28 @@ class ServiceEngine(ServiceCaller):
 
     def on_request(self, client: NodeId, request: Request) -> None:
         """Work on a request, or let it wait for a worker."""
+        if self.is_for_another_incarnation(client, request):
+            command = request.command
+            self.node.send(client, WrongIncarnation(command.process, command.serial, self.node.id, self.incarnation))
+            return
         now_ns = self.node.monotonic_ns()
         left_ns = request.left_ns if isinstance(request, TimedRequest) else FOREVER
         asked = Asked(client, request.command, now_ns, now_ns + left_ns)
-        if self.may_refuse and not self.takes(asked, room=self.has_room(asked)):
+        if not self.takes(asked, room=not self.may_refuse or self.has_room(asked)):
             return
         if self.settings.workers is None or self.working < self.settings.workers:
             self.work(asked, now_ns)
         else:
             self.queued.append(asked)
+
+    def is_for_another_incarnation(self, client: NodeId, request: Request) -> bool:
+        """Whether a request names another incarnation. A server that builds its requests by hand names none."""
+        if isinstance(request, IncarnationRequest):
+            return request.incarnation != self.incarnation
+        if not self.incarnation or not isinstance(request, TimedRequest):
+            return False
+        is_client = not any(client in servers for servers in self.node.services.values())
+        return is_client or request.command.process >= FIRST_PROCESS
 
     def has_room(self, asked: Asked) -> bool:
         """Whether a request may begin, or wait."""
@@ -83,20 +99,33 @@ class ServiceEngine(ServiceCaller):
         return queue is None or self.working < (workers or 0) or len(self.queued) < queue
 
     def takes(self, asked: Asked, *, room: bool) -> bool:
-        """Whether to accept a request. After a `busy` answer, no later copy of that request may be accepted."""
-        command = asked.command
-        serial, copies = self.heard.get(command.process, (0, 1))
-        if command.serial < serial:  # its caller has moved on to a later request
+        """Whether to run or queue a request. If not, it is answered here, or by another copy of it."""
+        command, left_ns = asked.command, asked.until_ns - asked.came_ns
+        copies = self.heard.get(command.process)
+        if copies is not None and command.serial < copies.command.serial:  # its caller has moved on to a later request
             return False
-        is_new = command.serial > serial
-        taken = room and (is_new or copies > 0)
-        if taken or is_new:
-            self.heard[command.process] = command.serial, taken + (0 if is_new else copies)
+        if copies is None or command != copies.command:
+            copies = self.heard[command.process] = Copies(command, left_ns)
             for process in self.silent.found(self.heard, asked.came_ns):
                 del self.heard[process]
-        if not taken and (is_new or not copies):
+        elif not copies.runs_again(left_ns, at_most_once=command.function in self.at_most_once):
+            if copies.reply is not None and (copies.reply.error is None or not copies.pending):
+                self.node.send(asked.client, copies.reply)
+            return False
+        asked.copies = copies
+        copies.pending += 1
+        if not room:
+            self.shed(asked)
+        return room
+
+    def shed(self, asked: Asked) -> None:
+        """Give up a pending request without running it. It is answered `busy` unless another copy was accepted."""
+        copies = asked.copies
+        assert copies is not None
+        if copies.pending == 1 and copies.reply is None and self.heard.get(asked.command.process) is copies:
             self.answer(asked, None, "busy: overloaded")
-        return taken
+        else:
+            copies.pending -= 1
 
     def work(self, asked: Asked, now_ns: int) -> None:
         """Run the function that a request names."""
@@ -175,7 +204,8 @@ class ServiceEngine(ServiceCaller):
             )
         if type(value) not in ATOMS:
             value = self.sendable(value, command.function)
-        self.node.send(asked.client, Reply(command.process, command.serial, error, value))
+        reply = Reply(command.process, command.serial, error, value)
+        self.node.send(asked.client, reply if asked.copies is None else asked.copies.settle(reply))
 
     def sendable(self, value: Any, function: str) -> Value:
         """An answer as it is sent. Raises Misuse, with the line of the function, if it can't be."""

@@ -25,7 +25,7 @@ from splitbrain.actors.operator import CommandRefused
 from splitbrain.actors.protocols.raft.messages import OperatorsCommand
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.protocols.raft.settings import RaftSettings
-from splitbrain.actors.request import Command, Redirect, Reply, Request, TimedRequest
+from splitbrain.actors.request import Command, IncarnationRequest, Redirect, Reply, Request, TimedRequest
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.service_caller import Asked
 from splitbrain.actors.state.log import Entry
@@ -251,6 +251,8 @@ class Replica(Actor):
         self.leads = self.node_type(self.node, self.raft, self.records)
         self.service = self.kind(self.leads, self.settings)
         self.service.is_shared = True
+        if self.raft.log.start == 0 and self.raft.log.term_at(1) == self.raft.term:
+            self.service._engine.incarnation = 0  # the group's first leader, whose term callers need not learn
         self.service.start()
 
     def end(self) -> None:
@@ -318,6 +320,7 @@ class Replica(Actor):
         **dict.fromkeys(Raft.handlers, on_raft),
         Request: on_request,
         TimedRequest: on_request,
+        IncarnationRequest: on_request,
         Reply: on_answer,
         Redirect: on_answer,
     }

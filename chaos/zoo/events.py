@@ -1,6 +1,6 @@
 """Wrong event stores and read models. Each overrides correct code, and names the property that it breaks."""
 
-from typing import Any
+from typing import Any, ClassVar
 
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Value
@@ -13,6 +13,7 @@ from splitbrain.actors.services.events.ledger import Ledger, told
 from splitbrain.actors.services.events.projection import Projection, Rows
 from splitbrain.actors.services.events.upcasters import Upcasters
 from splitbrain.actors.settings import MS
+from splitbrain.chaos.zoo.engines import RunsEveryCopy
 from splitbrain.chaos.zoo.fact import Fact
 
 
@@ -136,6 +137,9 @@ class ReplacedTooEarly(Balances):
 
 class RefusesAlone(Ledger):
     """Refuses a move without asking the store, though the request's other copy has taken the money (a phantom)."""
+
+    engine_type = RunsEveryCopy
+    quick: ClassVar = {}
 
     async def on_move(self, account: str, amount: int) -> Value:
         """See `Ledger.on_move`."""

@@ -1,10 +1,10 @@
 """Wrong logs: brokers that lose acknowledged records, or show records that were never committed."""
 
 from collections.abc import Iterable
-from typing import Any
+from typing import ClassVar
 
 from splitbrain.actors.idle import Idle
-from splitbrain.actors.message import NodeId, Value
+from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.leading import Lead, Leading
@@ -14,6 +14,7 @@ from splitbrain.actors.services.log.removal import Cleaner
 from splitbrain.actors.services.log.replication import Fetched, Saved
 from splitbrain.actors.services.log.sender import Sender
 from splitbrain.actors.settings import MS
+from splitbrain.chaos.zoo.engines import IgnoresIncarnations, RunsEveryCopy
 from splitbrain.chaos.zoo.fact import Fact
 
 
@@ -218,19 +219,15 @@ class ForgetsProducers(Broker):
 class PassesRefusalOn(Sender):
     """Tells its client that the log refused a record, and writes that of the request's second copy (a phantom)."""
 
-    async def on_send(self, key: str, value: Value) -> tuple[int, int]:
-        """See `Sender.on_send`."""
-        record: Any = (self.request.name, value)
-        return await self.producer.send(key, record)
+    engine_type = RunsEveryCopy
+    quick: ClassVar = {}
 
 
 class ForgetsRequests(LogClient):
     """Refuses a transaction, restarts, and commits the request's second copy (an aborted read)."""
 
-    def start(self) -> None:
-        """See `LogClient.start`."""
-        super().start()
-        self.asked.clear()
+    engine_type = IgnoresIncarnations
+    quick: ClassVar = {}
 
 
 BROKER: dict[str, type[Actor]] = {

@@ -95,6 +95,7 @@ class RefusesCopies(ProtectedEngine):
 
     def drop(self, asked: Asked) -> None:
         """See `ProtectedEngine.drop`."""
+        asked.copies = None
         self.answer(asked, None, "busy: overloaded")
 
 

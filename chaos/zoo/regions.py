@@ -1,12 +1,11 @@
 """Wrong stores in several regions: they lose concurrent changes of other regions, or come back too early."""
 
 from collections.abc import Callable
-from typing import Any
+from typing import Any, ClassVar
 
 import msgspec
 
 from splitbrain.actors.clocks.hybrid import Stamp
-from splitbrain.actors.flow import Busy, Failed
 from splitbrain.actors.node import Actor
 from splitbrain.actors.replicated_types import State
 from splitbrain.actors.replicated_types.counter import Counter
@@ -16,6 +15,7 @@ from splitbrain.actors.services.regions.carts import Cart, Carts
 from splitbrain.actors.services.regions.typed_replica import TypedReplica
 from splitbrain.actors.settling import SettlingClient
 from splitbrain.actors.versions.vector import Context
+from splitbrain.chaos.zoo.engines import IgnoresIncarnations
 from splitbrain.chaos.zoo.fact import Fact
 
 
@@ -84,12 +84,8 @@ class CopiesAnywhere(TypedReplica):
 class RefusesWithoutAddress(Browser):
     """Says that nothing was done, though it has passed the request's first copy on before a restart (a phantom)."""
 
-    async def look_up(self) -> None:
-        """See `Browser.look_up`."""
-        try:
-            await super().look_up()
-        except Failed:
-            raise Busy("address-unknown") from None
+    engine_type = IgnoresIncarnations
+    quick: ClassVar = {}
 
 
 BROWSER: dict[str, type[Actor]] = {"refuses-without-address": RefusesWithoutAddress}

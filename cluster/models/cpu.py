@@ -8,9 +8,9 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.actors.request import Request, TimedRequest
+from splitbrain.actors.request import IncarnationRequest, Request, TimedRequest
 
-REQUESTS = frozenset((Request, TimedRequest))
+REQUESTS = frozenset((Request, TimedRequest, IncarnationRequest))
 
 _encode = msgspec.msgpack.Encoder().encode
 

@@ -1,4 +1,7 @@
-"""Refusals that are not definite, because the network may have doubled the request and the other copy was taken."""
+"""Refusals that are not definite in runs stored by releases up to 0.9.5.
+
+Their services could refuse one copy of a doubled request and carry out the other. All other runs are left as they are.
+"""
 
 from collections.abc import Callable
 
@@ -11,6 +14,8 @@ from splitbrain.experiments.recording import Recording, of_kinds
 
 def with_doubts(run: Recording, may_be_taken: Callable[[Operation], bool]) -> Recording:
     """A run in which the refusals during the fault `duplicate` have an unknown outcome, if `may_be_taken` says so."""
+    if not run.copies_may_differ:
+        return run
     spans = [(one.earliest_ns, run.fault_end_ns(one)) for one in run.faults if one.fault == "duplicate"]
 
     def is_in_doubt(one: Operation) -> bool:
@@ -25,8 +30,8 @@ def with_doubts(run: Recording, may_be_taken: Callable[[Operation], bool]) -> Re
 
 
 def with_forgotten_refusals(run: Recording) -> Recording:
-    """See `with_doubts`: a server keeps its refusals for overload in memory, so after a crash it may take a copy."""
-    if not any(one.fault == "duplicate" for one in run.faults):
+    """See `with_doubts`: a server kept its refusals for overload in memory, so after a crash it could take a copy."""
+    if not run.copies_may_differ or not any(one.fault == "duplicate" for one in run.faults):
         return run
     topology = run.topology
     last_stop_ns = {topology.service_of(one.node): one.time_ns for one in of_kinds(run.events, NodeStopped)}

@@ -11,14 +11,14 @@ from operator import attrgetter
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.request import Request, TimedRequest
+from splitbrain.actors.request import IncarnationRequest, Request, TimedRequest
 from splitbrain.actors.service_caller import FIRST_PROCESS
 from splitbrain.cluster.journal import DiskSynced, Entry, Handled, MessageSent, NodeStopped, OperationSeen, ToldItself
 from splitbrain.cluster.topology import Topology
 
 StepKey: TypeAlias = tuple[NodeId, int]
 FORGET_EVERY = 50_000  # entries
-REQUESTS = (Request.__name__, TimedRequest.__name__)
+REQUESTS = (Request.__name__, TimedRequest.__name__, IncarnationRequest.__name__)
 
 
 class Message:

@@ -105,6 +105,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     deciders: tuple[NodeId, ...] | None = None  # the servers that vote at first; None: all servers
     system_events: tuple[type[Event], ...] | None = None  # of its servers, as far as recorded; None: any
     looked: bool = False  # whether the invariants of actors were checked during the run
+    copies_may_differ: bool = False  # whether its services could refuse one copy of a request and carry out another
     known_of: dict[str, "KnownOf"] = {}  # of each of several services
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
     counts: "ServiceCounts | None" = None  # of a recording as a service sees it; None: see `events`

@@ -80,6 +80,7 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None) 
         versions=origins.versions(),
         machine=origins.machine(),
         commit=origins.commit(),
+        engine=origins.ENGINE,
     )
     when = time.strftime("%Y%m%d-%H%M%S", time.gmtime(created_ns // 1_000_000_000))
     path = store.absolute() / f"{when}-{_slug(plan.experiment)}-{run}"

@@ -47,8 +47,10 @@ def load_recording(folder: Path) -> Recording:
             entries = tables.read_events(folder, kinds, only=None if common is None else rare)
             again = Entries(folder, plan)
             recording = _recording(plan, entries, again=again, end_ns=until_ns, common=common)
-            return msgspec.structs.replace(recording, history=tables.read_history(folder))
-        return _recording(plan, _merged(folder, plan), again=Entries(folder, plan))
+            recording = msgspec.structs.replace(recording, history=tables.read_history(folder))
+        else:
+            recording = _recording(plan, _merged(folder, plan), again=Entries(folder, plan))
+    return msgspec.structs.replace(recording, copies_may_differ=stored.origin.engine == 1)
 
 
 def lacking(run: StoredRun, file: str) -> StoreError:

@@ -82,10 +82,11 @@ def budget_never_spent(kind: type[Web]) -> bool:
 
 
 def refuses_what_is_done(kind: type[Web]) -> bool:
-    """A copy of a request waits behind it until its caller has given up."""
+    """A retry of a request waits behind it until its caller has given up."""
     service, node = served(kind, deadlines=True, workers=1)
-    for _ in range(2):
-        write(service, 1, 10 * MS)
+    write(service, 1, 10 * MS)
+    node.clock_ns = MS
+    write(service, 1, 9 * MS)
     node.clock_ns = 9 * MS
     reply(service, node)
     node.clock_ns = 11 * MS

@@ -9,15 +9,12 @@ from typing import Any, ClassVar
 
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.flow import Busy, Failed, Promise, Refused
-from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Event, Value
 from splitbrain.actors.request import Command
 from splitbrain.actors.service import Service, ServiceSettings
-from splitbrain.actors.service_engine import OLDEST_COPY_NS
 from splitbrain.actors.services.log.consumer import Consumer, GroupSettings
 from splitbrain.actors.services.log.producer import Producer
 from splitbrain.actors.services.log.route import KEEPER
-from splitbrain.actors.services.rows import CHECKPOINT_EVERY
 from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
 
 
@@ -42,7 +39,7 @@ class LogClient(Service):
 
     settings_type = LogClientSettings
     settings: LogClientSettings
-    logs: ClassVar = {"asked": tuple[int, int]}  # process, serial
+    at_most_once = ("txn",)
     calls_model: ClassVar = "kafka"
     events: ClassVar[tuple[type[Event], ...]] = (Evicted, Lagged, Missed)
 
@@ -57,14 +54,9 @@ class LogClient(Service):
         self.consumer = Consumer(self, settings.log, f"clients of {settings.log}", settings.group)
         self.producer = Producer(self, settings.log, name=f"client {self.node.id}", patience_ns=settings.patience_ns)
         self.last: Promise = self.spawn(self.producer.open())  # what the next transaction waits for
-        logged = self.node.load().logs.get("asked", [])
-        self.asked: dict[int, int] = dict(logged)  # process -> its last request
-        self.logged = len(logged)
-        self.idle = Idle[int, int](OLDEST_COPY_NS)
 
     async def on_txn(self, _: str, steps: Any) -> Value:
         """Run a transaction. Raises Refused if it had no effect."""
-        self.refuse_copy(self.request.command)
         before, mine = self.last, self.promise()
         self.last = mine
         try:
@@ -76,18 +68,7 @@ class LogClient(Service):
             mine.end()
 
     def refuse_copy(self, command: Command) -> None:
-        """Raise Failed for a duplicate request, also after a restart: the first copy may have been refused."""
-        if command.serial <= self.asked.get(command.process, 0):
-            raise Failed("copy")
-        self.asked[command.process] = command.serial
-        for process in self.idle.found(self.asked, self.node.monotonic_ns()):
-            del self.asked[process]
-        if self.logged >= len(self.asked) + CHECKPOINT_EVERY:
-            self.node.cut("asked", 0)
-            self.node.append("asked", list(self.asked.items()))
-            self.logged = len(self.asked)
-        self.node.append("asked", [(command.process, command.serial)])
-        self.logged += 1
+        """Kept for subclasses that call it: the engine answers copies."""
 
     async def carry_out(self, steps: Any) -> Value:
         """Carry out all steps, one after another, then commit them."""

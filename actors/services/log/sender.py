@@ -2,7 +2,6 @@
 
 from typing import Any, Literal
 
-from splitbrain.actors.flow import Failed, Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.producer import Producer
@@ -47,14 +46,9 @@ class Sender(Service):
         """Write a record of (the name of this request, the value). Returns: (partition, offset).
 
         The request may arrive twice, even across a restart of the server. Its name lets readers detect the duplicate.
-
-        Raises: Failed, never Refused: the log may refuse the record of one copy, and take that of the other.
         """
         record: Any = (self.request.name, value)
-        try:
-            return await self.producer.send(key, record)
-        except Refused as why:
-            raise Failed(why.error) from None
+        return await self.producer.send(key, record)
 
     async def on_read(self, _: str) -> Value:
         """The effects of the records, as the service `effects` reports them."""

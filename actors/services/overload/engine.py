@@ -59,13 +59,8 @@ class ProtectedEngine(ServiceEngine):
             super().work(asked, now_ns)
 
     def drop(self, asked: Asked) -> None:
-        """Drop an accepted request. Answer `busy` only if no other copy was accepted: that might be carried out."""
-        command = asked.command
-        serial, copies = self.heard.get(command.process, (0, 0))
-        if serial == command.serial:
-            self.heard[command.process] = serial, copies - 1
-            if copies == 1:
-                self.answer(asked, None, "busy: overloaded")
+        """Drop an accepted request."""
+        self.shed(asked)
 
     def flow_ended(self, flow: Flow) -> None:
         """See `ServiceEngine.flow_ended`."""

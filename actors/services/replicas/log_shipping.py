@@ -62,6 +62,8 @@ class RedirectingEngine(ServiceEngine):
             super().answer(asked, value, error)
             return
         assert value is None or isinstance(value, int)
+        if asked.copies is not None:
+            asked.copies.pending -= 1  # no answer is kept: the caller may come back once this server is the primary
         self.node.send(asked.client, Redirect(asked.command.process, asked.command.serial, value))
 
 

@@ -6,7 +6,7 @@ update are in its memory only, unless it writes each sale to its own disk first.
 
 from typing import Any, ClassVar
 
-from splitbrain.actors.flow import Failed, Refused
+from splitbrain.actors.flow import Busy, Failed, Refused
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, DurationNs
 
@@ -87,7 +87,7 @@ class Counter(Service):
     def on_buy(self, key: str) -> int:
         """Sell one item of a product. Returns: its number."""
         if not self.open:
-            raise Failed("starting")  # not Busy: another copy of the request may get an item
+            raise Busy("starting")
         name = self.request.name
         if name not in self.answers:
             item = self.sold.get(key, 0) + 1

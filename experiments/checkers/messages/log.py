@@ -23,8 +23,7 @@ def messages(history: Sequence[Operation]) -> Verdict:
     A batch that is resent with its sequence number is stored once. One without a number may be stored twice (`copied`,
     which is harmless). A record that was acknowledged before another write began precedes that write. A reader of
     committed records sees nothing of an aborted transaction (`G1a`). The last records may not have been read yet
-    (`unseen`), which is harmless too. While the fault `duplicate` lasts, a refused batch may be stored all the same: a
-    broker may refuse one copy of a request, and write the other.
+    (`unseen`), which is harmless too.
 
     Sound, if values are unique. Complete for the offsets that were read.
     """

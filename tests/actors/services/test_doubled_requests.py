@@ -5,7 +5,9 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from splitbrain.actors.services.log.sender import Sender
 from splitbrain.actors.settings import MS
+from splitbrain.chaos.zoo.engines import IgnoresIncarnations
 from splitbrain.experiments.checkers.messages.log import MESSAGES
 from splitbrain.experiments.checkers.table import CHECKERS
 from splitbrain.experiments.hunt.trial import plan_of, run_in_memory, try_document
@@ -29,7 +31,7 @@ def assert_only_the_mutant_fails(document: dict[str, Any], seed: int, system: st
 
 
 @pytest.mark.parametrize("seed", [2, 3])
-def test_a_broker_may_refuse_one_copy_of_a_batch_and_write_the_other(seed: int) -> None:
+def test_a_broker_does_not_refuse_one_copy_of_a_batch_and_write_the_other(seed: int) -> None:
     """The in-sync set changes between the copies, and the producer gives up."""
     broker = {"partitions": 8, "replicas": 2, "lag": "200ms", "fetch_every": "50ms", "timeout": "300ms"}
     document = {
@@ -53,7 +55,7 @@ def test_a_broker_may_refuse_one_copy_of_a_batch_and_write_the_other(seed: int) 
     assert try_document(document, seed).reasons == {}
 
 
-def test_a_refused_batch_must_not_be_read_unless_it_may_have_been_doubled() -> None:
+def test_a_refused_batch_must_not_be_read_unless_an_earlier_engine_may_have_taken_its_copy() -> None:
     document = {
         "name": "doubled",
         "services": {
@@ -70,15 +72,17 @@ def test_a_refused_batch_must_not_be_read_unless_it_may_have_been_doubled() -> N
     plan = plan_of(document, 1)
     run = by_service(run_in_memory(plan, controller_of(plan)).recording)["log"]
 
-    def verdict(*, early: bool) -> Any:
+    def verdict(*, early: bool, earlier_engine: bool) -> Any:
         """If the appends during the fault, or those after it, had been refused."""
         history = [
             replace(one, outcome="fail") if one.function == "append" and (one.invoke_ns < 500 * MS) is early else one
             for one in run.history
         ]
-        return MESSAGES(replace(run, history=history)).valid
+        return MESSAGES(replace(run, history=history, copies_may_differ=earlier_engine)).valid
 
-    assert (verdict(early=True), verdict(early=False)) == (True, False)
+    assert verdict(early=True, earlier_engine=True) is True
+    assert verdict(early=False, earlier_engine=True) is False
+    assert verdict(early=True, earlier_engine=False) is False
 
 
 @pytest.mark.parametrize("seed", [1, 6])
@@ -88,7 +92,7 @@ def test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(see
         "name": "doubled",
         "cluster": {"latency": {"us": {"eu": "400ms"}}},
         "services": {
-            "client": {**near, "log-client": {"group": {"faster": 50}}},
+            "client": {**near, "log-client": {"group": {"faster": 50}, "workers": 1, "queue": 0}},
             "log": {**near, "broker": {"partitions": 1, "replicas": 1, "min_in_sync": 1}},
             "keeper": {**near, "keeper": {"session": "200ms", "beat_every": "50ms"}},
             "far": {"regions": {"eu": 1}, "inbox": {}},  # so that there are clients whose copies come much later
@@ -99,11 +103,6 @@ def test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(see
         "check": ["kafka"],
     }
     assert_only_the_mutant_fails(document, seed, "log-client", "forgets-requests")
-
-
-def test_a_log_client_remembers_requests_when_it_shortens_their_log(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("splitbrain.actors.services.log.log_client.CHECKPOINT_EVERY", 0)
-    test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(1)
 
 
 @pytest.mark.parametrize("seed", [3, 5])
@@ -124,7 +123,7 @@ def test_a_ledger_without_versions_answers_both_copies_alike(seed: int) -> None:
     assert_only_the_mutant_fails(document, seed, "ledger", "refuses-alone")
 
 
-def test_a_counter_that_is_starting_may_sell_to_the_second_copy() -> None:
+def test_a_counter_that_is_starting_does_not_sell_to_the_second_copy() -> None:
     document = {
         "name": "doubled",
         "cluster": {"inside_region": "20ms"},
@@ -136,11 +135,12 @@ def test_a_counter_that_is_starting_may_sell_to_the_second_copy() -> None:
     plan = plan_of(document, 1)
     history = run_in_memory(plan, controller_of(plan)).recording.history
     sold = max(one.result for one in history if isinstance(one.result, int))
-    assert sum(one.outcome == "ok" for one in history) < sold <= sum(one.outcome != "fail" for one in history)
+    assert any(one.error == "busy: starting" for one in history)
+    assert sum(one.outcome == "ok" for one in history) == sold
 
 
 @pytest.mark.parametrize("seed", [0, 2])
-def test_a_browser_without_an_address_may_have_passed_the_first_copy_on_before_its_restart(seed: int) -> None:
+def test_a_browser_does_not_refuse_what_it_passed_on_before_its_restart(seed: int) -> None:
     document = {
         "name": "doubled",
         "cluster": {"inside_region": "20ms"},
@@ -161,7 +161,7 @@ def test_a_browser_without_an_address_may_have_passed_the_first_copy_on_before_i
 
 
 @pytest.mark.parametrize("seed", [0, 1])
-def test_a_server_may_take_after_a_restart_the_copy_of_what_it_had_no_room_for(seed: int) -> None:
+def test_a_server_does_not_take_after_a_restart_the_copy_of_what_it_had_no_room_for(seed: int) -> None:
     phases = [{"for": "3s", "rate": "200/s"}, {"for": "2s", "rate": "5/s"}]
     document = {
         "name": "doubled",
@@ -178,8 +178,11 @@ def test_a_server_may_take_after_a_restart_the_copy_of_what_it_had_no_room_for(s
         "chaos": [doubled("producer"), *(crash("producer", at_ms, 1) for at_ms in range(500, 2900, 200))],
         "check": ["delivered"],
     }
-    plan = plan_of(document, seed)
-    run = with_plan(run_in_memory(plan, controller_of(plan)).recording, plan)
-    without_the_fault = replace(run, faults=[one for one in run.faults if one.fault != "duplicate"])
-    assert CHECKERS["delivered"](without_the_fault).valid is False
-    assert CHECKERS["delivered"](run).valid is not False
+    assert not try_document(document, seed).violated
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Sender, "engine_type", IgnoresIncarnations)
+        patch.setattr(Sender, "quick", {})
+        plan = plan_of(document, seed)
+        run = with_plan(run_in_memory(plan, controller_of(plan)).recording, plan)
+    assert CHECKERS["delivered"](run).valid is False
+    assert CHECKERS["delivered"](replace(run, copies_may_differ=True)).valid is not False

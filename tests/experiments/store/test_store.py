@@ -1,5 +1,6 @@
 """A run's folder from its creation to its end: whole at any moment, and in one clear state."""
 
+import json
 import os
 import shutil
 import signal
@@ -160,6 +161,16 @@ def test_a_folder_that_was_moved_says_where_it_is_now(tmp_path):
     summary = open_run(moved).summary
     assert summary is not None
     assert summary.dir == str(moved)
+
+
+def test_only_a_run_that_names_no_engine_may_have_answered_copies_differently(tmp_path):
+    with create(tmp_path, PLAN, group="g1") as run:
+        journal(run.path).close()
+    assert not load_recording(run.path).copies_may_differ
+    stored = json.loads((run.path / "plan.json").read_text())
+    del stored["origin"]["engine"]
+    (run.path / "plan.json").write_text(json.dumps(stored))
+    assert load_recording(run.path).copies_may_differ
 
 
 def test_journals_become_parquet_and_go(tmp_path):

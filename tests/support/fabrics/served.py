@@ -4,6 +4,7 @@ from typing import Any
 
 from support.fabrics.fake_node import FakeNode, tell
 
+from splitbrain.actors.caller import addressed
 from splitbrain.actors.flow import Busy, Refused
 from splitbrain.actors.request import Command, Reply, TimedRequest
 from splitbrain.actors.service import Service
@@ -23,9 +24,17 @@ def served(kind: type[Service], **settings: Any) -> tuple[Any, FakeNode]:
 
 
 def ask(
-    service: Service, function: str, key: str = "k", value: Any = None, *, serial: int = 1, process: int = 7
+    service: Service,
+    function: str,
+    key: str = "k",
+    value: Any = None,
+    *,
+    serial: int = 1,
+    process: int = 7,
+    left_ns: int = SECOND,
 ) -> None:
-    tell(service, CLIENT, TimedRequest(Command(process, serial, function, key, value), SECOND))
+    request = TimedRequest(Command(process, serial, function, key, value), left_ns)
+    tell(service, CLIENT, addressed(request, service.node.incarnation))
 
 
 def answers(node: FakeNode) -> list[tuple[str | None, Any]]:

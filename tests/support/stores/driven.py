@@ -4,6 +4,7 @@ from typing import Any
 
 from support.fabrics.fake_node import FakeNode
 
+from splitbrain.actors.caller import addressed
 from splitbrain.actors.node import Stored
 from splitbrain.actors.request import Command, Reply, TimedRequest
 from splitbrain.actors.services.transactions.settings import TransactionSettings
@@ -17,6 +18,8 @@ Name = tuple[int, int]
 
 class DrivenStore:
     """One server. Requests are answered at once, or when what is in their way is gone."""
+
+    sends = 0
 
     def __init__(self, level: str = "serializable", **settings: Any) -> None:
         self.settings = TransactionSettings(level=level, **settings)  # type: ignore[arg-type]
@@ -46,9 +49,9 @@ class DrivenStore:
 
     def send(self, name: Name, function: str, key: str = "", value: Any = None, *, left_ns: int = 500 * MS) -> None:
         """Send a request that has this name, perhaps once more."""
-        self.store.handlers[TimedRequest](
-            self.store, CLIENTS, TimedRequest(Command(*name, function, key, value), left_ns)
-        )
+        self.sends += 1  # a retry has less time left
+        request = TimedRequest(Command(*name, function, key, value), left_ns - self.sends)
+        self.store.handlers[TimedRequest](self.store, CLIENTS, addressed(request, self.node.incarnation))
         self.settle()
 
     def settle(self) -> None:

@@ -6,6 +6,7 @@ import pytest
 from support.fabrics.fake_node import FakeNode
 from support.stores.driven import DrivenStore
 
+from splitbrain.actors.caller import addressed
 from splitbrain.actors.events.streams import Evicted
 from splitbrain.actors.node import Stored
 from splitbrain.actors.request import Command, Reply, TimedRequest
@@ -46,7 +47,7 @@ class DrivenKeeper(DrivenStore):
 
     def send(self, name: Any, function: str, key: str = "", value: Any = None, *, left_ns: int = 500 * MS) -> None:
         request = TimedRequest(Command(*name, function, key, value), left_ns)
-        self.store.handlers[TimedRequest](self.store, name[0], request)
+        self.store.handlers[TimedRequest](self.store, name[0], addressed(request, self.node.incarnation))
         self.settle()
 
     def settle(self) -> None:

@@ -1,0 +1,26 @@
+"""Wrong service engines, under which two copies of a request can get contradicting answers.
+
+A mutant that uses one sets `quick = {}`, because the compiled handlers do what the correct engine does.
+"""
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.request import Request
+from splitbrain.actors.service_caller import Asked
+from splitbrain.actors.service_engine import ServiceEngine
+
+
+class RunsEveryCopy(ServiceEngine):
+    """Treats each copy of a request as a new request."""
+
+    def takes(self, asked: Asked, *, room: bool) -> bool:
+        """See `ServiceEngine.takes`."""
+        self.heard.pop(asked.command.process, None)
+        return super().takes(asked, room=room)
+
+
+class IgnoresIncarnations(ServiceEngine):
+    """After a restart it takes the copy of a request that an earlier incarnation has had."""
+
+    def is_for_another_incarnation(self, client: NodeId, request: Request) -> bool:
+        """See `ServiceEngine.is_for_another_incarnation`."""
+        return False
