@@ -8,7 +8,7 @@ from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs
 
 PAUSE_NS = 20 * MS
-WAIT_NS = 2 * SECOND  # for an answer; the queue holds it back while it is empty
+WAIT_NS = 2 * SECOND  # the shortest timeout of a receive; the queue holds its answer back while it is empty
 
 
 class HandlerSettings(ServiceSettings, frozen=True):
@@ -43,9 +43,10 @@ class Handler(Service):
     async def handle(self) -> None:
         """Take messages in a loop. One that fails stays in the queue for its next receiver."""
         settings = self.settings
+        timeout_ns = max(WAIT_NS, settings.timeout_ns)
         while True:
             try:
-                taken = await self.call(settings.queue_name, "receive", "", settings.at_once, timeout_ns=WAIT_NS)
+                taken = await self.call(settings.queue_name, "receive", "", settings.at_once, timeout_ns=timeout_ns)
             except Failed:
                 await self.sleep(PAUSE_NS)
                 continue

@@ -16,7 +16,7 @@ from typing import Any, ClassVar, Literal, NamedTuple
 
 from splitbrain.actors.caller import FOREVER
 from splitbrain.actors.events.streams import Drained
-from splitbrain.actors.flow import Refused
+from splitbrain.actors.flow import Busy, Refused
 from splitbrain.actors.message import Event, Value
 from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, answer_row
 from splitbrain.actors.settings import SECOND, DurationNs
@@ -26,6 +26,7 @@ MESSAGE = "message/"  # number -> `Message`
 DEAD = "dead/"  # number -> `Message`, of dead letters
 KNOWN = "known/"  # id -> (number of the message, when it came by the queue's clock)
 LAST = "last"  # the largest number that was given
+REPLY_NS = 1 * SECOND  # a receive ends so long before its caller's timeout, or after half of the timeout
 
 
 class QueueSettings(RowsSettings, frozen=True):
@@ -118,13 +119,21 @@ class Queue(RowsService):
         return {KNOWN + one: None for one, (_, at_ns) in self.under(KNOWN) if now_ns - at_ns >= same_for_ns}
 
     async def on_receive(self, _: str, most: int) -> Value:
-        """Take some messages, as (number, receipt, key, value); none if none came while it waited."""
-        until_ns = self.node.monotonic_ns() + self.settings.wait_ns
+        """Take some messages, as (number, receipt, key, value); none if none came while it waited.
+
+        It waits for `wait`, but ends in time for the reply to reach its caller: messages that it took later would be
+        hidden, and come nearer to being dead letters, though nobody got them. Raises Busy if that time is over.
+        """
+        request = self.request
+        reply_ns = min(REPLY_NS, (request.until_ns - request.came_ns) // 2)
+        until_ns = min(self.node.monotonic_ns() + self.settings.wait_ns, request.until_ns - reply_ns)
+        if self.node.monotonic_ns() > request.until_ns - reply_ns:  # it has waited for a worker
+            raise Busy("too-late")
         while not (taken := self.take(most)) and (left_ns := until_ns - self.node.monotonic_ns()) > 0:
             next_ns = min(self.hidden_ns.values(), default=FOREVER) - self.time_ns("leases")
             if self.news.done:
                 self.news = self.promise()
-            await self.first([self.news, self.sleep(max(1, min(left_ns, next_ns)))])
+            await self._engine.without_worker(self.first([self.news, self.sleep(max(1, min(left_ns, next_ns)))]))
         if not self.messages:
             self.node.emit(Drained())
         return taken  # type: ignore[no-any-return]

@@ -189,3 +189,20 @@ def test_each_message_has_one_effect_though_all_servers_crash(seed: int) -> None
     )
     assert trial.violated == frozenset(), trial.reasons
     assert trial.operations > 200
+
+
+@pytest.mark.parametrize("timeout_ns", [100 * MS, 2 * SECOND, 10 * SECOND])
+def test_a_receive_ends_before_its_caller_gives_up(timeout_ns: int) -> None:
+    queue = DrivenQueue(wait_ns=20 * SECOND)
+    name = queue.ask(2, "receive", "", 10, left_ns=timeout_ns)
+    queue.wait(timeout_ns * 9 // 10)
+    queue.told(1, "send", "", "a")
+    assert queue.answers[name] == (None, ())
+    assert queue.receive() == [("1.1", "a")]
+
+
+def test_a_receive_that_waits_holds_no_worker() -> None:
+    queue = DrivenQueue(wait_ns=SECOND, workers=1)
+    name = queue.ask(2, "receive", "", 10)
+    queue.told(1, "send", "", "a")
+    assert [value for *_, value in queue.answers[name][1]] == ["a"]
