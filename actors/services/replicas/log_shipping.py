@@ -6,7 +6,7 @@ promotes a standby when the primary falls silent. Writes that only the old prima
 back when it returns.
 
 The old primary stops by itself: it may write and read only while its lease from the monitor lasts, and standbys that
-know a later term reject its entries.
+know a later term reject its entries. A server with a new disk has forgotten its term, and asks the monitor first.
 
 Sources: the streaming replication of PostgreSQL; Raft for what a new primary may take for confirmed ("Commitment from
 previous terms"); Gray and Cheriton, "Leases", 1989.
@@ -92,6 +92,7 @@ class LogShipping(Service):
         stored, me = self.node.load(), self.node.id
         self.log = WriteAheadLog(stored.logs.get("wal", []))
         self.term: int = stored.facts.get("term", 0)  # it rejects entries from primaries of earlier terms
+        self.disk: int = stored.facts.get("disk", self.node.incarnation)  # the incarnation that found it empty
         self.values: dict[str, Value] = {}
         self.confirmed = 0  # up to there the log is applied, and stays
         self.primary: NodeId | None = None
@@ -113,7 +114,7 @@ class LogShipping(Service):
         while True:
             asked_ns, hears = self.node.monotonic_ns(), missed <= 1
             knows = NOBODY if self.primary is None else self.primary
-            report = (self.term, self.log.term_at(self.log.end), self.log.end, enough, knows, hears)
+            report = (self.term, self.log.term_at(self.log.end), self.log.end, enough, knows, hears, self.disk)
             try:
                 term, primary, session_ns = await self.call(
                     self.settings.monitor, "beat", self.database, report, timeout_ns=patience_ns
@@ -146,7 +147,7 @@ class LogShipping(Service):
     def enter(self, term: int) -> None:
         """Enter a later term: from now on messages of earlier primaries are ignored."""
         self.term, self.primary = term, None
-        self.node.save(term=term)
+        self.node.save(term=term, disk=self.disk)
         self.step_down()
 
     def lead(self) -> None:
@@ -275,7 +276,7 @@ class LogShipping(Service):
 
     def take_shipped(self, primary: NodeId, shipped: Shipped) -> None:
         """The primary sends a part of its log: save and apply it."""
-        if shipped.term < self.term:
+        if shipped.term < self.term or (self.disk and not self.term):  # it may have known a later term before
             return
         if shipped.term > self.term:
             self.enter(shipped.term)

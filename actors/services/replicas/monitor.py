@@ -4,6 +4,9 @@ Each server keeps reporting the end of its log. Each answer renews the primary's
 for longer than its lease, a new term begins without a primary. Servers that know this term reject the old primary's
 entries, so their logs stop growing. Then the server with the most advanced log is promoted. Both steps are on the
 monitor's disk before they are announced, so no term ever has two primaries.
+
+A server that returns with a new disk may lack writes that it has confirmed. So a new term begins, and the server does
+not count in a promotion until it has an entry of that term or a later one: all confirmed writes precede such an entry.
 """
 
 from collections import defaultdict
@@ -11,13 +14,14 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.actors.fault_model import Bound
-from splitbrain.actors.flow import Promise
+from splitbrain.actors.flow import Failed, Promise
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.services.heartbeats import Heartbeats, HeartbeatSettings
 from splitbrain.actors.services.replicas.lease import RATES
 from splitbrain.actors.services.replicas.write_ahead_log import NOBODY
 
 LEAD = "primary/"  # database -> `Lead`
+DISK = "disk/"  # server -> (its `Report.disk`, the term that began when that disk was new), once it has had a new one
 
 
 class Lead(NamedTuple):
@@ -36,6 +40,7 @@ class Report(NamedTuple):
     enough: int  # any set of so many servers has every confirmed entry
     knows: NodeId  # the primary, as far as it knows
     hears: bool  # whether it got an answer recently; only then may the next answer give it a lease
+    disk: int = 0  # the incarnation that found its disk empty
 
 
 class Monitor(Heartbeats):
@@ -66,17 +71,34 @@ class Monitor(Heartbeats):
         Returns: the `Lead`, and the session, from which the primary computes its lease.
         """
         server, report = self.request.client, Report(*value)
+        if report.disk < self.disk_of(server)[0]:
+            raise Failed("forgotten")  # a late copy, about a log that is lost
         self.reports[database][server] = report
         if report.hears:  # else it is no use as a primary, and must not hold up the choice of another one
             self.hear(database, server)
         if database not in self.leads or self.leads[database].term < report.term:  # the first one, or its disk was lost
             self.decide(database, Lead(report.term + 1, NOBODY))
+        if report.disk > self.disk_of(server)[0]:
+            self.take_new_disk(database, server, report.disk)
         self.look(database)
         if self.leads[database] == (report.term, report.knows):
             news = self.news.setdefault(database, self.promise())
-            await self.first([news, self.sleep(self.settings.beat_every_ns)])
+            await self._engine.without_worker(self.first([news, self.sleep(self.settings.beat_every_ns)]))
         self.confirm()
         return (*self.leads[database], self.settings.session_ns)
+
+    def disk_of(self, server: NodeId) -> tuple[int, int]:
+        """(A server's `Report.disk`, the term from which on an entry shows that its log is complete)."""
+        found: Any = self.rows.get(f"{DISK}{server}", (0, 0))
+        return found  # type: ignore[no-any-return]
+
+    def take_new_disk(self, database: str, server: NodeId, disk: int) -> None:
+        """Begin a term because a server has lost its log. Another server that is the primary stays it."""
+        lead, term = self.leads[database], 0
+        if lead != (1, NOBODY):  # else nothing was ever written
+            self.decide(database, Lead(lead.term + 1, NOBODY if lead.primary == server else lead.primary))
+            term = lead.term + 1 if len(self.node.services[database]) > 1 else 0  # nobody could restore an only server
+        self.write({f"{DISK}{server}": (disk, term)})
 
     def hear(self, database: str, server: NodeId) -> None:
         """Note that a server is alive. If all were silent, that may be the monitor's fault: all get time to return."""
@@ -107,7 +129,9 @@ class Monitor(Heartbeats):
         alive = self.alive(database)
         reports = {server: self.reports[database].get(server) for server in alive}
         known = {server: report for server, report in reports.items() if report is not None and report.term == term}
-        if not known or not self.is_enough(known, alive):
+        emptied = [server for server, report in known.items() if report.last_term < self.disk_of(server)[1]]
+        known = {server: report for server, report in known.items() if server not in emptied}
+        if not known or not self.is_enough(known, [server for server in alive if server not in emptied]):
             return None
         return max(known, key=lambda server: (known[server].last_term, known[server].position, -server))
 

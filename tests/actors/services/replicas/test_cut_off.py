@@ -125,3 +125,26 @@ def test_clocks_within_the_bound_never_make_two_primaries():
     first, *others = beliefs(run.recording.events, run.recording.end_ns)
     assert others
     assert all(one.end_ns <= other.start_ns for one, other in pairwise([first, *others]))
+
+
+def wiped(server, at_ms):
+    """The harm and the line of a server that loses its disk, and is back within the session."""
+    return Harm(at_ms, 30, (server,)), ((at_ms + 1) * MS, lambda control: control.damage((server,), "wiped"))
+
+
+@pytest.mark.parametrize("confirm", ["majority", "all"])
+@pytest.mark.parametrize("servers", [(0,), (1,), (0, 1, 2)])
+def test_servers_that_lose_their_disks_in_turn_lose_no_write(confirm, servers):
+    harms, lines = zip(*(wiped(server, 500 + 600 * index) for index, server in enumerate(servers)), strict=True)
+    run = run_with(harms, confirm=confirm, more=lines, load={"keys": 20}, duration_ms=2300)
+    assert linearizable(run.recording.history).valid is True
+    assert run.recording.history[-1].outcome == "ok"
+
+
+def test_a_server_with_a_new_disk_is_no_part_of_the_majority_that_promotes():
+    """It had the last writes together with the primary, which is down."""
+    harm, line = wiped(1, 1000)
+    harms = [Harm(300, 900, (0,), (2,)), Harm(1000, 1000, (0,)), harm]
+    run = run_with(harms, more=[line], load={"keys": 20})
+    assert [(node, at_ms >= 2000) for node, _, at_ms in promotions(run)] == [(0, False), (0, True)]
+    assert linearizable(run.recording.history).valid is True
