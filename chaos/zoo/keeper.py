@@ -57,7 +57,7 @@ class AwaitsLastMarks(Keeper):
 class CommitsUnfenced(Keeper):
     """Lets a consumer commit offsets of partitions that it has lost: records are duplicated."""
 
-    def offsets(self, name: str, member: str, commits: Any) -> dict[str, Value]:
+    def offsets(self, name: str, member: str, commits: Any, serial: int = 0, epochs: Any = ()) -> dict[str, Value]:
         """See `Members.offsets`."""
         return {f"offset/{name}/{number}": offset for number, _, offset in commits}
 

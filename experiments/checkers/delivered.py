@@ -152,7 +152,7 @@ def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[Place
     attends: dict[int, str] = {}  # by process: which group
     for one in _until(run, read_ns, CallBegan, CallEnded):
         match one.event:
-            case CallBegan(function="read", service=log, key=key, value=(int(offset), int(), bool())):
+            case CallBegan(function="read", service=log, key=key, value=(int(offset), int(), bool(), *_)):
                 service = run.topology.service_of(one.node)
                 group = groups.get(service, service)
                 if holders.get((group, key), (0, one.node))[1] == one.node:
@@ -163,7 +163,7 @@ def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[Place
                 group = attends.pop(process)
                 for share in given if isinstance(given, tuple) else ():
                     match share:
-                        case (int(number), int(since), _):
+                        case (int(number), int(since), *_):
                             held = (since, one.node)
                             holders[group, str(number)] = max(held, holders.get((group, str(number)), held))
     return fetched

@@ -117,7 +117,7 @@ def _offsets(call: Call) -> dict[int, int]:
     match call.request.function, call.result:
         case "append", int(first):
             return {offset: number for offset, (_, number) in enumerate(_records(call.request.value), first)}
-        case "read", (int(), int(), tuple(batches)):
+        case "read", (int(), int(), tuple(batches), *_):
             return {offset: number for batch in batches for offset, (_, number) in enumerate(_records(batch), batch[0])}
     return {}
 

@@ -1,82 +1,36 @@
 """A partitioned log: each partition is a sequence of records, with a leader and followers among the brokers.
 
 Producers write to a partition's leader, and followers fetch from it. Consumers read only committed records: those that
-all in-sync replicas have. A producer chooses its acknowledgement (`acks`): 0 does not wait, 1 waits for the leader's
-disk, and `all` for a commit by at least `min_in_sync` replicas. The service `keeper` picks the leaders.
+all in-sync replicas have, which must be at least `min_in_sync`. A producer chooses its acknowledgement (`acks`): 0 does
+not wait, 1 waits for the leader's disk, and `all` for the commit. The service `keeper` picks the leaders.
 
 A new leader begins a new epoch. A follower whose log diverges from the leader's is truncated to where they agree.
 
 Sources: Kafka's design, and its improvement proposals 101 and 320 (truncation by epochs in place of high watermarks),
-497 (the keeper approves the in-sync set) and 890 (a transaction's late records are fenced).
+497 (the keeper approves the in-sync set), 890 (a transaction's late records are fenced) and 966 (lost disks).
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import Any, ClassVar
 
+from splitbrain.actors.caller import NOBODY
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.flow import Busy, Failed, Promise, Refused
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Event, NodeId, Value
-from splitbrain.actors.service import Service, ServiceSettings
+from splitbrain.actors.service import Service
 from splitbrain.actors.services.log.leading import Lead, Leading
 from splitbrain.actors.services.log.partition import Batch, Kind, Partition, Written
-from splitbrain.actors.services.log.removal import Cleaner, Policy
+from splitbrain.actors.services.log.removal import Cleaner
 from splitbrain.actors.services.log.replication import Disk, Fetch, Fetched, Kept, Saved, asked_by, carry_out
-from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName, Size
+from splitbrain.actors.services.log.settings import DAY, BrokerSettings, replicas_of
 
 AT_ONCE = 1_000  # approximate number of records in one reply to a follower or a consumer
 ALL = -1  # `acks`
-DAY = 86_400 * SECOND
 
-__all__ = ["Broker", "BrokerSettings", "Fetch", "Fetched", "Saved"]
-
-
-class BrokerSettings(ServiceSettings, frozen=True):
-    """The settings of a broker."""
-
-    partitions: int = 6  # the number of the log's partitions
-    replicas: int = 3  # brokers that hold each partition
-    min_in_sync: int = 2  # in-sync replicas that a write with acks: all needs
-    lag_ns: DurationNs = 1 * SECOND  # a follower that lags for this long is out of sync
-    fetch_every_ns: DurationNs = 100 * MS  # a follower fetches at least this often
-    keeper: str = "keeper"  # the service that picks leaders
-    retention_ns: DurationNs | None = None  # how long records are kept; none: for ever
-    retention_size: Size | None = None  # a record is removed once this many bytes follow it in its partition
-    compact: bool = False  # whether only the last record of each key stays
-    tombstones_ns: DurationNs = DAY  # with compact, how long a deletion (a record without a value) is kept
-    producer_expiry_ns: DurationNs = DAY  # a producer that writes nothing for so long is forgotten
-    mutant: MutantName | None = None
-
-    def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
-        found = super().problems()
-        found += [(name, "there must be 1 at least") for name in ("partitions", "replicas") if getattr(self, name) < 1]
-        names = ("lag_ns", "fetch_every_ns", "producer_expiry_ns", "retention_ns")
-        times = {name: getattr(self, name) for name in names}
-        found += [(name, "it must be 1ms at least") for name, time in times.items() if time is not None and time < MS]
-        found += [("retention_size", "it must be 1B at least")] if self.retention_size == 0 else []
-        found += [("tombstones_ns", "a time from 0 on")] if self.tombstones_ns < 0 else []
-        if not 1 <= self.min_in_sync <= max(1, self.replicas):
-            found.append(("min_in_sync", f"from 1 to {self.replicas}, the number of replicas"))
-        return found
-
-    def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
-        if self.replicas > servers:
-            return [("replicas", f"{self.replicas} replicas of each partition, and there are {servers} brokers")]
-        return super().misfits(servers)
-
-    @property
-    def policy(self) -> Policy:
-        """What the log may remove."""
-        return Policy(self.retention_ns, self.retention_size, self.compact, self.tombstones_ns)
-
-
-def replicas_of(partition: int, settings: BrokerSettings, servers: Sequence[NodeId]) -> tuple[NodeId, ...]:
-    """The brokers that hold a partition. The first is its preferred leader."""
-    return tuple(servers[(partition + place) % len(servers)] for place in range(min(settings.replicas, len(servers))))
+__all__ = ["DAY", "Broker", "BrokerSettings", "Fetch", "Fetched", "Saved"]
 
 
 class Broker(Service):
@@ -121,7 +75,7 @@ class Broker(Service):
         settings = self.settings
         while True:
             known = sum(lead.version for lead in self.leads.values())
-            beat = (tuple(self.replicas.values()), self.node.incarnation, known)
+            beat = (tuple(self.replicas.values()), self.node.incarnation, known, self.disk.id, settings.min_in_sync)
             try:
                 leads = await self.call(settings.keeper, "beat", self.name, beat)
             except Failed:
@@ -148,8 +102,7 @@ class Broker(Service):
         """Begin a new epoch of a partition, as its leader or as a follower."""
         before = self.leading.pop(number, None)
         if before is not None:
-            for _, promise in before.waiting:
-                promise.end(why=Failed("leader-changed"))
+            before.fail_waiting("leader-changed")
         self.held.pop(number, None)
         if lead.leader == self.node.id:
             now_ns = self.node.monotonic_ns()
@@ -188,7 +141,7 @@ class Broker(Service):
         number = int(key)
         leading, partition = self.leading_of(number), self.partitions[number]
         acks, producer, life, serial, kind, keys, values = value
-        if acks == ALL and len(leading.lead.in_sync) < self.settings.min_in_sync:
+        if acks == ALL and not self.may_commit(leading):
             raise Busy("too-few-in-sync")
         first = partition.copy_of(producer, life, serial)
         if first is None:
@@ -214,12 +167,16 @@ class Broker(Service):
     async def committed(self, leading: Leading, end: int) -> None:
         """Wait until everything before an offset is committed. Raises Failed if too few replicas have it."""
         await self.reached(leading, end)
-        if len(leading.lead.in_sync) < self.settings.min_in_sync:
-            raise Failed("too-few-in-sync")
+
+    def may_commit(self, leading: Leading) -> bool:
+        """Whether enough replicas are in sync. The keeper relies on it: those that left last have all commits."""
+        return len(leading.lead.in_sync) >= self.settings.min_in_sync
 
     async def reached(self, leading: Leading, end: int) -> None:
-        """Wait until the high watermark reaches `end`."""
+        """Wait until the high watermark reaches `end`. Raises Failed if it can't advance."""
         if leading.partition.high < end:
+            if not self.may_commit(leading):
+                raise Failed("too-few-in-sync")
             promise = self.promise()
             leading.waiting.append((end, promise))
             await promise
@@ -234,6 +191,9 @@ class Broker(Service):
     def commit(self, number: int) -> None:
         """Advance the high watermark, and wake the requests that wait for it."""
         leading, partition = self.leading[number], self.partitions[number]
+        if not self.may_commit(leading):
+            leading.fail_waiting("too-few-in-sync")
+            return
         high = leading.committed()
         if high == partition.high:
             return
@@ -249,8 +209,10 @@ class Broker(Service):
     # followers
 
     def fetch(self, number: int) -> None:
-        """Send a fetch to the leader."""
+        """Send a fetch to the leader, if there is one."""
         lead, partition = self.leads[number], self.partitions[number]
+        if lead.leader == NOBODY:
+            return
         self.fetched_ns[number] = self.node.monotonic_ns()
         has = partition.end, partition.last_epoch, partition.removed.buried, partition.high, partition.settled
         self.node.send(lead.leader, Fetch(number, lead.epoch, *has))
@@ -357,36 +319,50 @@ class Broker(Service):
 
     # consumers
 
-    async def on_read(self, key: str, value: tuple[int, int, bool]) -> Value:
+    async def on_read(self, key: str, value: Any) -> Value:
         """Committed records of the partition `key`.
 
         Args:
-            value: (offset of the first one, how long to wait for one in ns, whether open transactions hide the rest).
+            value: (offset of the first one, how long to wait for one in ns, whether open transactions hide the rest),
+                optionally followed by the epoch of the last batch that the reader got, or 0.
 
         Returns: (the next offset, the high watermark, the parts that the reader sees), each part as (its first offset,
-            keys, values). Raises Refused if the offset is before the log's start or after its end.
+            keys, values), followed by the epoch for the next read if one was given.
+
+        Raises: Refused with "out-of-range" if the offset is before the log's start or after its end; with "diverged"
+            and a `Fork` if the log lacks the reader's last batch.
         """
         number = int(key)
-        offset, wait_ns, only_committed = value
+        offset, wait_ns, only_committed, *epoch = value
         leading, partition = self.leading_of(number), self.partitions[number]
+        await self.check_position(number, offset, *epoch)
         until_ns = self.node.monotonic_ns() + wait_ns
         while (end := partition.stable if only_committed else partition.high) <= offset and partition.reaches(offset):
             left_ns = until_ns - self.node.monotonic_ns()
             if left_ns <= 0:
-                return offset, partition.high, ()
+                break
             news = self.news.setdefault(number, self.promise())
-            await self.first([news, self.sleep(left_ns)])
+            await self._engine.without_worker(self.first([news, self.sleep(left_ns)]))
             if self.leading.get(number) is not leading:
                 raise Refused("not-leader")
         if not partition.reaches(offset):  # it may have been removed meanwhile
             raise Refused("out-of-range")
-        batches = [batch for batch in partition.since(offset, AT_ONCE) if batch.first < end]
-        parts: tuple[Any, ...] = tuple(
-            (batch.first, batch.keys, batch.values)
-            for batch in batches
-            if (partition.shows(batch) if only_committed else batch.kind in ("plain", "open"))
-        )
-        return batches[-1].end, partition.high, parts
+        after, parts = partition.visible(offset, end, AT_ONCE, only_committed=only_committed)
+        return after, partition.high, parts, *(partition.epoch_before(after) for _ in epoch)
+
+    async def check_position(self, number: int, offset: int, epoch: int = 0) -> None:
+        """Raise Refused if a reader has read what this log lacks: it was truncated, or another broker leads by now."""
+        leading, partition = self.leading[number], self.partitions[number]
+        fork = partition.fork(offset, epoch) if epoch and offset >= partition.origin.first else None
+        if fork is None and offset <= partition.end:
+            return
+        try:
+            self.hear(number, Lead(*await self.call(self.settings.keeper, "lead", f"{self.name}/{number}")))
+        except Failed:
+            raise Busy("not-known") from None
+        if self.leading.get(number) is not leading:
+            raise Refused("not-leader")
+        raise Refused("out-of-range") if fork is None else Refused("diverged", fork)
 
     async def on_bounds(self, key: str) -> Value:
         """The first offset and the high watermark of the partition `key`. A new leader waits until it knows the

@@ -8,18 +8,23 @@
 
 A member sends heartbeats to the keeper even while it processes records. But if it does not poll within `poll_interval`,
 it may be hanging, and leaves the group by itself. Another member then gets its partitions, and reads all records since
-its last commit again.
+its last commit again. A static member only stops its heartbeats, and keeps its partitions until its session ends.
+
+A position is an offset and the epoch of the last batch that was read. If an unclean election has truncated the
+partition before that offset, the leader notices it by the epoch, and the member goes back to where the logs diverge.
+
+Sources: Kafka's improvement proposals 320 (truncation) and 345 (static members).
 """
 
 from collections import deque
 from contextlib import suppress
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.flow import Busy, Failed, Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.service import Service
-from splitbrain.actors.services.log.route import KEEPER, Route
+from splitbrain.actors.services.log.route import KEEPER, PAUSE_NS, Route
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings
 
 WAIT_NS = 100 * MS  # for new records, before a broker is asked again
@@ -27,7 +32,7 @@ NOWHERE = -1  # in place of an offset, where a group has committed none
 
 
 class GroupSettings(Settings, frozen=True):
-    """The times of a group, with Kafka's defaults."""
+    """The times of a group, with the defaults of Kafka 2.8."""
 
     heartbeat_ns: DurationNs = 3 * SECOND  # between two heartbeats
     session_ns: DurationNs = 10 * SECOND  # a member that is silent for this long is evicted
@@ -66,9 +71,10 @@ Commit: TypeAlias = tuple[int, int, int]
 class Held:
     """A partition that a member reads."""
 
-    def __init__(self, since: int, offset: int) -> None:
+    def __init__(self, since: int, offset: int, epoch: int = 0) -> None:
         self.since = since  # the group's generation in which the member got it
         self.next = offset  # where the next read begins; below 0: at the end, wherever that is
+        self.epoch = epoch  # of the last batch before `next`; 0: unknown
         self.high = offset  # the high watermark at the last read
         self.lag = -1  # lag in records at the last commit; -1: no commit yet
         self.records: deque[Record] = deque()  # fetched, but not yet returned by `poll`
@@ -93,9 +99,11 @@ class Consumer:
         *,
         committed: bool = True,
         keeper: str = KEEPER,
+        commit_on_revoke: bool = False,
     ) -> None:
         """Args:
         committed: whether it reads only what transactions have committed.
+        commit_on_revoke: whether `poll` commits what earlier polls have returned before it gives up a partition.
         """
         self.service = service
         self.route = Route(service, log)
@@ -103,9 +111,12 @@ class Consumer:
         self.settings = settings or GroupSettings()
         self.only_committed = committed
         self.keeper = keeper
+        self.commit_on_revoke = commit_on_revoke
+        self.serial = 0  # of its last commit
+        self.beat_timeout_ns = self.settings.heartbeat_ns // self.settings.faster
         self.lives = 0  # how often it has joined
         self.name = ""  # its member name; "": not a member now
-        self.given: dict[int, tuple[int, int]] = {}  # its assignment: partition -> (generation, next offset)
+        self.given: dict[int, tuple[int, ...]] = {}  # its assignment: partition -> the arguments of `Held`
         self.holds: dict[int, Held] = {}
         self.lost: list[Commit] = []  # partitions that it lost with uncommitted records
         self.news = self.gave_up = service.promise()
@@ -122,27 +133,37 @@ class Consumer:
         self.name = name = f"{node.id}.{node.incarnation}.{self.lives}"
         number = 0
         while self.name == name:
-            if not self.polling and node.monotonic_ns() - self.polled_ns > settings.poll_interval_ns // settings.faster:
+            self.gave_up = self.service.promise()
+            if self.polling or node.monotonic_ns() - self.polled_ns <= settings.poll_interval_ns // settings.faster:
+                number, sent_ns = number + 1, node.monotonic_ns()
+                try:
+                    await self.beat(name, number)
+                    self.beat_timeout_ns = max(pause_ns, 2 * (node.monotonic_ns() - sent_ns))
+                except Busy:
+                    pass
+                except Refused:  # it was silent for too long
+                    self.forget(name)
+                    return
+                except Failed:  # the round trip may be longer than the time between two heartbeats
+                    self.beat_timeout_ns = min(2 * self.beat_timeout_ns, session_ns)
+                    continue
+            elif not settings.static:
                 node.emit(Evicted(self.group, name, "slow"))
                 self.resign()
                 return
-            number += 1
-            static = f"{node.id}" if settings.static else ""
-            heartbeat = (name, static, session_ns, number, self.route.partitions, settings.eager, tuple(self.holds))
-            self.gave_up = self.service.promise()
-            try:
-                given = await self.service.call(self.keeper, "attend", self.group, heartbeat, timeout_ns=pause_ns)
-            except Busy:
-                given = None
-            except Refused:  # it was silent for too long
-                self.forget(name)
-                return
-            except Failed:
-                continue
-            if given is not None and self.name == name:
-                self.given = {number: (since, offset) for number, since, offset in given}
-                self.news.end()
             await self.service.first([self.gave_up, self.service.sleep(pause_ns)])
+
+    async def beat(self, name: str, number: int) -> None:
+        """Send one heartbeat, and take the assignment from its reply."""
+        settings = self.settings
+        static = f"{self.service.node.id}" if settings.static else ""
+        holds = tuple({**self.holds, **self.given})  # the next poll takes what was given, perhaps before the reply
+        session_ns = settings.session_ns // settings.faster
+        heartbeat = (name, static, session_ns, number, self.route.partitions, settings.eager, holds)
+        given = await self.service.call(self.keeper, "attend", self.group, heartbeat, timeout_ns=self.beat_timeout_ns)
+        if self.name == name:
+            self.given = {share[0]: share[1:] for share in given}
+            self.news.end()
 
     def leave(self) -> None:
         """Leave the group, so that others get its partitions at once and reread the records since its last commit.
@@ -178,6 +199,8 @@ class Consumer:
         try:
             while True:
                 await self.route.find()
+                if self.commit_on_revoke:
+                    await self.commit_revoked()
                 self.settle()
                 if not self.name:
                     self.service.spawn(self.attend())
@@ -195,16 +218,31 @@ class Consumer:
         finally:
             self.polling, self.polled_ns = False, self.service.node.monotonic_ns()
 
+    def revoked(self) -> list[int]:
+        """The partitions that it holds, and must give up."""
+        return [number for number, held in self.holds.items() if self.given.get(number, (-1, 0))[0] != held.since]
+
+    async def commit_revoked(self) -> None:
+        """Commit if partitions are revoked, so that their next reader does not repeat records."""
+        while self.name and self.revoked():
+            try:
+                return await self.commit()
+            except Failed as why:
+                if why.kind == "refused":  # they are another member's already
+                    return None
+            await self.service.sleep(PAUSE_NS)
+        return None
+
     def settle(self) -> None:
         """Give up revoked partitions, and take newly assigned ones."""
-        lost = [number for number, held in self.holds.items() if self.given.get(number, (-1, 0))[0] != held.since]
+        lost = self.revoked()
         for number in lost:
             held = self.holds.pop(number)
             if held.is_in_work:
                 self.lost.append((number, held.since, held.done))
         first = 0 if self.settings.reset == "earliest" else NOWHERE  # without a commit
-        for number, (since, offset) in self.given.items():
-            self.holds.setdefault(number, Held(since, max(first, offset)))
+        for number, (since, offset, *epoch) in self.given.items():
+            self.holds.setdefault(number, Held(since, max(first, offset), *epoch))
         if lost:
             self.gave_up.end()
 
@@ -222,12 +260,15 @@ class Consumer:
                 if begin < 0:
                     held.next = await self.reset(number)
                     continue
-                held.next, held.high, parts = await self.route.ask(
-                    "read", number, (begin, WAIT_NS, self.only_committed)
+                request = begin, WAIT_NS, self.only_committed, held.epoch
+                held.next, held.high, parts, held.epoch = await self.route.ask(
+                    "read", number, request, timeout_ns=WAIT_NS + self.service.settings.timeout_ns
                 )
             except Failed as why:
                 if why.error == "out-of-range":
                     await self.read_elsewhere(number, held)
+                elif why.error == "diverged":
+                    self.go_back(number, held, why.value)
                 continue  # else the route has paused
             held.records.extend(
                 Record(number, first + place, key, value)
@@ -238,10 +279,17 @@ class Consumer:
         held.reading = False
         self.news.end()
 
+    def go_back(self, number: int, held: Held, fork: Any) -> None:
+        """Continue where the leader's log diverges from what was read. `fork` is (epoch, offset)."""
+        held.epoch, end = fork
+        if end < held.next:
+            held.next = end
+            self.service.node.emit(Missed(self.group, number, 0))
+
     async def read_elsewhere(self, number: int, held: Held) -> None:
         """Reset the offset because the next record has been removed, and emit `Missed`."""
         with suppress(Failed):  # `read` tries again
-            before, held.next = held.next, await self.reset(number)
+            before, held.next, held.epoch = held.next, await self.reset(number), 0
             self.service.node.emit(Missed(self.group, number, max(0, held.next - before)))
 
     async def reset(self, number: int) -> int:
@@ -254,10 +302,16 @@ class Consumer:
 
         Raises: Refused if another member has taken over one of these partitions; Failed if the outcome is unknown.
         """
-        commits = self.commits()
+        request = self.request_for(self.commits())
         self.end_work()
-        await self.service.call(self.keeper, "commit", self.group, (self.name, commits))
+        await self.service.call(self.keeper, "commit", self.group, request)
         self.tell_lag()
+
+    def request_for(self, commits: tuple[Commit, ...]) -> tuple[Any, ...]:
+        """What the keeper needs to commit offsets: see `Members.offsets`."""
+        self.serial += 1
+        epochs = tuple(self.holds[number].epoch if number in self.holds else 0 for number, _, _ in commits)
+        return self.name, commits, self.serial, epochs
 
     def tell_lag(self) -> None:
         """Emit `Lagged` for each partition whose lag behind the high watermark has changed."""
@@ -266,8 +320,8 @@ class Consumer:
             if held.lag != before:
                 self.service.node.emit(Lagged(self.group, number, held.lag))
 
-    def done(self) -> tuple[()] | tuple[str, str, tuple[Commit, ...]]:
-        """The offsets for a producer to commit with its transaction: (group, member, commits), or () if there are none.
+    def done(self) -> tuple[Any, ...]:
+        """The offsets for a producer to commit with its transaction, with the group's name first; () if there are none.
 
         They cover all records that `poll` has returned since the last call. If one of their partitions has been
         reassigned, the keeper refuses the whole transaction.
@@ -276,7 +330,7 @@ class Consumer:
         commits = *self.lost, *self.commits()
         self.end_work()
         self.tell_lag()
-        return (self.group, self.name, commits) if is_in_work else ()
+        return (self.group, *self.request_for(commits)) if is_in_work else ()
 
     def commits(self) -> tuple[Commit, ...]:
         """Its position in each partition that it holds."""

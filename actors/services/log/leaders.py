@@ -2,12 +2,19 @@
 
 Brokers send heartbeats to the keeper. When a leader falls silent, another in-sync replica takes over. A leader that has
 restarted continues under a new epoch, which voids its earlier proposals.
+
+Nothing is committed while fewer than `min_in_sync` replicas are in sync. So the replicas that leave such a set, or
+whose leaving makes it so small, still have all committed records, and are **eligible** to lead. A broker that returns
+with a new disk is neither in sync nor eligible until it has caught up.
+
+Source: Kafka's improvement proposal 966.
 """
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from splitbrain.actors.caller import NOBODY
 from splitbrain.actors.flow import Promise
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.services.heartbeats import Heartbeats, HeartbeatSettings
@@ -16,6 +23,9 @@ from splitbrain.actors.settings import SECOND, DurationNs
 
 LEAD = "lead/"  # LOG/PARTITION -> `Lead`
 BROKER = "broker/"  # node -> its incarnation
+DISK = "disk/"  # node -> its `Disk.id`
+ELIGIBLE = "eligible/"  # LOG/PARTITION -> the replicas that have all committed records, though they are not in sync
+MIN_IN_SYNC = "min-in-sync/"  # log -> that setting of its brokers
 
 
 class KeeperSettings(HeartbeatSettings, frozen=True):
@@ -45,28 +55,66 @@ class Leaders(Heartbeats):
         """Handle a broker's heartbeat.
 
         Args:
-            value: (replicas of each partition, its incarnation, the sum of the versions that it knows).
+            value: (replicas of each partition, its incarnation, the sum of the versions that it knows), optionally
+                followed by its `Disk.id` and `min_in_sync`.
 
         Returns: the `Lead` of each partition, as soon as one is new to the broker, or after one heartbeat interval.
         """
-        replicas, incarnation, known = value
+        replicas, incarnation, known, *more = value
+        disk, min_in_sync = more or (0, 1)
         broker = self.request.client
         self.heard_ns[broker] = self.node.monotonic_ns()
         self.replicas[log] = replicas
         if not self.leads[log]:
+            self.write({MIN_IN_SYNC + log: min_in_sync})
             self.change(log, {number: Lead(1, 1, those[0], those) for number, those in enumerate(replicas)})
+        self.check_disk(log, broker, disk)
         if incarnation > self.rows.get(f"{BROKER}{broker}", 0):  # else a late copy
             self.write({f"{BROKER}{broker}": incarnation})
             self.lead_anew(log, broker)
         if sum(lead.version for lead in self.leads[log].values()) <= known:
             news = self.news.setdefault(log, self.promise())
-            await self.first([news, self.sleep(self.settings.beat_every_ns)])
+            await self._engine.without_worker(self.first([news, self.sleep(self.settings.beat_every_ns)]))
         return tuple(self.leads[log][number] for number in range(len(replicas)))
+
+    def check_disk(self, log: str, broker: NodeId, disk: int) -> None:
+        """Note a broker's disk. If it is a new one, begin an epoch without the broker in each of its partitions.
+
+        The new epoch voids what leaders know of its old log. A broker that was never heard has had no records.
+        """
+        known: Any = self.rows.get(f"{DISK}{broker}")
+        if known is None:
+            self.write({f"{DISK}{broker}": disk})
+        elif disk > known:
+            held = [number for number, those in enumerate(self.replicas[log]) if broker in those and len(those) > 1]
+            self.change(log, {number: self.without_broker(log, number, broker) for number in held}, emptied=broker)
+            self.write({f"{DISK}{broker}": disk})  # last: a keeper that fails before it must do all this again
+
+    def without_broker(self, log: str, number: int, broker: NodeId) -> Lead:
+        """A partition's next epoch, in which a broker is not in sync. It has no leader if no other has all records."""
+        lead = self.leads[log][number]
+        in_sync = tuple(one for one in lead.in_sync if one != broker)
+        candidates = in_sync or tuple(one for one in self.eligible(log, number) if one != broker)
+        if not candidates:
+            return next_leader(lead, NOBODY, ())
+        leader = max(candidates, key=lambda one: (one == lead.leader, self.is_alive(one)))
+        return next_leader(lead, leader, in_sync or (leader,))
+
+    def eligible(self, log: str, number: int) -> tuple[NodeId, ...]:
+        """The replicas of a partition that are not in sync, but have all committed records."""
+        found: Any = self.rows.get(f"{ELIGIBLE}{log}/{number}", ())
+        return tuple(found)
 
     def lead_anew(self, log: str, broker: NodeId) -> None:
         """Begin a new epoch of each partition that a restarted broker leads."""
         led = {number: lead for number, lead in self.leads[log].items() if lead.leader == broker}
         self.change(log, {number: next_leader(lead, broker, lead.in_sync) for number, lead in led.items()})
+
+    def on_lead(self, key: str) -> Value:
+        """The current `Lead` of the partition `key`, which is LOG/PARTITION."""
+        log, _, number = key.rpartition("/")
+        self.confirm()
+        return self.leads[log][int(number)]
 
     def on_sync(self, key: str, value: tuple[int, tuple[NodeId, ...]]) -> Value:
         """Handle a leader's proposal of the in-sync set for the partition `key`, which is LOG/PARTITION.
@@ -96,13 +144,25 @@ class Leaders(Heartbeats):
         """Whether a broker may lead."""
         return self.was_heard(broker)
 
-    def change(self, log: str, leads: Mapping[int, Lead]) -> None:
-        """Store new `Lead`s, and wake the waiting heartbeats."""
-        if leads:
-            self.leads[log] |= leads
-            self.write({f"{LEAD}{log}/{number}": lead for number, lead in leads.items()})
-            if log in self.news:
-                self.news.pop(log).end()
+    def change(self, log: str, leads: Mapping[int, Lead], *, emptied: NodeId = NOBODY) -> None:
+        """Store new `Lead`s with their eligible replicas, and wake the waiting heartbeats.
+
+        Args:
+            emptied: a broker that has lost its disk.
+        """
+        if not leads:
+            return
+        min_in_sync: Any = self.rows[MIN_IN_SYNC + log]
+        rows: dict[str, Value] = {}
+        for number, lead in leads.items():
+            complete = {*self.eligible(log, number), *self.leads[log].get(number, lead).in_sync} - {emptied}
+            is_short = len(lead.in_sync) < min_in_sync and lead.leader in complete  # else it is an unclean election
+            rows[f"{ELIGIBLE}{log}/{number}"] = tuple(sorted(complete - {*lead.in_sync})) if is_short else None
+            rows[f"{LEAD}{log}/{number}"] = lead
+        self.leads[log] |= leads
+        self.write(rows)
+        if log in self.news:
+            self.news.pop(log).end()
 
     async def look_after_brokers(self) -> None:
         """Periodically remove silent brokers from the in-sync sets and as leaders."""
@@ -113,17 +173,18 @@ class Leaders(Heartbeats):
                 self.change(log, {number: lead for number, lead in after.items() if lead != leads[number]})
 
     def without_the_silent(self, log: str, number: int) -> Lead:
-        """A partition's `Lead` without silent brokers. The last in-sync replica stays: no other has all records."""
+        """A partition's `Lead` without silent brokers. A silent leader stays if no other has all committed records."""
         lead = self.leads[log][number]
         alive = tuple(one for one in lead.in_sync if self.is_alive(one))
-        if alive == lead.in_sync:
+        if alive and alive == lead.in_sync:
             return lead
         if lead.leader in alive:
             return lead._replace(version=lead.version + 1, in_sync=alive)
         if alive:
             return next_leader(lead, alive[0], alive)
-        others = [one for one in self.replicas[log][number] if self.is_alive(one)] if log in self.replicas else []
-        return next_leader(lead, others[0], (others[0],)) if self.settings.unclean and others else lead
+        unclean = self.replicas[log][number] if self.settings.unclean and log in self.replicas else ()
+        others = [one for one in (*self.eligible(log, number), *unclean) if self.is_alive(one)]
+        return next_leader(lead, others[0], (others[0],)) if others else lead
 
 
 def next_leader(lead: Lead, leader: NodeId, in_sync: tuple[NodeId, ...]) -> Lead:

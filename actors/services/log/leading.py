@@ -8,7 +8,7 @@ replies, the leader counts both the old and the proposed set, since the keeper m
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.actors.flow import Promise
+from splitbrain.actors.flow import Failed, Promise
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.services.log.partition import Partition
 
@@ -18,7 +18,7 @@ class Lead(NamedTuple):
 
     version: int
     epoch: int  # counts the leaders
-    leader: NodeId
+    leader: NodeId  # -1 if no replica is known to have all committed records
     in_sync: tuple[NodeId, ...]
 
 
@@ -51,6 +51,12 @@ class Leading:
         """The high watermark: the offset up to which all in-sync and proposed replicas have everything."""
         counting = {*self.lead.in_sync, *self.proposed} - {self.me}
         return max(self.partition.high, min((self.ends.get(one, 0) for one in counting), default=self.partition.end))
+
+    def fail_waiting(self, error: str) -> None:
+        """Fail the requests that wait for a commit."""
+        waiting, self.waiting = self.waiting, []
+        for _, promise in waiting:
+            promise.end(why=Failed(error))
 
     def wanted(self, now_ns: int, lag_ns: int) -> tuple[NodeId, ...]:
         """The replicas that should be in sync: this one, and the followers that keep up."""

@@ -12,6 +12,7 @@ from splitbrain.actors.settings import MS
 
 GROUP = "group/"  # group -> `Group.row`
 OFFSET = "offset/"  # GROUP/PARTITION -> the next offset that the group is to read
+COMMIT = "commit/"  # GROUP/PARTITION -> (member, serial, epoch) of the commit of that offset
 LOOKS_EVERY_NS = 10 * MS  # for members that are silent
 
 
@@ -36,7 +37,8 @@ class Members(RowsService):
             value: (member, its static name or "", session timeout in ns, number of this heartbeat, number of the log's
                 partitions, whether rebalancing is eager, the partitions that it holds).
 
-        Returns: the partitions that it may hold, as (partition, since which generation, next offset or -1).
+        Returns: the partitions that it may hold, as (partition, since which generation, next offset or -1), and the
+            offset's epoch as a fourth if one was committed.
         """
         member, static, session_ns, number, partitions, eager, holds = value
         group = self.groups.setdefault(name, Group(partitions))
@@ -51,8 +53,13 @@ class Members(RowsService):
             group.give_up(member, holds)
         given = group.given(member, eager=eager)
         self.keep(name, before)
-        found: Any = tuple((one, since, self.rows.get(f"{OFFSET}{name}/{one}", -1)) for one, since in given.items())
+        found: Any = tuple((one, since, *self.position(name, one)) for one, since in given.items())
         return found  # type: ignore[no-any-return]
+
+    def position(self, name: str, number: int) -> tuple[Value, ...]:
+        """A group's committed offset in a partition, or -1, and its epoch if that is known."""
+        commit: Any = self.rows.get(f"{COMMIT}{name}/{number}")
+        return self.rows.get(f"{OFFSET}{name}/{number}", -1), *(commit[2:] if commit and commit[2] else ())
 
     def hear_member(self, name: str, member: str) -> None:
         """Extend a member's session."""
@@ -66,19 +73,34 @@ class Members(RowsService):
         """Commit a consumer's offsets. Raises Refused if it no longer holds one of the partitions.
 
         Args:
-            value: (member, commits), each commit as (partition, since which generation it is held, next offset).
+            value: the arguments of `offsets`, from `member` on.
         """
         self.write(self.offsets(name, *value))
 
-    def offsets(self, name: str, member: str, commits: Sequence[tuple[int, int, int]]) -> dict[str, Value]:
-        """The rows of offsets that a member commits."""
+    def offsets(
+        self,
+        name: str,
+        member: str,
+        commits: Sequence[tuple[int, int, int]],
+        serial: int = 0,
+        epochs: Sequence[int] = (),
+    ) -> dict[str, Value]:
+        """The rows of offsets that a member commits. An offset falls if its partition was truncated.
+
+        Args:
+            commits: each as (partition, since which generation it is held, next offset).
+            serial: grows with each commit of the member, so that late copies change nothing.
+            epochs: for each commit, the epoch of the last batch that was read; 0: unknown.
+        """
         if name not in self.groups:
             raise Refused("fenced")
         self.groups[name].fence(member, commits)
         found: dict[str, Any] = {}
-        for number, _, offset in commits:
-            row = f"{OFFSET}{name}/{number}"
-            found[row] = max(offset, self.rows.get(row, 0))  # type: ignore[type-var]  # late copies change nothing
+        for (number, _, offset), epoch in zip(commits, epochs or [0] * len(commits), strict=True):
+            key = f"{name}/{number}"
+            last: Any = self.rows.get(COMMIT + key)
+            if last is None or last[0] != member or (serial, offset) > (last[1], self.rows[OFFSET + key]):
+                found |= {OFFSET + key: offset, COMMIT + key: (member, serial, epoch)}
         return found
 
     async def look_after_members(self) -> None:

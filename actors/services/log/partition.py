@@ -7,7 +7,7 @@ that each replica can detect duplicates and knows which transactions are open.
 from bisect import bisect_right
 from collections.abc import Iterable, Mapping
 from operator import attrgetter
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
@@ -165,6 +165,11 @@ class Partition:
             return Fork(self.batches[place - 1].epoch, self.batches[place - 1].end)
         return Fork(self.origin.epoch, self.origin.first) if self.origin.epoch <= epoch else Fork(0, 0)
 
+    def epoch_before(self, offset: int) -> int:
+        """The epoch of the record before an offset that can be read."""
+        count = bisect_right(self.batches, offset - 1, key=FIRST)
+        return self.batches[count - 1].epoch if count else self.origin.epoch
+
     def follow(self, fork: Fork) -> int:
         """The offset at which this log must be truncated to match the leader's."""
         return min(fork.end, self.until(fork.epoch).end)
@@ -263,6 +268,16 @@ class Partition:
                 records += len(batch.keys)
             place += 1
         return tuple(found)
+
+    def visible(self, offset: int, end: int, most: int, *, only_committed: bool) -> tuple[int, Value]:
+        """What a reader sees from an offset to `end`: (the next offset, parts as (first offset, keys, values))."""
+        batches = [batch for batch in self.since(offset, most) if batch.first < end] if offset < end else []
+        parts: Any = tuple(
+            (batch.first, batch.keys, batch.values)
+            for batch in batches
+            if (self.shows(batch) if only_committed else batch.kind in ("plain", "open"))
+        )
+        return batches[-1].end if batches else offset, parts
 
     def behind(self, end: int, most: int) -> tuple[Batch, ...]:
         """The batches that a follower lacks whose log ends at `end`. That may be inside a gap that compaction left

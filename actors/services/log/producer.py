@@ -6,6 +6,9 @@
 
 A record goes to the partition that its key's hash picks. A batch without a reply is sent again. With `idempotent` the
 broker recognises the duplicate by its serial number and does not write it twice.
+
+A transaction that was open for too long is refused with `expired`; the producer aborts it and goes on. A producer whose
+name another one has taken is refused with `fenced` from then on.
 """
 
 from collections import defaultdict, deque
@@ -69,6 +72,8 @@ class Producer:
         self.keeper = keeper
         self.identity = NOBODY  # its producer id; NOBODY: it has none yet
         self.life = 0
+        self.ticket = 0  # orders the producers of its name; 0: it has none yet
+        self.registrations = 0
         self.serials: dict[int, int] = {}  # of the next record, by partition
         self.waiting: dict[int, deque[Waiting]] = defaultdict(deque)
         self.writing: set[int] = set()  # partitions that are written to now
@@ -143,14 +148,26 @@ class Producer:
                 in_doubt |= not isinstance(why, Refused)
                 is_over = why.kind == "refused" and why.error != "not-leader"
                 if is_over or self.service.node.monotonic_ns() >= until_ns:
-                    if me == (self.identity, self.life):
-                        self.identity = NOBODY  # a late copy must not look like the next batch
-                    raise Failed(why.error) if in_doubt else Refused(why.error) from None
+                    error = await self.give_up(me, why.error)
+                    raise Failed(error) if in_doubt else Refused(error) from None
             else:
                 if me == (self.identity, self.life):  # else it has a new life, with new serials
                     self.serials[number] = serial + len(batch)
                 return first
             await self.service.sleep(PAUSE_NS)
+
+    async def give_up(self, me: tuple[int, int], error: str) -> str:
+        """End the life in which a batch has failed. Returns the error for the batch's senders."""
+        if self.name and error == "fenced":  # a broker knows only that the life is over; the keeper knows why
+            try:
+                await until_answered(
+                    self.service, lambda: self.service.call(self.keeper, "include", self.name, (*me, ())), PAUSE_NS
+                )
+            except Refused as why:
+                error = why.error
+        if me == (self.identity, self.life):
+            self.identity = NOBODY  # a late copy must not look like the next batch
+        return error
 
     async def once(self, number: int, request: Any) -> int:
         """Send a batch once."""
@@ -166,7 +183,10 @@ class Producer:
             await self.route.ask("append", number, request)
 
     async def open(self) -> None:
-        """Get a producer id if it has none. An open transaction of an earlier life under its name is aborted."""
+        """Get a producer id if it has none. An open transaction of an earlier life under its name is aborted.
+
+        Raises: Refused if a later producer has its name.
+        """
         if self.identity == NOBODY:
             if self.opening is None or self.opening.done:  # else a second life would abort what this one sends
                 self.opening = self.service.spawn(self.begin_life())
@@ -174,7 +194,13 @@ class Producer:
 
     async def begin_life(self) -> None:
         """Get an id, or the next life of the one that the name has."""
-        self.identity, self.life = await self.insist_on("produce", None)
+        if self.name and not self.ticket:
+            self.ticket, _ = await until_answered(
+                self.service, lambda: self.service.call(self.keeper, "produce"), PAUSE_NS
+            )
+        self.registrations += 1
+        registration = (self.ticket, self.registrations) if self.name else None
+        self.identity, self.life = await self.insist_on("produce", registration)
         self.serials = {}
 
     async def begin(self, number: int) -> tuple[int, int]:
@@ -216,6 +242,7 @@ class Producer:
             request: (process, serial) of the client's request; only one copy of a request is committed.
 
         Raises: Refused if it was not committed; then call `abort`. With "copy", another copy was committed before.
+            With "reassigned", the consumer has lost a partition. With "fenced", it will never commit again.
         """
         if self.transaction.has_failed:
             raise Refused("aborted")
@@ -230,10 +257,10 @@ class Producer:
         """Abort the transaction. New records are refused until that is done."""
         self.fail(self.drop(), Refused("aborted"))
         self.transaction = Transaction(has_failed=True)
-        if self.identity == NOBODY:
-            await self.open()  # this aborts the open transaction
-        else:
-            with suppress(Refused):  # fenced by another producer of its name, or timed out: already aborted
+        with suppress(Refused):  # fenced by another producer of its name, which has aborted it
+            if self.identity == NOBODY:
+                await self.open()  # this aborts the open transaction
+            else:
                 await self.end(committed=False)
         self.transaction = Transaction()
 

@@ -2,11 +2,14 @@
 
 A named producer has one transaction at a time. The keeper stores the decision together with the offsets that it
 commits. Then it sends a mark to each partition of the transaction; readers of committed records wait for that mark.
-Each transaction is a new life (epoch) of its producer, so after the mark the partition refuses late batches. A producer
-that starts under an existing name aborts the open transaction of the earlier life, and fences that life.
+Each transaction is a new life (epoch) of its producer, so after the mark the partition refuses late batches.
+
+A producer that starts under an existing name aborts the open transaction of its predecessor, and fences it for good
+(Kafka's improvement proposal 98). To order the producers of a name, each first takes a ticket: an id, as producers
+without a name get. So a predecessor can't register again, nor can its late request fence the successor.
 """
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.actors.flow import Flow, Refused
 from splitbrain.actors.message import Value
@@ -18,8 +21,19 @@ from splitbrain.actors.services.until_answered import until_answered
 PRODUCER = "producer/"  # name -> (id, life, that of its last transaction that was committed)
 OPEN = "open/"  # name -> (LOG/PARTITION, ...) of its open transaction
 ENDING = "ending/"  # ID/LIFE -> (whether it was committed, (LOG/PARTITION, ...)), until all have their marks
+OWNER = "owner/"  # name -> `Owner`
+COMMITTED = "committed/"  # ID/LIFE -> True, if a producer was replaced just after this commit, and may ask for it again
 IDS = "ids"  # the last id that was given to a producer
 NONE = -1  # in place of a life
+
+
+class Owner(NamedTuple):
+    """The latest producer of a name."""
+
+    ticket: int = 0
+    registrations: int = 0  # the number of its last one
+    first_life: int = 0  # earlier lives are those of its predecessors
+    registered_life: int = 0  # the answer to its last registration
 
 
 class Producers(Leaders, Members):
@@ -35,18 +49,55 @@ class Producers(Leaders, Members):
         for name, _ in self.under(OPEN):
             self.spawn(self.abort_later(name))
 
-    async def on_produce(self, name: str) -> Value:
+    async def on_produce(self, name: str, value: tuple[int, int] | None = None) -> Value:
         """Register a producer. One without a name has no transactions, and uses its id only to mark duplicates.
 
-        Returns: (id, life).
+        Args:
+            value: with a name, (its ticket, the number of this registration); None: it takes its ticket now.
+
+        Returns: (id, life). Raises Refused if a later producer has the name.
         """
-        identity, life, _ = self.producer(name)
-        if not name or not identity:
-            identity = self.rows.get(IDS, 0) + 1  # type: ignore[operator, assignment]
-            self.write({IDS: identity} | ({PRODUCER + name: (identity, 0, NONE)} if name else {}))
-            return identity, 0
-        await self.end(name, committed=False, lives=2)  # life + 1 goes to a producer that ends the last one itself
+        if not name:
+            return self.new_id(), 0
+        ticket, registrations = value or (self.new_id(), 1)
+        owner = self.owner(name)
+        if (ticket, registrations) < owner[:2]:
+            raise Refused("fenced")
+        if (ticket, registrations) == owner[:2]:  # a copy, which must abort nothing
+            self.confirm()
+            await self.until_marked(self.producer(name)[0])
+            return self.producer(name)[0], owner.registered_life
+        identity, life, last = self.producer(name)
+        if not identity:
+            self.write({PRODUCER + name: (ticket, 0, NONE), OWNER + name: Owner(ticket, registrations)})
+            return ticket, 0
+        first_life = owner.first_life if ticket == owner.ticket else life + 2
+        rows: dict[str, Value] = {OWNER + name: Owner(ticket, registrations, first_life, life + 2)}
+        if last == life - 1 != NONE:
+            rows[f"{COMMITTED}{identity}/{last}"] = True
+        await self.end(name, committed=False, rows=rows, lives=2)  # life + 1 answers an abort of the last one
         return identity, life + 2
+
+    def new_id(self) -> int:
+        """An id that is larger than all earlier ones."""
+        last: Any = self.rows.get(IDS, 0)
+        self.write({IDS: last + 1})
+        return int(last + 1)
+
+    def owner(self, name: str) -> Owner:
+        """The latest producer of a name."""
+        row: Any = self.rows.get(OWNER + name, ())
+        return Owner(*row)
+
+    def owns(self, name: str, identity: int, life: int) -> bool:
+        """Whether a life is one of the name's latest producer, and not of a predecessor."""
+        known, now, _ = self.producer(name)
+        return known == identity and life in range(self.owner(name).first_life, now + 1)
+
+    def refusal(self, name: str, identity: int, life: int) -> Refused:
+        """The error for a life that is over: `fenced` is final, after `expired` the producer may go on."""
+        self.confirm()
+        return Refused("expired" if self.owns(name, identity, life) else "fenced")
 
     def producer(self, name: str) -> tuple[int, int, int]:
         """A producer's row: (id, life, life of its last committed transaction)."""
@@ -57,7 +108,7 @@ class Producers(Leaders, Members):
         """Add partitions to a transaction. `value` is (id, life, (LOG/PARTITION, ...))."""
         identity, life, partitions = value
         if self.producer(name)[:2] != (identity, life):
-            raise Refused("fenced")
+            raise self.refusal(name, identity, life)
         if any(one.rpartition("/")[0] not in self.leads for one in partitions):
             raise Refused("another keeper's log")  # this keeper could not send it the mark
         known: Any = self.rows.get(OPEN + name)
@@ -78,17 +129,27 @@ class Producers(Leaders, Members):
         identity, life, committed, offsets, *request = value
         known, now, last = self.producer(name)
         if (known, now) == (identity, life):
-            rows = self.offsets(*offsets) if committed and offsets else {}
-            if committed and request:
-                rows |= self.only_once(Name(*request))
-            await self.end(name, committed=committed, rows=rows)
-        elif known != identity or life > now or committed != (life == last):
-            raise Refused("fenced")
-        elif identity in self.marking:
-            await self.marking[identity]
-        else:
-            self.confirm()
+            await self.end(name, committed=committed, rows=self.committed_with(offsets, request) if committed else {})
+            return int(life + 1)
+        was_committed = (known, last) == (identity, life) or f"{COMMITTED}{identity}/{life}" in self.rows
+        if committed != was_committed or not (committed or self.owns(name, identity, life)):
+            raise self.refusal(name, identity, life)
+        self.confirm()
+        await self.until_marked(identity)
         return int(life + 1)
+
+    def committed_with(self, offsets: tuple[Any, ...], request: list[int]) -> dict[str, Value]:
+        """The rows that are written with a commit. Raises Refused if one of them forbids it."""
+        try:
+            return (self.offsets(*offsets) if offsets else {}) | (self.only_once(Name(*request)) if request else {})
+        except Refused as why:
+            self.confirm()  # a later leader of the keeper may have committed it
+            raise Refused("reassigned" if why.error == "fenced" else why.error) from None  # this is not final
+
+    async def until_marked(self, identity: int) -> None:
+        """Wait until all partitions have the marks of a producer's ended transactions."""
+        if identity in self.marking:  # the marks need brokers' heartbeats, which need a worker
+            await self._engine.without_worker(self.marking[identity])
 
     def only_once(self, request: Name) -> dict[str, Value]:
         """The row that keeps other copies of a request from committing. Raises Refused if one has committed."""
@@ -101,7 +162,12 @@ class Producers(Leaders, Members):
         return answer_row(request)
 
     async def end(self, name: str, *, committed: bool, rows: dict[str, Value] | None = None, lives: int = 1) -> None:
-        """Decide on a producer's transaction, if it has one open, and wait until all partitions know it.
+        """`decide`, and wait until all partitions know the decision."""
+        self.decide(name, committed=committed, rows=rows, lives=lives)
+        await self.until_marked(self.producer(name)[0])
+
+    def decide(self, name: str, *, committed: bool, rows: dict[str, Value] | None = None, lives: int = 1) -> None:
+        """Decide on a producer's transaction, if it has one open, and start sending the marks.
 
         Args:
             rows: what is written along with the decision.
@@ -115,7 +181,6 @@ class Producers(Leaders, Members):
             | {OPEN + name: None, f"{ENDING}{identity}/{life}": ending}
         )
         self.begin_marking(identity, life, *ending)
-        await self.marking[identity]
 
     def begin_marking(self, identity: int, life: int, committed: bool, partitions: tuple[str, ...]) -> None:
         """Start sending a transaction's mark to all its partitions."""
@@ -148,4 +213,4 @@ class Producers(Leaders, Members):
         life = self.producer(name)[1]
         await self.sleep(self.settings.transaction_ns)
         if self.producer(name)[1] == life and OPEN + name in self.rows:
-            await self.end(name, committed=False)
+            self.decide(name, committed=False)

@@ -67,6 +67,9 @@ class Disk:
         self.node = node
         self.partitions = partitions
         stored = node.load()
+        self.id: int = stored.facts.get("disk", node.incarnation)  # the incarnation that found it empty
+        if "disk" not in stored.facts:
+            node.save(disk=self.id)
         for one in stored.snapshot or ():
             partition = partitions[one.partition]
             partition.begin_anew(one.origin)

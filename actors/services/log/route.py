@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from splitbrain.actors.flow import Failed, Refused
+from splitbrain.actors.flow import Failed
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS
@@ -37,7 +37,7 @@ class Route:
                 self.log, function, str(partition), value, to=self.leaders[partition], timeout_ns=timeout_ns
             )
         except Failed as why:
-            if not isinstance(why, Refused) or why.error == "not-leader":
+            if why.kind != "refused" or why.error == "not-leader":
                 self.leaders = ()
                 await self.service.sleep(PAUSE_NS)
             raise

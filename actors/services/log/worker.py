@@ -63,8 +63,11 @@ class Worker(Service):
 
     def start(self) -> None:
         """See `Actor.start`."""
-        self.consumer = Consumer(self, self.settings.log, f"readers of {self.settings.log}", self.settings.group)
-        self.spawn(self.pass_on() if self.settings.commit == "together" else self.consume())
+        log, commit = self.settings.log, self.settings.commit
+        self.consumer = Consumer(
+            self, log, f"readers of {log}", self.settings.group, commit_on_revoke=commit == "after"
+        )
+        self.spawn(self.pass_on() if commit == "together" else self.consume())
 
     async def consume(self) -> None:
         """Work on one record after another."""

@@ -80,7 +80,7 @@ def calls_of(history: Sequence[Operation]) -> Traffic:
             reads.append(Read(place, one, one.key, 0, start[0], (), only_committed=True))
         elif one.function == "read":
             result: Any = one.result
-            end, _, parts = result
+            end, _, parts, *_ = result
             records = tuple(
                 (first + step, each)
                 for first, keys, values in parts

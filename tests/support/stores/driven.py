@@ -60,6 +60,8 @@ class DrivenStore:
             if what == "append":
                 log, items = given
                 self.disk.logs.setdefault(log, []).extend(items)
+            elif what == "save":
+                self.disk.facts |= given[0]
             else:
                 self.disk.snapshot, log, drop = given
                 del self.disk.logs[log][:drop]

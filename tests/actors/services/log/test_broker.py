@@ -8,6 +8,7 @@ from support.fabrics.fake_node import FakeNode
 from support.stores.driven import DrivenStore
 
 from splitbrain.actors.node import Stored
+from splitbrain.actors.request import Command, Reply, TimedRequest
 from splitbrain.actors.services.log.broker import Broker, BrokerSettings, Fetch, Fetched
 from splitbrain.actors.services.log.leading import Lead
 from splitbrain.actors.services.log.partition import NOBODY, Batch, Fork, Partition, Removed
@@ -85,3 +86,27 @@ def test_a_new_leader_says_where_a_partition_ends_once_it_knows(kind: type[Broke
     driven.follow()
     assert driven.told(3, "bounds", "0") == (0, 1)
     assert reader in driven.answers
+
+
+def test_nothing_is_committed_while_too_few_are_in_sync() -> None:
+    """Else the follower that has left would lack records that readers have seen, and could not lead."""
+    driven = DrivenBroker()
+    writer = driven.ask(2, "append", "0", (-1, NOBODY, 0, 0, "plain", ("k",), (1,)))
+    driven.store.hear(0, Lead(2, 1, 0, (0,)))
+    assert driven.told(3, "read", "0", (0, 0, True)) == (0, 0, ())
+    assert driven.answers[writer][0] == "failed: too-few-in-sync"
+
+
+@pytest.mark.parametrize(
+    ("current", "answer"),
+    [(Lead(1, 1, 0, (0, 1)), ("refused: diverged", (1, 1))), (Lead(2, 2, 1, (1,)), ("refused: not-leader", None))],
+)
+def test_only_the_current_leader_sends_a_reader_back(current: Lead, answer: Any) -> None:
+    driven = DrivenBroker()
+    driven.append("plain")
+    reader = Command(3, 1, "read", "0", (5, 0, True, 2))
+    driven.store.handlers[TimedRequest](driven.store, 3, TimedRequest(reader, 500 * MS))
+    (call,) = [sent.command for _, sent in driven.node.sent(TimedRequest)]
+    driven.store.handlers[Reply](driven.store, 2, Reply(call.process, call.serial, None, tuple(current)))
+    driven.settle()
+    assert driven.answers[3, 1] == answer

@@ -31,9 +31,11 @@ HOLDERS = (BROKERS,)
 class DrivenKeeper(DrivenStore):
     """A keeper alone. The process of a request is also the node that sends it."""
 
-    def __init__(self, kind: type[Keeper] = Keeper) -> None:
+    min_in_sync = 1
+
+    def __init__(self, kind: type[Keeper] = Keeper, **given: Any) -> None:
         self.kind = kind
-        self.settings = KeeperSettings()
+        self.settings = KeeperSettings(**given)
         self.answers, self.serials, self.marks, self.evicted = {}, {}, [], []
         self.boot(0, Stored())
 
@@ -62,13 +64,14 @@ class DrivenKeeper(DrivenStore):
             self.store.handlers[Reply](self.store, 1, Reply(mark.process, mark.serial, None, None))
             self.settle()
 
-    def beat(self, broker: int, incarnation: int = 0) -> Any:
+    def beat(self, broker: int, incarnation: int = 0, disk: int = 0) -> Any:
         """(version, epoch, leader, in sync) of the partition, as a broker hears it."""
-        return self.told(broker, "beat", "log", (HOLDERS, incarnation, 0))[0]
+        return self.told(broker, "beat", "log", (HOLDERS, incarnation, 0, disk, self.min_in_sync))[0]
 
 
-def keeper(kind: type[Keeper] = Keeper) -> DrivenKeeper:
-    driven = DrivenKeeper(kind)
+def keeper(kind: type[Keeper] = Keeper, min_in_sync: int = 1, **given: Any) -> DrivenKeeper:
+    driven = DrivenKeeper(kind, **given)
+    driven.min_in_sync = min_in_sync
     for broker in BROKERS:
         assert driven.beat(broker) == (1, 1, 1, BROKERS)
     return driven
@@ -172,8 +175,74 @@ def test_who_was_replaced_under_his_name_stays_out_of_the_other_ones_transaction
     driven = keeper()
     identity, life = driven.told(4, "produce", "relay")
     assert driven.told(5, "produce", "relay") == (identity, life + 2)
-    ended = driven.told(4, "end", "relay", (identity, life, False, ()))
-    assert driven.told(4, "include", "relay", (identity, ended, ("log/0",))) == "refused: fenced"
+    for old in (life, life + 1):
+        assert driven.told(4, "end", "relay", (identity, old, False, ())) == "refused: fenced"
+        assert driven.told(4, "include", "relay", (identity, old, ("log/0",))) == "refused: fenced"
+
+
+def test_late_registrations_do_not_disturb_the_latest_producer() -> None:
+    """Its own copy, and the first one of a predecessor that has crashed."""
+    driven = keeper()
+    (earlier, _), (later, _) = driven.told(4, "produce"), driven.told(5, "produce")
+    me = driven.told(5, "produce", "relay", (later, 1))
+    driven.restart()
+    assert driven.told(5, "produce", "relay", (later, 1)) == me
+    assert driven.told(4, "produce", "relay", (earlier, 1)) == "refused: fenced"
+    assert driven.told(5, "end", "relay", (*me, True, ())) == me[1] + 1
+
+
+def test_a_replaced_producer_learns_of_its_commit_after_its_successor_has_committed() -> None:
+    driven = keeper()
+    old = driven.told(4, "produce", "relay")
+    driven.told(4, "end", "relay", (*old, True, ()))
+    driven.told(5, "end", "relay", (*driven.told(5, "produce", "relay"), True, ()))
+    assert driven.told(4, "end", "relay", (*old, True, ())) == old[1] + 1
+
+
+def test_a_producer_that_waits_for_marks_holds_no_worker() -> None:
+    """The marks may need a new leader, and that needs heartbeats."""
+    driven = keeper(workers=1)
+    me = driven.told(4, "produce", "relay")
+    driven.told(4, "include", "relay", (*me, ("log/0",)))
+    assert driven.ask(4, "end", "relay", (*me, True, ())) not in driven.answers
+    assert driven.beat(2) == (1, 1, 1, BROKERS)
+
+
+def test_a_later_commit_may_lower_an_offset_and_a_late_copy_changes_nothing() -> None:
+    driven = keeper()
+    driven.told(4, "attend", "g", ("a", "", 500 * MS, 1, 1, False, ()))
+    for offset, serial, epoch in ((90, 1, 1), (40, 2, 3), (90, 1, 1)):
+        driven.told(4, "commit", "g", ("a", ((0, 1, offset),), serial, (epoch,)))
+    driven.told(4, "leave", "g", "a")
+    assert driven.told(5, "attend", "g", ("b", "", 500 * MS, 1, 1, False, ())) == ((0, 3, 40, 3),)
+
+
+@pytest.mark.parametrize(
+    ("proposals", "wiped", "leader", "in_sync"),
+    [
+        ([], 1, 2, (2, 3)),
+        ([], 2, 1, (1, 3)),
+        ([(1, 2)], 3, 1, (1, 2)),
+        ([(1, 3), (1,)], 1, 3, (3,)),  # nothing was committed since 3 has left
+    ],
+)
+def test_a_broker_with_a_new_disk_is_not_in_sync(proposals, wiped, leader, in_sync) -> None:
+    """The epoch is new in any case: the leader must forget how much the broker had."""
+    driven = keeper(min_in_sync=2)
+    for version, proposal in enumerate(proposals, 1):
+        driven.told(1, "sync", "log/0", (version, proposal))
+    driven.restart()
+    assert driven.beat(wiped, incarnation=1, disk=1)[1:] == (2, leader, in_sync)
+    assert driven.beat(wiped, incarnation=0, disk=0)[1:] == (2, leader, in_sync), "a late copy"
+
+
+@pytest.mark.parametrize(("unclean", "has_leader"), [(False, False), (True, True)])
+def test_only_an_unclean_election_follows_the_loss_of_the_last_complete_replica(unclean, has_leader) -> None:
+    driven = keeper(unclean=unclean)
+    driven.told(1, "sync", "log/0", (1, (1,)))
+    driven.beat(1, incarnation=1, disk=1)
+    driven.wait(200 * MS)
+    assert (driven.beat(2)[2] in BROKERS) is has_leader
 
 
 def test_a_transaction_on_a_log_that_another_keeper_looks_after_is_refused() -> None:

@@ -251,7 +251,7 @@ def test_a_disk_holds_no_more_than_is_left_and_brings_it_back(seed: int) -> None
     for what, *given_ in node.stored():
         if what == "append":
             stored.logs.setdefault(given_[0], []).extend(given_[1])
-        else:
+        elif what == "snapshot":
             stored.snapshot, log, drop = given_
             del stored.logs[log][:drop]
     assert stored.snapshot is not None

@@ -21,6 +21,7 @@ class Driven:
         self.node.services = {"log": (1,), "keeper": (2,)}
         self.service = Service(self.node, ServiceSettings())
         self.producer = kind(self.service, "log", name="p")
+        self.producer.ticket = 7
 
     def begin(self, ask: Callable[[], Any]) -> Any:
         """Run what a service would await."""
@@ -59,7 +60,8 @@ def test_what_was_aborted_on_its_way_joins_no_other_transaction() -> None:
     driven.answer("produce", (7, 0))
     driven.answer("include")
     driven.answer("append", error="refused: fenced")
-    assert isinstance(first.why, Refused)
+    driven.answer("include", error="refused: expired", place=1)
+    assert (type(first.why), first.why.error) == (Refused, "expired")
     ended = driven.begin(driven.producer.abort)
     driven.answer("produce", (7, 1))
     assert ended.done

@@ -2,6 +2,9 @@
 
 from typing import Any
 
+import pytest
+
+import splitbrain
 from splitbrain.experiments.hunt.trial import try_document
 
 
@@ -41,3 +44,32 @@ def test_a_worker_that_commits_by_transactions_tells_how_far_it_is_behind() -> N
     }
     trial = try_document(document(services) | {"expect": ["lag_max >= 10"]})
     assert trial.violated == frozenset(), trial.reasons
+
+
+@pytest.mark.parametrize("eager", [False, True])
+def test_a_member_commits_before_it_gives_up_a_partition(eager: bool) -> None:
+    services = {
+        "consumer": {"nodes": 2, "worker": {"commit_every": "5s", "group": {"faster": 10, "eager": eager}}},
+        "inbox": {"inbox": {"knows_copies": False}},
+    }
+    late = {"at": "0s", "pause": {"nodes": "consumer2"}, "for": "1s"}
+    expected = ["doubled_messages == 0", "lost_messages == 0", "rebalances >= 2"]
+    trial = try_document(document(services) | {"chaos": [late], "expect": expected})
+    assert trial.violated == frozenset(), trial.reasons
+
+
+@pytest.mark.parametrize(
+    ("static", "work", "expected"),
+    [(True, "100ms", "evictions == 0"), (True, "1s", "evictions >= 1"), (False, "100ms", "evictions >= 1")],
+)
+def test_a_static_member_that_polls_late_stays_until_its_session_ends(static: bool, work: str, expected: str) -> None:
+    group = {"heartbeat": "30ms", "session": "500ms", "poll_interval": "50ms", "poll_records": 1, "static": static}
+    trial = try_document(document({"consumer": {"worker": {"work": work, "group": group}}}) | {"expect": [expected]})
+    assert trial.violated == frozenset(), trial.reasons
+
+
+def test_a_member_joins_though_a_round_trip_is_longer_than_the_time_between_heartbeats(tmp_path) -> None:
+    services = {"consumer": {"worker": {"at_once": 500, "group": {"heartbeat": "30ms", "session": "1s"}}}}
+    far = {"cluster": {"inside_region": "60ms"}, "check": ["delivered"]}
+    (run,) = splitbrain.run(document(services) | far, store=tmp_path).runs
+    assert run.verdicts["delivered"].valid is True

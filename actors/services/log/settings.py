@@ -1,0 +1,56 @@
+"""The settings of brokers, and the placement of partitions that follows from them."""
+
+from collections.abc import Sequence
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.service import ServiceSettings
+from splitbrain.actors.services.log.removal import Policy
+from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName, Size
+
+DAY = 86_400 * SECOND
+
+
+class BrokerSettings(ServiceSettings, frozen=True):
+    """The settings of a broker."""
+
+    partitions: int = 6  # the number of the log's partitions
+    replicas: int = 3  # brokers that hold each partition
+    min_in_sync: int = 2  # in-sync replicas that a write with acks: all needs
+    lag_ns: DurationNs = 1 * SECOND  # a follower that lags for this long is out of sync
+    fetch_every_ns: DurationNs = 100 * MS  # a follower fetches at least this often
+    keeper: str = "keeper"  # the service that picks leaders
+    retention_ns: DurationNs | None = None  # how long records are kept; none: for ever
+    retention_size: Size | None = None  # a record is removed once this many bytes follow it in its partition
+    compact: bool = False  # whether only the last record of each key stays
+    tombstones_ns: DurationNs = DAY  # with compact, how long a deletion (a record without a value) is kept
+    producer_expiry_ns: DurationNs = DAY  # a producer that writes nothing for so long is forgotten
+    mutant: MutantName | None = None
+
+    def problems(self) -> list[tuple[str, str]]:
+        """See `Settings.problems`."""
+        found = super().problems()
+        found += [(name, "there must be 1 at least") for name in ("partitions", "replicas") if getattr(self, name) < 1]
+        names = ("lag_ns", "fetch_every_ns", "producer_expiry_ns", "retention_ns")
+        times = {name: getattr(self, name) for name in names}
+        found += [(name, "it must be 1ms at least") for name, time in times.items() if time is not None and time < MS]
+        found += [("retention_size", "it must be 1B at least")] if self.retention_size == 0 else []
+        found += [("tombstones_ns", "a time from 0 on")] if self.tombstones_ns < 0 else []
+        if not 1 <= self.min_in_sync <= max(1, self.replicas):
+            found.append(("min_in_sync", f"from 1 to {self.replicas}, the number of replicas"))
+        return found
+
+    def misfits(self, servers: int) -> list[tuple[str, str]]:
+        """See `Settings.misfits`."""
+        if self.replicas > servers:
+            return [("replicas", f"{self.replicas} replicas of each partition, and there are {servers} brokers")]
+        return super().misfits(servers)
+
+    @property
+    def policy(self) -> Policy:
+        """What the log may remove."""
+        return Policy(self.retention_ns, self.retention_size, self.compact, self.tombstones_ns)
+
+
+def replicas_of(partition: int, settings: BrokerSettings, servers: Sequence[NodeId]) -> tuple[NodeId, ...]:
+    """The brokers that hold a partition. The first is its preferred leader."""
+    return tuple(servers[(partition + place) % len(servers)] for place in range(min(settings.replicas, len(servers))))
