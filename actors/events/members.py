@@ -20,3 +20,15 @@ class PlaceChanged(Event, frozen=True):
     """The emitting node has this place in the ring from now on."""
 
     place: Place
+
+
+class RemovalAccepted(Event, frozen=True):
+    """The emitting node runs, and has an operator's command that removes or replaces it: it is not dead."""
+
+    command: int
+
+
+class RefusalWithdrawn(Event, frozen=True):
+    """The emitting node had refused an operator's command by an outdated view of the ring. It is open again."""
+
+    command: int

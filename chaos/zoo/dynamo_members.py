@@ -16,6 +16,8 @@ from splitbrain.actors.protocols.dynamo.messages import Fetched, Moved, WriteRep
 from splitbrain.actors.protocols.dynamo.replica import Replica, encode
 from splitbrain.actors.protocols.dynamo.ring import seat_of
 from splitbrain.actors.protocols.dynamo.ring_commands import names_of
+from splitbrain.actors.protocols.dynamo.write import Target, Writes
+from splitbrain.actors.state.consistency import Requirements
 from splitbrain.actors.state.fingerprint import fingerprint_of
 from splitbrain.actors.state.ring import Ring
 from splitbrain.chaos.zoo.fact import Fact
@@ -186,7 +188,29 @@ class IgnoresRefusals(Dynamo):
         """See `CommandGossip.adopt`."""
 
 
-class HandsNothingOver(Dynamo):
+class BelievesAnyRefusal(Dynamo):
+    """Adopts the refusal of a server that was cut off and took a live member for dead (that member never leaves)."""
+
+    def believes(self, peer: NodeId, refusal: CommandRefused) -> bool:
+        """See `Refusals.believes`."""
+        return True
+
+    def withdraw(self, refusal: CommandRefused) -> None:
+        """See `Refusals.withdraw`."""
+
+
+class EmptiesRing(Dynamo):
+    """Accepts its removal as dead although it is the last member (after a partition the ring is empty)."""
+
+    def stay(self) -> None:
+        """See `LastMember.stay`."""
+
+    def enough(self, needs: Requirements, targets: list[Target]) -> bool:
+        """See `LastMember.enough`; without members each server serves all keys alone."""
+        return Writes.enough(self, needs, targets)
+
+
+class HandsNothingOver(EmptiesRing):
     """Leaves without a transfer if no partition gets a new owner (those that stay lack writes, or leave as well)."""
 
     def region_loses(self, partition: int) -> bool:
@@ -211,7 +235,7 @@ class WaitsForTheLeft(Dynamo):
         return any(other.place == JOINING and seat_of(other) == seat_of(record) for other in others)
 
 
-class RemovesLastOwner(Dynamo):
+class RemovesLastOwner(EmptiesRing):
     """Removes the only member, which is dead, when its successor has just stepped back (all keys are lost)."""
 
     def let_dead_go(self, change: ChangeMembers) -> None:
@@ -352,6 +376,8 @@ MEMBERS: dict[str, type[Actor]] = {
     "timer-overrides": TimerOverrides,
     "removes-last-owner": RemovesLastOwner,
     "waits-for-the-left": WaitsForTheLeft,
+    "believes-any-refusal": BelievesAnyRefusal,
+    "empties-ring": EmptiesRing,
 }
 
 SWIM = "Das and others, SWIM, 2002"
@@ -388,6 +414,8 @@ MEMBERS_FACTS: dict[str, Fact] = {
     "learns-no-commands": Fact("operators are obeyed", "this store, until it was noticed"),
     "waits-for-the-left": Fact("operators are obeyed", "this store, until it was noticed"),
     "ignores-refusals": Fact("operators are obeyed", "this store, until it was noticed"),
+    "believes-any-refusal": Fact("operators are obeyed", "this store, until it was noticed"),
+    "empties-ring": Fact("operators are obeyed", "this store, until it was noticed"),
     "hands-nothing-over": Fact("acknowledged writes are kept", "this store, until it was noticed"),
     "timer-overrides": Fact("acknowledged writes are kept", "this store, until it was noticed"),
     "removes-last-owner": Fact("acknowledged writes are kept", "this store, until it was noticed"),

@@ -219,6 +219,8 @@ NEEDS: dict[str, dict[str, Need]] = {
         "asks-the-removed": RING_CHANGES,
         "learns-no-commands": RING_CHANGES,
         "ignores-refusals": RING_CHANGES,
+        "believes-any-refusal": RING_CHANGES,
+        "empties-ring": RING_CHANGES,
         "hands-nothing-over": RING_CHANGES,
         "timer-overrides": Need(
             "join_after or leave_after", lambda settings, _: bool(settings.join_after_ns or settings.leave_after_ns)

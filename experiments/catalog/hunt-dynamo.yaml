@@ -120,6 +120,22 @@ variants:
         system.dynamo.tombstone_grace: [240h]
         workload.siblings.keys: [24, 40]
         workload.siblings.rate: [10/s]
+  split: # the sides of a partition take each other for dead while members are removed
+    system.dynamo: {ring_delay: 100ms, spares: 1, anti_entropy: none}
+    chaos:
+      - {random: {between: 1s}, remove_node: {nodes: random}}
+      - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
+    check: [{commands: {within: 5s}}]
+    duration: 10s
+    hunt:
+      calm: 6s
+      themes: [remove_all_apart, remove_unreachable]
+      vary:
+        cluster.nodes: [3, 4, 5]
+        cluster.inside_region: [0.3ms, 5ms]
+        system.dynamo.n: [1, 1, 2, 4]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.rate: [4/s]
   moves: # each key has one replica: a change that ends before its keys have moved loses them
     system.dynamo: {ring_delay: 600ms, spares: 1, anti_entropy: none, probe_every: 50ms, probe_timeout: 20ms}
     duration: 8s

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import MembersChanged, QuorumForced
+from splitbrain.actors.events.members import RefusalWithdrawn
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 from splitbrain.chaos.cluster_fault import ASK_EVERY_NS, ASKS
@@ -19,7 +20,9 @@ from splitbrain.experiments.checkers.places import (
     command_text,
     done_but_not_kept,
     done_long_after_refusal,
+    left_empty,
     moved_long_after_command,
+    refused_though_alive,
 )
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording, of_kinds
@@ -53,6 +56,8 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     before the named servers have become the voters. Once the last command that names a server of a ring is reported as
     done, that server does not end in the opposite place. Once all servers have run without a fault for the
     bound, it no longer gets there even for a while, and a command that it has refused is no longer done.
+    By then the ring has a member, and no removal that a running server has accepted stays refused on the ground that
+    it is dead. A command whose refusal was withdrawn is open again.
 
     Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
@@ -132,7 +137,9 @@ def _not_kept(recording: Recording, within_ns: int) -> Iterator[str]:
     if _forgetful(recording):
         return
     if _calm_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
+        yield from left_empty(recording, until_ns)
         yield from done_but_not_kept(recording, until_ns)
+        yield from refused_though_alive(recording, until_ns)
     yield from moved_long_after_command(recording, within_ns)
     yield from done_long_after_refusal(recording, within_ns)
 
@@ -223,7 +230,7 @@ def _without_the_removed(recording: Recording) -> Recording:
     crashes = [one for one in lasting if one.fault == "crash" and one.nodes == removal.nodes]
     if removal.fault != "remove_node" or len(removal.nodes) > 1 or not crashes:
         return recording
-    judged = (CommandGiven, CommandSaved, CommandDone, CommandRefused, NodeStopped, NodeStarted)
+    judged = (CommandGiven, CommandSaved, CommandDone, CommandRefused, RefusalWithdrawn, NodeStopped, NodeStarted)
     events = [one for one in of_kinds(recording.events, *judged) if one.time_ns < end_ns]
     events = [one for one in events if one.node not in removal.nodes or not isinstance(one.event, NodeStopped)]
     faults = [replace(one, healed_ns=removal.injected_ns) if one in crashes else one for one in recording.faults]
@@ -246,7 +253,7 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
     given: dict[int, tuple[int, CommandGiven]] = {}
     done: set[int] = set()
     refusals: dict[int, dict[str, NodeId]] = defaultdict(dict)  # command -> reason -> the first server that gave it
-    for observed in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+    for observed in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused, RefusalWithdrawn):
         match observed.event:
             case CommandGiven() as one:
                 given[one.command] = (observed.time_ns, one)
@@ -254,6 +261,8 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
                 done.add(command)
             case CommandRefused(command, reason):
                 refusals[command].setdefault(reason, observed.node)
+            case RefusalWithdrawn(command):
+                refusals[command].clear()
     taken_back = {one.takes_back: at_ns for at_ns, one in given.values()}
     for number, (at_ns, one) in sorted(given.items()):
         if number in done:

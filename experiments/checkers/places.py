@@ -3,9 +3,11 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from splitbrain.actors.events.members import PlaceChanged
+from splitbrain.actors.events.members import PlaceChanged, RefusalWithdrawn, RemovalAccepted
+from splitbrain.actors.events.replicas import Owned
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused
+from splitbrain.actors.protocols.dynamo.ring_commands import DEAD_OWNER
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.recording import Recording, of_kinds
 
@@ -80,12 +82,15 @@ def done_long_after_refusal(recording: Recording, within_ns: int) -> Iterator[st
     moved = {seen.node for seen in of_kinds(recording.events, PlaceChanged)}  # other systems may revive a command
     named, given = _named(recording), dict[int, tuple[str, tuple[NodeId, ...]]]()
     refused: dict[int, tuple[int, NodeId]] = {}
-    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused, RefusalWithdrawn):
         match seen.event:
             case CommandGiven() as one if not moved.isdisjoint(nodes := named.get((one.fault, one.detail), ())):
                 given[one.command] = (command_text(one, seen.time_ns), nodes)
             case CommandRefused(number, is_final=True) if number in given and seen.node in given[number][1]:
                 refused.setdefault(number, (seen.time_ns, seen.node))
+            case RefusalWithdrawn(number) if number in refused:
+                if _longest_calm_ns(recording, refused[number][0], seen.time_ns) < within_ns:
+                    del refused[number]
             case CommandDone(number) if number in given:
                 text, _ = given.pop(number)
                 at_ns, refuser = refused.get(number, (seen.time_ns, seen.node))
@@ -95,6 +100,47 @@ def done_long_after_refusal(recording: Recording, within_ns: int) -> Iterator[st
                         f"{recording.topology.name(seen.node)} at {seen.time_ns / 1e9:.3g} s, "
                         "though all servers had had time to hear of the refusal"
                     )
+
+
+def refused_though_alive(recording: Recording, until_ns: int) -> Iterator[str]:
+    """Descriptions of the removals that a running server had accepted by `until_ns`, and that ended as if it were dead.
+
+    Runs of earlier releases have no `RemovalAccepted`, so their refusals stand.
+    """
+    orders = _last_orders(recording)
+    accepted: dict[NodeId, int] = {}
+    reasons: dict[NodeId, str] = {}  # of each server's own last refusal of its command
+    done, refused = set[int](), set[int]()
+    for seen in of_kinds(recording.events, RemovalAccepted, CommandDone, CommandRefused):
+        own = orders[seen.node].command if seen.node in orders else None
+        match seen.event:
+            case RemovalAccepted(number) if number == own and seen.time_ns <= until_ns:
+                accepted[seen.node] = seen.time_ns
+            case CommandDone(number):
+                done.add(number)
+            case CommandRefused(number, reason):
+                refused.add(number)
+                reasons |= {seen.node: reason} if number == own else {}
+    for node, at_ns in sorted(accepted.items()):
+        name = recording.topology.name(node)
+        if orders[node].command in refused - done and reasons.get(node) in (None, DEAD_OWNER.format(name)):
+            yield (
+                f"{orders[node].text} was refused and never done, "
+                f"although {name} was running and had accepted it at {at_ns / 1e9:.3g} s"
+            )
+
+
+def left_empty(recording: Recording, until_ns: int) -> Iterator[str]:
+    """Descriptions of the servers whose ring has had no member since `until_ns`; earlier releases never report that."""
+    empty_ns: dict[NodeId, int] = {}
+    for seen in of_kinds(recording.events, Owned):
+        if isinstance(seen.event, Owned) and seen.event.members:
+            empty_ns.pop(seen.node, None)
+        else:
+            empty_ns.setdefault(seen.node, seen.time_ns)
+    for node, at_ns in sorted(empty_ns.items()):
+        if at_ns <= until_ns:
+            yield f"the ring of {recording.topology.name(node)} has had no member since {at_ns / 1e9:.3g} s"
 
 
 def command_text(given: CommandGiven, at_ns: int) -> str:

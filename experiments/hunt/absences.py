@@ -19,6 +19,7 @@ LONG_NS = (1500 * MS, 3000 * MS)  # long enough to be declared dead, or for a ch
 UNDER_WAY_NS = (300 * MS, 700 * MS)  # from a command until all have heard of it
 FIRST_NEWS_NS = (100 * MS, 280 * MS)  # from a server's return until a delayed heartbeat has reached it
 DIES = 0.8  # probability
+REPLACED = 0.5  # probability
 
 
 def change_in_absence(scene: Scene) -> Iterator[Step]:
@@ -169,6 +170,34 @@ def change_plans(scene: Scene) -> Iterator[Step]:
         yield _until_calm(scene, at_ns, aimed(scene.choice(outages), name))
         yield timed(kept_ns, {"add_node": {"nodes": first}})
         yield timed(second_ns, scene.rng.choice((removal(second), {"add_node": {"nodes": spare}})))
+
+
+def remove_all_apart(scene: Scene) -> Iterator[Step]:
+    """Cut some members off until the calm, and remove all meanwhile: each side may remove the other as dead."""
+    members = scene.servers[:-1]
+    if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(members) < 2:
+        return
+    apart, at_ns = scene.rng.sample(members, scene.rng.randint(1, len(members) // 2)), scene.time_ns(*AROUND_NS)
+    if at_ns < scene.safety_ns:
+        yield _until_calm(scene, at_ns, aimed(cuts[0], apart))
+        for name in members:
+            yield timed(scene.rng.randrange(at_ns, scene.safety_ns), removal(name))
+
+
+def remove_unreachable(scene: Scene) -> Iterator[Step]:
+    """Cut a server off until the calm. Once it takes the others for dead, replace a member or remove one."""
+    if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) < FEWEST:
+        return
+    *members, spare = scene.servers
+    name, at_ns = scene.rng.choice(members), scene.time_ns(*AROUND_NS)
+    if (given_ns := at_ns + scene.time_ns(*LONG_NS)) >= scene.safety_ns:
+        return
+    yield _until_calm(scene, at_ns, aimed(cuts[0], scene.rng.choice(scene.servers)))
+    if scene.rng.random() < REPLACED:
+        yield timed(given_ns, {"replace_node": {"nodes": name, "by": spare}, "max_affected": "all"})
+    else:
+        yield timed(at_ns, {"add_node": {"nodes": spare}})
+        yield timed(given_ns, removal(name))
 
 
 def _outages(scene: Scene) -> list[Kind]:

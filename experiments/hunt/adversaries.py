@@ -31,6 +31,8 @@ from splitbrain.experiments.hunt.absences import (
     change_plans,
     fail_after_join,
     recall_removed,
+    remove_all_apart,
+    remove_unreachable,
     replace_removed,
     replace_removed_apart,
     restart_at_return,
@@ -240,6 +242,7 @@ ADVERSARIES: dict[str, Adversary] = {
         (miss_command, outdate_first, leave_to_absent, die_joining, die_leaving, die_replaced),
         (change_in_absence, add_at_return, recall_removed, fail_after_join, restart_at_return),
         (add_to_stale, replace_removed, replace_removed_apart, change_behind_substitute, undo_join, change_plans),
+        (remove_all_apart, remove_unreachable),
         (force, force_without_latest, force_twice, force_again, force_unheard),
         (repeat_fault, keep_away, overlap_outages),
     )

@@ -24,6 +24,8 @@ OF_ONE_SYSTEM = (
     "miss_command",
     "outdate_first",
     "remove_all",
+    "remove_all_apart",
+    "remove_unreachable",
     "change_in_absence",
     "add_at_return",
     "recall_removed",

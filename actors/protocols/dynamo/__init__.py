@@ -6,6 +6,7 @@ anti_entropy  replicas compare their data
 tombstones    when a deleted key may be forgotten
 ring          a server's view of the owners of each key; `lost_partitions` has what it drops after an absence
 ring_changes  servers join, leave and take over, by the operators' `ring_commands`, which `command_gossip` spreads
+refusals      which refusals of commands stand; `last_member` keeps the ring from ending up empty
 swim          failure detection, spread by `membership_gossip`; `phi_detector` is the alternative
 replica       the data of one server
 client        clients that carry the causal contexts of their reads

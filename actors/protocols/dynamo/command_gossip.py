@@ -21,6 +21,7 @@ class CommandExchange(Message, frozen=True):
     commands: tuple[ChangeMembers, ...]
     done: tuple[int, ...]
     refusals: tuple[CommandRefused, ...]
+    undecided: tuple[int, ...] = ()  # see `CommandGossip.undecided`
 
 
 class CommandGossip(RingCommands):
@@ -34,7 +35,12 @@ class CommandGossip(RingCommands):
         last = sorted({self.last_command(node) for node in self.node.peers} - {-1})
         done = tuple(number for number in last if number in self.done)
         refusals = tuple(refusal for refusal in self.refusals if refusal.command in last)
-        self.node.send(peer, CommandExchange(exchange, tuple(self.commands[number] for number in last), done, refusals))
+        commands = tuple(self.commands[number] for number in last)
+        self.node.send(peer, CommandExchange(exchange, commands, done, refusals, self.undecided()))
+
+    def undecided(self) -> tuple[int, ...]:
+        """The commands for its own removal that this server has neither accepted nor ended; see `refusals`."""
+        return ()
 
     def on_command_exchange(self, peer: NodeId, news: CommandExchange) -> None:
         """Take up commands, records and outcomes, and go on if something was new or this server was away."""
@@ -47,9 +53,14 @@ class CommandGossip(RingCommands):
             self.remember_commands()
         self.on_exchange(peer, news.exchange)
         for refusal in news.refusals:
-            self.adopt(refusal)
+            if self.believes(peer, refusal):
+                self.adopt(refusal)
         if commands or done or was_away:
             self.go_on()
+
+    def believes(self, peer: NodeId, refusal: CommandRefused) -> bool:
+        """Whether a refusal that a peer sends counts here; `refusals` overrides it."""
+        return True
 
     def adopt(self, refusal: CommandRefused) -> None:
         """End an open command that another server has refused, unless it may be done soon."""

@@ -2,7 +2,7 @@
 
 Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", SOSP 2007. The parts, each on top of
 the one before: gossip, swim, phi_detector, ring, replica, write, region_relay, read, hints, anti_entropy,
-tombstones, ring_changes, ring_commands, plain_requests.
+tombstones, ring_changes, lost_partitions, ring_commands, command_gossip, refusals, last_member, plain_requests.
 """
 
 from collections.abc import Sequence

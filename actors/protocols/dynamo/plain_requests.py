@@ -10,7 +10,7 @@ import msgspec
 
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.node import Node
-from splitbrain.actors.protocols.dynamo.command_gossip import CommandGossip
+from splitbrain.actors.protocols.dynamo.last_member import LastMember
 from splitbrain.actors.protocols.dynamo.messages import Answer, Get, Put
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.request import Command, Reply, Request
@@ -26,10 +26,10 @@ class Asked(msgspec.Struct):
     puts: bool = False  # whether it has read, and now writes
 
 
-class PlainRequests(CommandGossip):
+class PlainRequests(LastMember):
     """Sends requests to this same node, as a client with contexts does."""
 
-    volatile: ClassVar = {**CommandGossip.volatile, "asked": dict[int, Asked]}
+    volatile: ClassVar = {**LastMember.volatile, "asked": dict[int, Asked]}
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
@@ -67,4 +67,4 @@ class PlainRequests(CommandGossip):
             value = max(answer.siblings, key=msgspec.msgpack.encode, default=None)
         self.node.send(asked.client, Reply(command.process, command.serial, answer.error, value))
 
-    handlers: ClassVar = {**CommandGossip.handlers, Request: on_request, Answer: on_answer}
+    handlers: ClassVar = {**LastMember.handlers, Request: on_request, Answer: on_answer}

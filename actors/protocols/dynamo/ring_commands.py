@@ -26,6 +26,12 @@ GO_ON_EVERY_NS = 500 * MS
 COMMANDS = "commands"
 """The fact on disk: all commands received, and how those have ended that are over."""
 
+# The reasons that depend on a server's view of the ring, see `refusals`.
+DEAD_OWNER = "{} is dead, and no other server has some of its keys"
+ONLY_MEMBER = "{} is the only member"
+NO_SEAT = "{} is no member, whose place it could take"
+MEMBER_ALREADY = "{} is a member, and can't take the place of {}"
+
 
 class Heard(msgspec.Struct, frozen=True):
     """The commands as they are on disk."""
@@ -235,7 +241,7 @@ class RingCommands(LostPartitions):
         if self.settings.detector == "none":
             return "with detector: none no server hears of a change of the ring"
         if (last := next((node for node in change.leaving if self.is_last_owner(node, change)), None)) is not None:
-            return f"{self.name(last)} is dead, and no other server has some of its keys"
+            return DEAD_OWNER.format(self.name(last))
         me, successors, reason = self.node.id, self.successors(change), None
         if me in change.coming:
             reason = self.come(next((node for node in successors if successors[node] == me), None))
@@ -281,7 +287,7 @@ class RingCommands(LostPartitions):
         if place == LEAVING:
             self.step_back()
         elif place == NORMAL and predecessor is not None and self.record_of(predecessor).place == NORMAL:
-            return f"{me} is a member, and can't take the place of {self.name(predecessor)}"
+            return MEMBER_ALREADY.format(me, self.name(predecessor))
         elif place in (OUT, LEFT) and predecessor is None and not self.must_wait():
             self.describe_self(place=JOINING, seat=self.free_seat())
         elif place in (OUT, LEFT) and predecessor is not None:
@@ -293,7 +299,7 @@ class RingCommands(LostPartitions):
         if self.others_change() if self.is_dead_member(predecessor) else self.must_wait():
             return None
         if not self.is_member(predecessor):
-            return f"{self.name(predecessor)} is no member, whose place it could take"
+            return NO_SEAT.format(self.name(predecessor))
         self.describe_self(place=JOINING, seat=seat_of(self.record_of(predecessor)))
         return None
 
@@ -304,7 +310,7 @@ class RingCommands(LostPartitions):
             self.step_back()
         elif place == NORMAL and not replaced and not self.must_wait():
             if len(self.ring.members) == 1:
-                return f"{self.name(self.node.id)} is the only member"
+                return ONLY_MEMBER.format(self.name(self.node.id))
             self.describe_self(place=LEAVING)
         return None
 

@@ -43,6 +43,10 @@ def crash(at: int, *nodes: str, lasts: int | None = None) -> Line:
     return Line(at, "crash", {"nodes": nodes}, lasts)
 
 
+def cut(at: int, *nodes: str, lasts: int | None = None) -> Line:
+    return Line(at, "partition", {"isolate": nodes}, lasts)
+
+
 def tell(
     *lines: Line,
     servers: int = 6,

@@ -1,10 +1,10 @@
 """Drawn commands to a ring, among outages that outlast the operator's patience; and what must hold afterwards."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from random import Random
 from typing import Any
 
-from support.dynamo.ring_stories import Line, add, remove, replace, tell
+from support.dynamo.ring_stories import Line, add, crash, cut, remove, replace, tell
 from support.fabrics.scenario import Run
 
 from splitbrain.actors.node import Actor
@@ -53,11 +53,33 @@ def _command(rng: Random, at: int, name: str, other: str) -> Line:
     return rng.choices(given, (3, 3, 1, 1))[0]._replace(lasts=rng.choice((None, None, None, rng.choice(GAPS_MS))))
 
 
+def split_lines(rng: Random, names: list[str]) -> list[Line]:
+    """A long partition with commands in it, often the removal of all; a server may be down around its end."""
+    lasts = rng.choice((5000, 8000, 14000))
+    lines = [cut(500, *rng.sample(names, rng.randint(1, len(names) // 2)), lasts=lasts)]
+    if rng.random() < 0.5:
+        lines += [remove(rng.randrange(lasts), name) for name in names]
+    lines += [_command(rng, rng.randrange(lasts), *rng.sample(names, 2)) for _ in range(rng.randint(0, 3))]
+    down = rng.sample(names, rng.choice((0, 0, 1, 2)))
+    lines += [crash(rng.randrange(lasts + 2000), name, lasts=rng.choice(OUTAGES_MS)) for name in down]
+    return sorted(lines, key=lambda line: line.at)
+
+
 def drawn_run(seed: int, kind: type[Actor] = Dynamo) -> tuple[list[Line], dict[str, Any], Run]:
     """A seed's steps and settings, and its run, which ends in a calm."""
-    rng = stream(seed, "ring storm")
+    return _run(seed, stream(seed, "ring storm"), drawn_lines, kind)
+
+
+def split_run(seed: int, kind: type[Actor] = Dynamo) -> tuple[list[Line], dict[str, Any], Run]:
+    """`drawn_run` with the steps of `split_lines`."""
+    return _run(seed, stream(seed, "split ring"), split_lines, kind)
+
+
+def _run(
+    seed: int, rng: Random, draw: Callable[[Random, list[str]], list[Line]], kind: type[Actor]
+) -> tuple[list[Line], dict[str, Any], Run]:
     servers = rng.choice((2, 3, 4, 4, 5, 6))
-    lines = drawn_lines(rng, [f"n{number + 1}" for number in range(servers)])
+    lines = draw(rng, [f"n{number + 1}" for number in range(servers)])
     settings = {
         "servers": servers,
         "spares": rng.randrange(min(servers, 3)),
@@ -71,17 +93,25 @@ def drawn_run(seed: int, kind: type[Actor] = Dynamo) -> tuple[list[Line], dict[s
     return lines, settings, tell(*lines, seed=seed, kind=kind, workload=few, **settings)
 
 
+def _rightly_refused(lines: list[Line], run: Run) -> Iterator[int]:
+    """The refused commands; not those that were refused only for the death of a server that never stopped."""
+    stopped = {name for line in lines if line.fault in ("crash", "pause") for name in line.settings["nodes"]}
+    for seen in of_kinds(run.recording.events, CommandRefused):
+        name, is_dead, _ = seen.event.reason.partition(" is dead")
+        if not is_dead or name in stopped:
+            yield seen.event.command
+
+
 def disorders(lines: list[Line], run: Run) -> Iterator[str]:
     """What is wrong at the end, by the servers' own state and by the checker."""
     servers = [run.actor(node) for node in range(run.recording.topology.server_count)]
-    is_empty = all(servers[0].record_of(node).place != NORMAL for node in range(len(servers)))
-    if is_empty and not any(line.fault == "partition" for line in lines):  # each side may remove the other as dead
+    if all(servers[0].record_of(node).place != NORMAL for node in range(len(servers))):
         yield "the ring has no member"
-    if not is_empty and len({server.ring.members for server in servers}) > 1:
+    if len({server.ring.members for server in servers}) > 1:
         yield "the servers have different rings"
     if any(server.changers() for server in servers):
         yield "a change is under way"
-    refused = {one.event.command for one in of_kinds(run.recording.events, CommandRefused)}
+    refused = set(_rightly_refused(lines, run))
     heard = {number: change for server in servers for number, change in server.commands.items()}
     for number, change in sorted(heard.items()):
         if any(number in server.commands and number not in server.ended for server in servers):
