@@ -5,7 +5,7 @@ from typing import Any
 from splitbrain.actors.client import Command
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
-from splitbrain.actors.protocols.multi_raft.messages import Removed
+from splitbrain.actors.protocols.multi_raft.messages import Absorb, Removed
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
 from splitbrain.actors.protocols.multi_raft.neighbours import Heard, Load, Neighbours
 from splitbrain.actors.protocols.multi_raft.ranges import Range
@@ -48,6 +48,20 @@ class SleepsOnOffer(MultiRaft):
     """A group that is closed for a merge goes idle too early: no group serves its keys (liveness)."""
 
     replica_type = SleepsOnOfferReplica
+
+
+class AbsorbsWhileClosedReplica(Replica):
+    """The replicas of that mutant."""
+
+    def may_absorb(self, offer: Absorb) -> bool:
+        """See `Splits.may_absorb`."""
+        return self.machine.end == offer.first
+
+
+class AbsorbsWhileClosed(MultiRaft):
+    """A closed group appends a void entry for each offer of its neighbour, and never makes its own (liveness)."""
+
+    replica_type = AbsorbsWhileClosedReplica
 
 
 class LeaderAloneDismissesReplica(Replica):
@@ -205,6 +219,7 @@ LIVENESS: dict[str, type[Actor]] = {
     "leaves-others-in-error": LeavesOthersInError,
     "keeps-all-copies": KeepsAllCopies,
     "sleeps-on-offer": SleepsOnOffer,
+    "absorbs-while-closed": AbsorbsWhileClosed,
     "leader-alone-dismisses": LeaderAloneDismisses,
     "late-dismissal-counts": LateDismissalCounts,
     "learner-waits": LearnerWaits,
@@ -217,10 +232,11 @@ LIVENESS: dict[str, type[Actor]] = {
     "new-group-waits": NewGroupWaits,
 }
 
-LIVENESS_FACTS: dict[str, Fact] = {  # not hunted: the general hunt of groups does not ask whether there are answers
+LIVENESS_FACTS: dict[str, Fact] = {  # not hunted: each needs a scenario that the hunt seldom draws
     "leaves-others-in-error": Fact("liveness", SPLITBRAIN, hunted=False),
     "keeps-all-copies": Fact("availability", SPLITBRAIN, hunted=False),
     "sleeps-on-offer": Fact("liveness", SPLITBRAIN, hunted=False),
+    "absorbs-while-closed": Fact("liveness", SPLITBRAIN),
     "leader-alone-dismisses": Fact("liveness", SPLITBRAIN, hunted=False),
     "late-dismissal-counts": Fact("liveness", SPLITBRAIN, hunted=False),
     "learner-waits": Fact("availability", SPLITBRAIN, hunted=False),

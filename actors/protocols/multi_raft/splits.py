@@ -106,9 +106,13 @@ class Splits(ReplicaBase):
         machine, part = self.machine, msgspec.json.decode(offer.part, type=Part)
         if part.range.group in machine.absorbed:
             self.server.post(part.range.group, offer.asker, Absorbed(self.range))
-        elif machine.end == offer.first and self.taking.get(part.range.group, 0) <= self.commit:
+        elif self.may_absorb(offer) and self.taking.get(part.range.group, 0) <= self.commit:
             self.append_own("absorb", offer.part)
             self.taking[part.range.group] = self.log.last_index
+
+    def may_absorb(self, offer: Absorb) -> bool:
+        """Whether an offer fits. A closed group's entry would be void, and delay the offer of its own data."""
+        return self.machine.end == offer.first and not self.machine.is_closed
 
     def on_absorbed(self, _: NodeId, answer: Absorbed) -> None:
         """Another group has all of this range."""
