@@ -12,7 +12,7 @@ from splitbrain.experiments.checkers.needs import verdict_of
 from splitbrain.experiments.checkers.verdict import Verdict, worst_of
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.connected import by_connected_services
-from splitbrain.experiments.recording.in_groups import by_group, has_groups
+from splitbrain.experiments.recording.in_groups import by_group, has_groups, is_new_group
 from splitbrain.experiments.recording.services import by_service, of_workloads, workloads_in
 
 IN_GROUPS = frozenset(get_args(OfGroup))
@@ -87,11 +87,11 @@ def _understood(checker: str, run: Recording) -> Recording:
 def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
     """One verdict on all services that the checker can judge: invalid if one is, else unknown if one is.
 
-    A part whose verdict says that it was `idle` had nothing to judge, and leaves the verdict to the others.
+    A part that had nothing to judge yet leaves the verdict to the others: see `_is_idle`.
     """
     judgeable = {name: view for name, view in views.items() if CHECKERS[checker].is_told(view.system_events or ())}
     verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}
-    verdicts = {name: one for name, one in verdicts.items() if not one.evidence.get("idle")} or verdicts
+    verdicts = {name: one for name, one in verdicts.items() if not _is_idle(one, views[name])} or verdicts
     wrong = worst_of(verdicts.values())
     worst = next(name for name, verdict in verdicts.items() if verdict is wrong)
     return Verdict(
@@ -101,3 +101,8 @@ def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
         reason="" if wrong.valid is True else f"{worst}: {wrong.reason}",
         evidence=wrong.evidence if len(verdicts) == 1 else {**wrong.evidence, "service": worst},
     )
+
+
+def _is_idle(verdict: Verdict, part: Recording) -> bool:
+    """Whether a part is unknown only as a service that nobody asked, or as a new group before its first leader."""
+    return verdict.valid == "unknown" and (bool(verdict.evidence.get("idle")) or is_new_group(part))

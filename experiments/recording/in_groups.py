@@ -4,7 +4,9 @@ from collections import defaultdict
 
 import msgspec
 
+from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup, RoleInGroup
+from splitbrain.actors.events.logs import LogChanged
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.experiments.recording.recording import HeldEvents, Observed, Recording, of_kinds
 
@@ -20,6 +22,16 @@ def has_groups(run: Recording) -> bool:
 def may_have_groups(run: Recording) -> bool:
     """Whether its system is one of many groups, by the events that it can emit."""
     return any(issubclass(kind, InGroup) for kind in run.system_events or ())
+
+
+def is_new_group(part: Recording) -> bool:
+    """Whether a group's recording is that of one which a split began, and which has had no leader yet."""
+    if not may_have_groups(part) or has_groups(part):
+        return False
+    roles = (seen.event for seen in of_kinds(part.events, RoleChanged))
+    if any(isinstance(one, RoleChanged) and one.role == "leader" for one in roles):
+        return False
+    return any(of_kinds(part.events, LogChanged))  # only a split writes entries without a leader
 
 
 def by_group(run: Recording) -> dict[int, Recording]:

@@ -2,17 +2,23 @@
 
 from collections import Counter
 
+import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from support.raft.groups import run_groups
 
 import splitbrain
-from splitbrain.actors.events.groups import RoleInGroup
+from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.events.logs import MembersChanged
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
 from splitbrain.actors.protocols.multi_raft.ranges import PLACES, first_ranges
+from splitbrain.experiments.checkers.raft_safety import raft_safety
 from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.judge.verdicts import verdicts_of
+from splitbrain.experiments.recording import of_kinds
 from splitbrain.experiments.recording.in_groups import by_group
+from splitbrain.experiments.workloads.append import Append
 
 FILE = {
     "name": "groups",
@@ -187,3 +193,13 @@ def test_nobody_waits_while_replicas_and_leaders_find_their_places(tmp_path):
     assert moved
     waits_ms = [(one.return_ns - one.invoke_ns) / 1e6 for one in recording.history if one.invoke_ns > 1e9]
     assert max(waits_ms) < 50
+
+
+def test_a_group_that_a_split_began_just_before_the_end_leaves_the_verdict_to_the_others():
+    run = run_groups(MultiRaft, servers=3, groups=1, split_keys=4, seconds=3, workload=Append(rate=80, keys=12))
+    whole = run.recording
+    born_ns = next(one.time_ns for one in of_kinds(whole.events, InGroup) if one.event.group != 1)
+    cut = msgspec.structs.replace(whole, events=[one for one in whole.events if one.time_ns <= born_ns])
+    cut = msgspec.structs.replace(cut, system_events=MultiRaft.events)
+    assert raft_safety(by_group(cut)[max(by_group(cut))].events, cut.topology).valid == "unknown"
+    assert [one.valid for one in verdicts_of(["raft-safety", "election-safety"], cut).values()] == [True, True]
