@@ -54,7 +54,12 @@ class Checker(NamedTuple):
         if self.of_run is None:
             return self.function(run.history)
         default = {} if self.within_ns is None or self.fits_bound else {self.name: self.within_ns}
-        return self.of_run(msgspec.structs.replace(run, within_ns=default | run.within_ns))
+        verdict = self.of_run(msgspec.structs.replace(run, within_ns=default | run.within_ns))
+        if verdict.valid != "unknown" or "too soon to tell" not in verdict.reason:
+            return verdict
+        from splitbrain.experiments.checkers.stuck_calls import unless_stuck  # here: it imports the faults
+
+        return unless_stuck(verdict, run)
 
     def understands(self, workload: type[Workload]) -> bool:
         """Whether it knows this workload's model; otherwise it might call a correct system invalid."""

@@ -28,6 +28,7 @@ UNSEEN_CALLS_NS = 2_000_000_000
 
 DELAY_NOTHING = ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "duplicate", "leap_second")
 ENDS_WORK = ("do", "undo", "commit", "take")  # the calls that a service repeats until they are answered
+OPEN = "no-answer"  # in place of the error of an attempt that the run's end cut off
 
 Call: TypeAlias = tuple[str, str, str]
 """(service, function, key)"""
@@ -38,6 +39,14 @@ class Span(NamedTuple):
 
     begin_ns: int
     end_ns: int
+
+
+class Attempt(NamedTuple):
+    """One attempt of a service's call, or one read of a client."""
+
+    call: Call
+    span: Span
+    error: str | None  # None: it was answered
 
 
 def is_held_up(read: Operation | LastRead, spans: Iterable[Span], settle_ns: int = SETTLE_NS) -> bool:
@@ -88,18 +97,25 @@ def end_of(fault: FaultRecord, run: Recording) -> int:
     return max([end_ns if end_ns < run.asked_until_ns else fault.injected_ns, *starts])
 
 
-def _repeated_calls(run: Recording) -> Iterator[Span]:
-    """Each attempt of a call that got no answer, and the attempt that then got one."""
+def attempts_in(run: Recording) -> Iterator[Attempt]:
+    """The attempts of the calls between services, in order of their ends."""
     calls = OpenCalls[tuple[int, Call]]()  # with the time of each start
-    unanswered: set[Call] = set()
     for one in of_kinds(run.events, CallBegan, CallEnded, NodeStopped, RoleChanged):
-        if isinstance(event := one.event, CallBegan) and event.function in ENDS_WORK:
+        if isinstance(event := one.event, CallBegan):
             calls.begin(one.node, event, (one.time_ns, (event.service, event.function, event.key)))
         elif isinstance(event, RoleChanged) and event.role != "leader":
             event = NodeStopped()  # a leader that steps down drops its calls, as in a crash
         for (began_ns, call), end in calls.ended_by(one.node, event):
-            if (meaning := meaning_of(end.error)) is not None and not meaning.answered:
-                unanswered.add(call)
-            if call in unanswered:
-                yield Span(began_ns, one.time_ns)
-    yield from (Span(began_ns, run.end_ns) for began_ns, _ in calls.notes())
+            meaning = meaning_of(end.error)
+            yield Attempt(call, Span(began_ns, one.time_ns), None if meaning is None or meaning.answered else end.error)
+    yield from (Attempt(call, Span(began_ns, run.end_ns), OPEN) for began_ns, call in calls.notes())
+
+
+def _repeated_calls(run: Recording) -> Iterator[Span]:
+    """Each attempt of a call that got no answer, and the attempt that then got one."""
+    unanswered: set[Call] = set()
+    for call, span, error in attempts_in(run):
+        if call[1] in ENDS_WORK and error is not None:
+            unanswered.add(call)
+        if call in unanswered:
+            yield span
