@@ -19,7 +19,15 @@ chaos: # once each, and early; a hunt draws when and how often
   - {at: 1s, slow_fsync: {nodes: random, time: 20ms}, for: 1s}
   - {at: 1s, pause: {nodes: random}, for: 200ms}
   - {at: 1s, surge: {factor: 3}, for: 500ms}
-check: [{convergence: {within: 1500ms}}, invariants]
+  - {at: 1s, bounded_inbox: {nodes: random, messages: 2, time: 20ms}, for: 1s}
+check: [{convergence: {within: 1500ms}}, invariants, {liveness: {within: 1500ms}}]
+variants:
+  near: {}
+  far: # each step of a rumour takes a round trip between continents
+    workload.register.timeout: 1s
+    duration: 9s
+    check: [{convergence: {within: 3s}}, invariants, {liveness: {within: 3s}}]
+    hunt: {calm: 5s, vary: {cluster.inside_region: [60ms, 130ms, 200ms]}}
 hunt:
   calm: 3s
   vary:

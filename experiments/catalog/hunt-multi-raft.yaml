@@ -7,7 +7,7 @@ system:
   multi-raft: {groups: 3, split_keys: 8, merge_keys: 4, replace_after: 500ms}
 workload:
   append: {clients: 8, rate: 150/s, keys: 20, timeout: 400ms, retry: {attempts: 3, after: 40ms, backoff: 1}}
-duration: 5s
+duration: 8s
 seed: 1
 chaos:
   - {at: 0s, duplicate: {nodes: all, share: 20%}, for: 4s}
@@ -16,9 +16,34 @@ chaos:
   - {random: {between: 1s, heal: 900ms}, crash: {nodes: random}}
   - {random: {between: 2s, heal: 400ms}, crash: {nodes: leader}, allow_empty: true}
   - {random: {between: 1s, heal: 500ms}, partition: {isolate: random}}
-check: [linearizable, raft-safety, invariants]
+  - {random: {between: 2s, heal: 500ms}, bounded_inbox: {nodes: random, messages: 2, time: 2ms}}
+check: [linearizable, raft-safety, invariants, {liveness: {within: 3500ms}}]
+variants:
+  near: {}
+  far: # a round trip is longer than a heartbeat, so that steps of neighbouring groups overlap
+    system.multi-raft.election_timeout: 1s..2s
+    system.multi-raft.replace_after: 3s
+    workload.append: {clients: 60, rate: 20/s, keys: 20, timeout: 2s, retry: {attempts: 2, after: 700ms, backoff: 1}}
+    duration: 30s
+    chaos:
+      - {random: {between: 4s, heal: 4s}, duplicate: {nodes: all, share: 50%}}
+      - {random: {between: 6s, heal: 4s}, reorder: {nodes: all, share: 20%, time: 100ms}}
+      - {random: {between: 2s}, restart: {nodes: random, down: 10ms}}
+      - {random: {between: 6s, heal: 4s}, crash: {nodes: random}}
+      - {random: {between: 6s, heal: 3s}, partition: {isolate: random}}
+      - {random: {between: 4s, heal: 2s}, bounded_inbox: {nodes: random, messages: 2, time: 10ms}}
+    check: [linearizable, raft-safety, invariants, {liveness: {within: 14s}}]
+    hunt:
+      calm: 18s
+      vary:
+        cluster.inside_region: [60ms, 130ms, 200ms, 200ms]
+        system.multi-raft.groups: [3, 8, 16]
+        system.multi-raft.split_keys: [null, 8, 12]
+        system.multi-raft.merge_keys: [2, 4, 4]
+        system.multi-raft.split_rate: [null, null, 10/s]
+        workload.append.keys: [5, 20]
 hunt:
-  calm: 1s
+  calm: 4s
   vary:
     cluster.nodes: [3, 4, 5]
     cluster.inside_region: [0.3ms, 5ms, 20ms]

@@ -97,6 +97,29 @@ variants:
         workload.register.timeout: [20s]
         workload.register.retry.attempts: [1] # or they would avoid a server that was slow once, for as long
       outside: []
+  far: # servers on several continents, whose queues overflow while requests are doubled and servers restart
+    workload.register.timeout: 2s
+    duration: 24s
+    chaos:
+      - {random: {between: 2s}, restart: {nodes: random, down: 10ms}}
+      - {random: {between: 3s, heal: 4s}, duplicate: {nodes: all, share: 50%}}
+      - {random: {between: 3s, heal: 2s}, bounded_inbox: {nodes: random, messages: 2, time: 10ms}}
+      - {random: {between: 6s, heal: 3s}, reorder: {nodes: random, share: 30%, time: 200ms}}
+      - {random: {between: 6s, heal: 3s}, crash: {nodes: leader}, allow_empty: true}
+      - {random: {between: 6s, heal: 3s}, partition: {isolate: random}}
+      - {random: {between: 6s}, members: {voters: random 3}}
+      - {random: {between: 8s}, transfer: {to: random}}
+    check: [linearizable, raft-safety, invariants, {liveness: {within: 12s}}]
+    hunt:
+      calm: 14s
+      vary:
+        cluster.inside_region: [60ms, 130ms, 200ms]
+        system.raft.election_timeout: [1s..2s]
+        system.raft.batch: [4, 128]
+        workload.register.clients: [16, 48]
+        workload.register.rate: [3/s, 8/s]
+        workload.register.retry.after: [150ms, 700ms]
+      outside: []
   late: # the smallest cluster with a third party, and messages that arrive a term late
     check: [linearizable, invariants, {commands: {within: 2500ms}}]
     hunt:
