@@ -66,8 +66,8 @@ ANOMALIES: dict[str, Anomaly] = {
             "foreign-value",
             "A read shows a value that was never written to its key: another key's, or one whose write was refused.",
         ),
-        Anomaly("duplicate-delivery", "A queue delivers the same element twice."),
-        Anomaly("phantom-element", "A queue returns an element that was never added."),
+        Anomaly("duplicate-delivery", "A queue or a log delivers the same element twice."),
+        Anomaly("phantom-element", "A queue or a log returns an element that was never added."),
         Anomaly("wrong-total", "A read of all accounts sees money that appeared or vanished."),
         Anomaly("duplicate-id", "Two requests for a unique identifier get the same one."),
         Anomaly(

@@ -5,61 +5,114 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, pairwise
 from typing import Any
 
-from splitbrain.actors.history import Operation
-from splitbrain.experiments import numpy_later as np
+from splitbrain.actors.history import CallBegan, CallEnded, Operation
+from splitbrain.actors.services.log.removal import Policy
 from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.columns import columns_of
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.linearizable.models import UnusableModel
 from splitbrain.experiments.checkers.messages.committed import COMMITS, LISTS, committed_offsets
+from splitbrain.experiments.checkers.messages.dependencies import cycles, overtaking
 from splitbrain.experiments.checkers.messages.log import HARMLESS, by_partition, judge
 from splitbrain.experiments.checkers.messages.polls import (
     ASSIGN,
+    CRASH,
     STEPS,
     SUBSCRIBE,
+    hides_polls,
+    is_of_log_client,
     polls_of,
     sends_of,
+    steps_of,
     taken_by,
     traffic_of,
 )
 from splitbrain.experiments.checkers.messages.shapes import refuse_misshapen
-from splitbrain.experiments.checkers.messages.traffic import Traffic
-from splitbrain.experiments.checkers.transactions.cycles import Hop
-from splitbrain.experiments.checkers.transactions.graph import PROCESS, REALTIME, WR, edges
-from splitbrain.experiments.checkers.transactions.judging import cycles_of
+from splitbrain.experiments.checkers.messages.traffic import Read, Traffic, policy_in, removes_records
+from splitbrain.experiments.checkers.messages.unpolled import unpolled
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording, of_kinds
 
-OTHERS = ("crash", "debug-topic-partitions")  # functions that the checker ignores
+OTHERS = (CRASH, "debug-topic-partitions")  # functions that neither send nor poll
 KNOWN = (*((name,) for name in (*STEPS, ASSIGN, SUBSCRIBE)), COMMITS, LISTS, OTHERS)
+KEEPS_ALL = Policy()
 
 
-def kafka(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
+def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy | None = KEEPS_ALL) -> Verdict:
     """Transactions of `send` and `poll` on a log's partitions: each partition is one sequence, for writers and readers.
 
     A record can be lost (acknowledged but never polled, although a later offset was), skipped (only other readers got
-    it), duplicated, never sent, or sent by a failed transaction (`G1a`). A process that picked its partitions with
-    `assign` continues where it stopped; with `subscribe` its position may move at any time. Transactions take effect at
-    one moment, so none reads what a later one sent (`G1c`), or what it sent itself. Their records may be interleaved. A
-    committed offset must be listed later.
+    it), duplicated, out of its sender's order, never sent, or sent by a failed transaction (`G1a`). A process continues
+    where it stopped, and gets the records of a failed transaction again; only after `subscribe` may its position move
+    at any time. Transactions take effect at one moment, so none reads what a later one sent (`G1c`), or what it sent
+    itself. Their records may be interleaved. A committed offset must be listed later.
 
     Records that a committed transaction of the system `log-client` polled are not delivered again: its group has
     consumed them. Other histories do not say whether offsets were committed with transactions, so there, as in Jepsen's
     test, this is not an anomaly.
 
-    Sound, if each value is sent to a partition once, and polls show only what was committed. Complete for the offsets
-    that were polled. Operations are those of Jepsen's and Maelstrom's kafka tests.
+    Sound, if each value is sent to a partition once, polls show only what was committed, and consumers without a
+    committed offset begin at the first record. Complete for the offsets that were acknowledged or polled. Operations
+    are those of Jepsen's and Maelstrom's kafka tests.
+
+    Args:
+        policy: what the log may remove; None if that is not known.
+
+    Returns: unknown if a record was never polled, but a poll of unknown outcome may have consumed it.
     """
     if initial:
         raise UnusableModel("kafka: a log is empty at first; leave --initial out")
     refuse_unknown(history, KNOWN, "kafka")
     refuse_misshapen(history)
-    traffic = traffic_of(history)
-    found = defaultdict[str, list[dict[str, Any]]](list, by_partition(traffic, in_real_time=False))
-    of_history = (taken_twice, own_reads, circles, committed_offsets)
-    for kind, case in chain(back(traffic), *(judge_one(history) for judge_one in of_history)):
-        found[kind].append(case)
-    return judge(traffic, found, harmless=HARMLESS)
+    operations = list(history)  # a history in columns makes its operations anew in each pass
+    traffic = traffic_of(operations)._replace(policy=policy or KEEPS_ALL)
+    gaps, unknown = _gaps(operations, traffic, is_policy_known=policy is not None)
+    found = by_partition(traffic._replace(reads=traffic.reads + gaps), in_real_time=False)
+    of_history = (taken_twice, own_reads, committed_offsets)
+    for kind, case in chain(
+        back(traffic), overtaking(traffic), cycles(history, traffic), *(find(operations) for find in of_history)
+    ):
+        found.setdefault(kind, []).append(case)
+    return judge(traffic, found, harmless=HARMLESS, unknown=unknown)
+
+
+def _gaps(history: Sequence[Operation], traffic: Traffic, *, is_policy_known: bool) -> tuple[list[Read], str]:
+    """The gaps of `unpolled` that are certain losses, and why the others leave the verdict unknown.
+
+    Nobody reads the log of a `log-client` again in the end, so what its polls of unknown outcome may have consumed
+    counts as `unseen`, like its last records.
+    """
+    if removes_records(traffic.policy):
+        return [], ""
+    is_group = any(is_of_log_client(read.operation) for read in traffic.reads[:1])
+    gaps = list(unpolled(traffic, from_first_poll=is_group))
+    hiding = next(((place, one) for place, one in enumerate(history) if hides_polls(one)), None) if gaps else None
+    certain = [gap for gap in gaps if hiding is None or (gap.operation.return_ns or 0) < hiding[1].invoke_ns]
+    if certain and not is_policy_known:
+        return [], f"{_never_polled(certain[0])}; record events, which show whether the log may have removed it"
+    if hiding is None or is_group or len(certain) == len(gaps):
+        return certain, ""
+    why = f"{named(hiding[1], hiding[0])} has an unknown outcome, and may have consumed it"
+    remedy = "read all partitions from the beginning at the end of the test"
+    return certain, f"{_never_polled(next(gap for gap in gaps if gap not in certain))}, but {why}: {remedy}"
+
+
+def _never_polled(gap: Read) -> str:
+    return f"no poll shows offset {gap.begin} of partition {gap.partition}"
+
+
+def _of_run(run: Recording) -> Verdict:
+    """The verdict on a run, whose brokers name their policy in each answer to `leads`."""
+    processes = set[int]()
+    for seen in of_kinds((run.whole or run).events, CallBegan, CallEnded):
+        match seen.event:
+            case CallBegan(process, function="leads"):
+                processes.add(process)
+            case CallEnded(process, outcome, leads) if process in processes:
+                if outcome == "ok":
+                    return kafka(run.history, policy=policy_in(leads))
+                processes.remove(process)
+    return kafka(run.history, policy=None if any(map(is_of_log_client, run.history)) else KEEPS_ALL)
 
 
 def back(traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -90,46 +143,13 @@ def taken_twice(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, A
 def own_reads(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Transactions that read what they sent themselves, before it was committed."""
     for place, one in enumerate(history):
-        sent = {(partition, value) for partition, _, value in sends_of(one)} if one.function == "txn" else set()
-        read = {(partition, value) for partition, records in polls_of(one) if sent for _, value in records}
+        sent = {(partition, value) for partition, _, value in sends_of(one)} if len(steps_of(one)) > 1 else set()
+        read = {(key, value) for key, records in polls_of(one) for _, value in records} if sent else set()
         for partition, value in sorted(sent & read, key=str):
             what = f"{named(one, place)} read the {value} that it sent to partition {partition} itself"
             yield "precommitted-read", {"partition": partition, "operation": place, "what": what}
 
 
-def circles(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Cycles of transactions, in which each precedes the next by a read or by time."""
-    senders = defaultdict[tuple[str, Any], list[int]](list)
-    for place, one in enumerate(history):
-        for partition, _, value in sends_of(one):
-            senders[partition, value].append(place)
-    shown = [
-        (senders[partition, value][0], place, (partition, value))
-        for place, one in enumerate(history)
-        for partition, records in polls_of(one)
-        for _, value in records
-        if len(senders.get((partition, value), ())) == 1
-    ]
-    source, target = (np.array([pair[side] for pair in shown], np.int64) for side in (0, 1))
-    graph = edges(source, target, WR, np.arange(len(shown)))
-    columns = columns_of(history)
-    for kind, cycles in cycles_of(columns, (graph, len(columns))).cycles.items():
-        for cycle in cycles:
-            reasons = [_hop(hop, history, shown[hop.row][2]) for hop in cycle]
-            operations = sorted({hop.source for hop in cycle})
-            yield kind, {"operations": operations, "what": ", ".join(reasons[:-1]) + f", but {reasons[-1]}"}
-
-
-def _hop(hop: Hop, history: Sequence[Operation], record: tuple[str, Any]) -> str:
-    """Why one operation comes before another."""
-    one, other = (named(history[place], place) for place in (hop.source, hop.target))
-    if hop.kind == REALTIME:
-        return f"{one} had completed before {other} began"
-    if hop.kind == PROCESS:
-        return f"{one} came before {other}"
-    return f"{other} read the {record[1]} that {one} sent to partition {record[0]}"
-
-
 FOUND = ("lost-write", "phantom-element", "duplicate-delivery", "non-monotonic-read", "writes-reordered", "G1a", "G1c")
 
-KAFKA = Checker("kafka", kafka, models=("kafka",), bytes_an_operation=5_000, finds=FOUND)
+KAFKA = Checker("kafka", kafka, _of_run, models=("kafka",), bytes_an_operation=5_000, reads_files=True, finds=FOUND)

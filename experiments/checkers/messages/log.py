@@ -1,8 +1,8 @@
 """Checks that a partitioned log keeps all acknowledged records, in order, and returns no others."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from operator import itemgetter
+from collections.abc import Iterator, Mapping, Sequence
+from math import inf
 from typing import Any
 
 from splitbrain.actors.history import Operation
@@ -11,6 +11,7 @@ from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.doubled import with_doubts
 from splitbrain.experiments.checkers.messages.missing import missing
+from splitbrain.experiments.checkers.messages.order import reordered, reordered_in_process, stored
 from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, calls_of, placed, told
 from splitbrain.experiments.checkers.verdict import Verdict
 
@@ -22,17 +23,23 @@ def messages(history: Sequence[Operation]) -> Verdict:
 
     A batch that is resent with its sequence number is stored once. One without a number may be stored twice (`copied`,
     which is harmless). A record that was acknowledged before another write began precedes that write. A reader of
-    committed records sees nothing of an aborted transaction (`G1a`). The last records may not have been read yet
-    (`unseen`), which is harmless too.
+    committed records sees nothing of an aborted transaction (`G1a`), or of an open one (`precommitted-read`). The last
+    records may not have been read yet (`unseen`), which is harmless too.
 
-    Sound, if values are unique. Complete for the offsets that were read.
+    Sound, if values are unique. Complete for the offsets that were acknowledged or read.
     """
     traffic = calls_of(history)
     return judge(traffic, by_partition(traffic))
 
 
-def judge(traffic: Traffic, found: Mapping[str, Sequence[Any]], *, harmless: Sequence[str] = HARMLESS) -> Verdict:
-    """The verdict on all partitions, with the number of anomalies of each."""
+def judge(
+    traffic: Traffic, found: Mapping[str, Sequence[Any]], *, harmless: Sequence[str] = HARMLESS, unknown: str = ""
+) -> Verdict:
+    """The verdict on all partitions, with the number of anomalies of each.
+
+    Args:
+        unknown: why the history can't be called valid, if there is a reason.
+    """
     counts: dict[str, Counter[str]] = defaultdict(Counter)
     for kind, cases in found.items():
         for case in cases:
@@ -42,7 +49,7 @@ def judge(traffic: Traffic, found: Mapping[str, Sequence[Any]], *, harmless: Seq
         found,
         checked=seen,
         method="who wrote each record",
-        unknown="" if seen else "nobody read a record",
+        unknown=unknown if seen else "nobody read a record",
         harmless=harmless,
         partitions={partition: dict(kinds) for partition, kinds in sorted(counts.items())},
     )
@@ -74,25 +81,25 @@ def judge_partition(
     yield from two_values(writes, reads, seen)
     yield from missing(writes, reads, seen, traffic)
     yield from foreign(writes, reads, traffic)
+    yield from uncommitted(writes, reads, traffic)
     yield from doubled(writes, seen)
-    processes = defaultdict[int, list[Written]](list)
-    for write in writes:
-        processes[0 if in_real_time else write.operation.process].append(write)
-    for ordered in processes.values():
-        yield from reordered(ordered)
+    yield from (reordered if in_real_time else reordered_in_process)(stored(writes, seen))
 
 
 def two_values(writes: Sequence[Written], reads: Sequence[Read], seen: dict[int, Value]) -> Iterator[Any]:
-    """Offsets at which two different values were seen. Fills `seen`."""
+    """Offsets at which two different values were read or acknowledged. Fills `seen`."""
     for read in reads:
         for offset, value in read.records:
             if seen.setdefault(offset, value) != value:
                 what = f"offset {offset} of partition {read.partition} held record {seen[offset]}, then record {value}"
                 yield "other-value", {"operation": read.place, "what": what}
+    acknowledged = dict[int, Value]()  # at the offsets that nobody read
     for write in writes:
         for offset, value in placed(write) if write.is_kept else ():
-            if seen.get(offset, value) != value:
-                what = f"{told(write, value, offset)}, but a read returned record {seen[offset]} there"
+            other = seen[offset] if offset in seen else acknowledged.setdefault(offset, value)
+            if other != value:
+                how = f"a read returned record {other} there" if offset in seen else f"so was record {other}"
+                what = f"{told(write, value, offset)}, but {how}"
                 yield "other-value", {"operation": write.place, "what": what}
 
 
@@ -113,39 +120,46 @@ def foreign(writes: Sequence[Written], reads: Sequence[Read], traffic: Traffic) 
                 yield "G1a" if value in tried else "phantom", {"operation": read.place, "what": what}
 
 
+def uncommitted(writes: Sequence[Written], reads: Sequence[Read], traffic: Traffic) -> Iterator[Any]:
+    """Records that a reader of committed records got before their transaction's commit began.
+
+    They are recognised by their offsets, because the next transaction often writes the values of an aborted one again.
+    """
+    in_transactions = [one for one in writes if one.transaction is not None]
+    owners = {record: one.transaction for one in in_transactions if one.is_kept for record in placed(one)}
+    if not owners:
+        return
+    not_aborted = {value for one in writes if one.transaction not in traffic.aborted for value in one.values}
+    for read in reads:
+        for offset, value in read.records if read.only_committed else ():
+            owner = owners.get((offset, value))
+            if owner is None or traffic.committing_ns.get(owner, inf) <= (read.operation.return_ns or 0):
+                continue
+            if value in not_aborted:  # else `foreign` reports it
+                kind, why = ("G1a", "was aborted") if owner in traffic.aborted else ("precommitted-read", "was open")
+                what = f"{named(read.operation, read.place)} returned record {value} at offset {offset} of partition "
+                yield kind, {"operation": read.place, "what": f"{what}{read.partition}, whose transaction {why}"}
+
+
 def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[Any]:
-    """Values that occur more often than they were written."""
+    """Values that were read or acknowledged at more offsets than they were written."""
+    records = {*seen.items(), *(record for write in writes if write.is_kept for record in placed(write))}
+    if len({value for _, value in records}) == len(records):
+        return
     places: dict[Value, list[int]] = defaultdict(list)
-    if len({*seen.values()}) < len(seen):
-        for offset, value in sorted(seen.items(), key=itemgetter(0)):
-            places[value].append(offset)
-    several = {value: offsets for value, offsets in places.items() if len(offsets) > 1}
+    for offset, value in records:
+        places[value].append(offset)
     written: dict[Value, dict[Name, int]] = defaultdict(dict)  # how often each batch holds a value
-    for write in writes if several else ():
-        for value, times in Counter(write.values).items():
+    for write in writes:
+        for value, times in Counter(write.values).items() if write.operation.outcome != "fail" else ():
             written[value][write.name] = times
-    for value, offsets in several.items():
+    several = [(sorted(offsets), value) for value, offsets in places.items() if len(offsets) > 1]
+    for offsets, value in sorted(several, key=lambda pair: (pair[0], repr(pair[1]))):
         batches = written[value]
-        if len(offsets) > max(1, sum(batches.values())):
+        if len(offsets) > sum(batches.values()):
             what = f"record {value} is stored at offsets {', '.join(map(str, offsets))}"
             has_numbers = all(len(name) > 1 for name in batches)
             yield ("doubled" if has_numbers else "copied"), {"offsets": offsets, "what": what}
-
-
-def reordered(writes: Iterable[Written]) -> Iterator[Any]:
-    """Records that precede others which were acknowledged before they were written."""
-    done = sorted((one for one in writes if one.first is not None), key=lambda one: one.operation.return_ns or 0)
-    latest, place = -1, 0
-    latest_write: Written | None = None
-    for write in sorted(done, key=lambda one: one.begun_ns):
-        while (done[place].operation.return_ns or 0) < write.begun_ns:
-            if (done[place].first or 0) > latest:
-                latest, latest_write = done[place].first or 0, done[place]
-            place += 1
-        if write.first is not None and write.first < latest and latest_write is not None:
-            what = f"{told(write, write.values[0], write.first)}, but record {latest_write.values[0]}"
-            what += f", acknowledged before that write began, is at the later offset {latest}"
-            yield "reordered", {"operation": write.place, "what": what}
 
 
 MESSAGES = Checker(
@@ -154,5 +168,6 @@ MESSAGES = Checker(
     lambda run: messages(with_doubts(run, lambda one: one.function == "append").history),
     models=("log",),
     bytes_an_operation=5_000,
+    finds=("lost-write", "phantom-element", "duplicate-delivery", "writes-reordered", "foreign-value"),
     properties=("one sequence for each partition",),
 )

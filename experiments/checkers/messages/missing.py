@@ -1,4 +1,4 @@
-"""Acknowledged records that readers did not get, except those that the log was allowed to remove."""
+"""Records that readers did not get, except those that the log was allowed to remove."""
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
@@ -9,7 +9,8 @@ from typing import Any
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.log.removal import size_of
-from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, placed, told
+from splitbrain.experiments.checkers.anomalies import named
+from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, told
 
 
 def missing(
@@ -17,28 +18,58 @@ def missing(
 ) -> Iterator[tuple[str, dict[str, Any]]]:
     """Records that a read passed over without returning them, and the number of records that no read reached.
 
-    A `lost` record was never seen by any reader. A `skipped` one was seen by another read.
+    A record exists if it was acknowledged, or if any read returned it. A `lost` record was never seen by any reader. A
+    `skipped` one was seen by another read.
     """
-    certain = (
-        one for one in writes if one.is_kept and (one.transaction is None or one.transaction in traffic.committed)
-    )
-    kept = sorted(((*record, write) for write in certain for record in placed(write)), key=itemgetter(0))
-    offsets = [offset for offset, _, _ in kept]
-    passed = dict[int, Read]()  # offset -> the first read that showed nothing there
-    for read in sorted(reads, key=lambda one: one.operation.return_ns or 0):
-        shown = {offset for offset, _ in read.records}
-        for offset in offsets[bisect_left(offsets, read.begin) : bisect_left(offsets, read.end)]:
-            if offset not in shown:
-                passed.setdefault(offset, read)
-    removable = Removable(writes, traffic) if passed else None
-    for offset, value, write in kept:
-        if offset in passed and removable is not None and not removable.may_be_gone(write, offset, passed[offset]):
+    kept = dict[int, Written]()
+    for write in writes:
+        if write.is_kept and write.first is not None and _is_committed(write, traffic):
+            for offset, value in enumerate(write.values, write.first):
+                if offset not in kept or seen.get(offset) != value:  # of two at one offset, the unseen one is missing
+                    kept[offset] = write
+    passed = _passed(sorted(kept.keys() | seen.keys()), reads)
+    removable = Removable(writes if passed else (), traffic)
+    writers = _writers({seen[offset] for offset in passed if offset not in kept}, writes, traffic)
+    for offset, read in sorted(passed.items(), key=itemgetter(0)):
+        if offset in kept:
+            possible = [kept[offset]]
+            value = kept[offset].values[offset - (kept[offset].first or 0)]
+            what = told(kept[offset], value, offset)
+        else:
+            value = seen[offset]
+            possible = [one._replace(first=offset - index) for one, index in writers.get(value, ())]
+            what = f"record {value} was read at offset {offset} of partition {read.partition}"
+        if possible and not any(removable.may_be_gone(one, offset, read) for one in possible):
             kind = "skipped" if offset in seen and seen[offset] == value else "lost"
-            what = f"{told(write, value, offset)}, but a read across that offset did not return it"
-            yield kind, {"operation": write.place, "read": passed[offset].place, "what": what}
-    unseen = sum(offset not in passed and offset not in seen for offset in offsets)
+            what += f", but {named(read.operation, read.place)} read past that offset without it"
+            yield kind, {"operation": possible[0].place, "read": read.place, "what": what}
+    unseen = len(kept.keys() - passed.keys() - seen.keys())
     if unseen:
         yield "unseen", {"records": unseen, "what": f"no read reached {unseen:,} acknowledged records"}
+
+
+def _is_committed(write: Written, traffic: Traffic) -> bool:
+    return write.transaction is None or write.transaction in traffic.committed
+
+
+def _passed(offsets: Sequence[int], reads: Sequence[Read]) -> dict[int, Read]:
+    """Those of the sorted offsets at which a read showed nothing, each with the first such read."""
+    passed = dict[int, Read]()
+    for read in sorted(reads, key=lambda one: one.operation.return_ns or 0):
+        if covered := offsets[bisect_left(offsets, read.begin) : bisect_left(offsets, read.end)]:
+            for offset in set(covered).difference(map(itemgetter(0), read.records)):
+                passed.setdefault(offset, read)
+    return passed
+
+
+def _writers(values: set[Value], writes: Sequence[Written], traffic: Traffic) -> dict[Value, list[tuple[Written, int]]]:
+    """Value -> (write, index in its batch) of all that may have stored it; none if a reader may rightly not see one."""
+    found = defaultdict[Value, list[tuple[Written, int]]](list)
+    for write in writes if values else ():
+        for index, value in enumerate(write.values):
+            if value in values and write.operation.outcome != "fail":
+                found[value].append((write, index))
+    return {value: those for value, those in found.items() if all(_is_committed(one, traffic) for one, _ in those)}
 
 
 class Removable:

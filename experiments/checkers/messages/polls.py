@@ -4,35 +4,22 @@ Operations are lists of steps: `[:send k v]` is answered with `[:send k [offset 
 [[offset v] ...]}]`. A process first chooses its partitions `k`, alone (`assign`) or in a group (`subscribe`); in a
 group they may change at any time. The system `log-client` answers with `[:poll k [[offset v] ...]]`: its servers are
 one group, which commits with each transaction how far it has read.
+
+An operation that failed, or whose outcome is unknown, may have a result too: the steps that it carried out.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
+from math import inf
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.messages.traffic import Read, Traffic, Written
 
 STEPS = ("send", "poll", "txn")
-ASSIGN, SUBSCRIBE = "assign", "subscribe"
+ASSIGN, SUBSCRIBE, CRASH = "assign", "subscribe", "crash"
 FROM_BEGINNING = "beginning"  # the key of an `assign` that begins to read at the first records
-
-
-class Position:
-    """The next offsets that a process reads."""
-
-    def __init__(self) -> None:
-        self.is_alone = False  # whether it used `assign`, so that no other process moves its position
-        self.next: dict[str, int] = {}  # partition -> offset, as far as that is known
-
-    def take(self, one: Operation) -> None:
-        """Apply a change of partitions. Those that the process keeps by `assign` keep their position."""
-        self.is_alone = one.function == ASSIGN and one.outcome == "ok"
-        value: Any = one.value or ()
-        keys = [str(key) for key in value] if self.is_alone else []
-        if one.key == FROM_BEGINNING:
-            self.next = dict.fromkeys(keys, 0)
-        else:
-            self.next = {key: self.next[key] for key in keys if key in self.next}
+KEYS = ("",)  # of each record that `log-client` sends
 
 
 class Poll(NamedTuple):
@@ -42,9 +29,61 @@ class Poll(NamedTuple):
     records: tuple[tuple[int, Any], ...]  # (offset, value)
 
 
+class Position:
+    """Where the next poll of a process begins in each partition, as far as the history shows it."""
+
+    def __init__(self) -> None:
+        self.chosen_by = ""  # ASSIGN or SUBSCRIBE; "": it has named no partitions, and counts as assigned
+        self.next: dict[str, tuple[int, float]] = {}  # partition -> the lowest and the highest possible offset
+
+    def take(self, one: Operation) -> None:
+        """Apply an operation without steps. A partition that the process keeps, keeps its position.
+
+        Whoever chose partitions before and then subscribes begins at the offsets of its group. Committing and listing
+        offsets move nothing.
+        """
+        if one.function == CRASH:
+            self.next = {}
+        if one.function not in (ASSIGN, SUBSCRIBE) or one.outcome == "fail":
+            return
+        value: Any = one.value or ()
+        keys = [str(key) for key in value]
+        if one.key == FROM_BEGINNING:
+            self.next = dict.fromkeys(keys if one.outcome == "ok" else (), (0, 0))
+        elif one.function == SUBSCRIBE and self.chosen_by:
+            self.next = {}
+        else:
+            self.next = {key: self.next[key] for key in keys if key in self.next}
+        if one.outcome == "ok" or self.chosen_by != SUBSCRIBE:  # in doubt, it is still in its group
+            self.chosen_by = one.function
+
+    def reads(self, place: int, one: Operation) -> list[Read]:
+        """The polls of an operation as offset ranges, and move past them.
+
+        A failed transaction is rolled back, so its records must come again. One of unknown outcome may be.
+        """
+        found, ends = list[Read](), dict[str, int]()
+        is_alone = self.chosen_by != SUBSCRIBE and not is_of_log_client(one)
+        for partition, records in polls_of(one):
+            first = records[0][0]
+            lowest, highest = self.next.get(partition, (first, first))
+            begin = ends.get(partition, max(lowest, int(min(first, highest))))
+            found.append(Read(place, one, partition, begin, records[-1][0] + 1, records, True))
+            if is_alone:
+                ends[partition] = records[-1][0] + 1
+            else:
+                self.next.pop(partition, None)
+        if one.outcome == "ok":
+            self.next.update((partition, (end, end)) for partition, end in ends.items())
+        elif one.outcome == "info":
+            unseen = inf if hides_polls(one) else 0
+            self.next = {key: (low, max(high, ends.get(key, unseen))) for key, (low, high) in self.next.items()}
+        return found
+
+
 def steps_of(one: Operation) -> tuple[Any, ...]:
     """The steps of an operation: from its result, or from its request if there is no result."""
-    steps: Any = one.result if one.outcome == "ok" and one.result is not None else one.value
+    steps: Any = one.value if one.result is None else one.result
     return steps if one.function in STEPS and steps else ()
 
 
@@ -52,17 +91,38 @@ def sends_of(one: Operation) -> Iterator[tuple[str, int | None, Any]]:
     """(partition, offset, value) of what an operation sent; an offset is None if it is unknown."""
     for step in steps_of(one):
         if step[0] == "send":
-            offset, value = step[2] if one.outcome == "ok" and isinstance(step[2], tuple) else (None, step[2])
-            yield str(step[1]), offset, value
+            offset, value = step[2] if has_offset(step, one) else (None, step[2])
+            yield str(step[1]), None if offset is None or offset < 0 else offset, value
+
+
+def has_offset(send: tuple[Any, ...], one: Operation) -> bool:
+    """Whether a send of this operation shows [offset value], and not the bare value of its request."""
+    request: Any = one.value
+    return isinstance(send[2], tuple) and not (isinstance(request, tuple) and send in request)
 
 
 def polls_of(one: Operation) -> Iterator[Poll]:
-    """What an operation read."""
-    for name, *arguments in steps_of(one) if one.outcome == "ok" else ():
-        if name == "poll" and arguments:
-            for partition, records in (arguments,) if len(arguments) == 2 else arguments[0] or ():
-                if records:
-                    yield Poll(str(partition), records)
+    """What an operation read, whatever its outcome."""
+    for step in steps_of(one):
+        if step[0] == "poll":
+            yield from polls_in(step)
+
+
+def polls_in(step: tuple[Any, ...]) -> Iterator[Poll]:
+    """What one step `poll` read."""
+    for partition, records in (step[1:],) if len(step) == 3 else (step[1] or ()) if len(step) == 2 else ():
+        if records:
+            yield Poll(str(partition), records)
+
+
+def hides_polls(one: Operation) -> bool:
+    """Whether an operation may have consumed records that the history does not show."""
+    return one.outcome == "info" and one.result is None and any(step[0] == "poll" for step in steps_of(one))
+
+
+def is_of_log_client(one: Operation) -> bool:
+    """Whether an operation has polled records in the form of the system `log-client`."""
+    return any(step[0] == "poll" and len(step) == 3 for step in steps_of(one))
 
 
 def taken_by(one: Operation) -> Iterator[tuple[str, int]]:
@@ -76,18 +136,31 @@ def traffic_of(history: Sequence[Operation]) -> Traffic:
     """All sends, and the polls as reads of offset ranges. Each starts where its process's last one ended, if known."""
     writes, reads, positions = list[Written](), list[Read](), dict[int, Position]()
     for place, one in enumerate(history):
-        position = positions.setdefault(one.process, Position())
+        position = positions.get(one.process) or positions.setdefault(one.process, Position())
         if one.function not in STEPS:
             position.take(one)
             continue
         for step, (partition, offset, value) in enumerate(sends_of(one)):
             name, is_kept = (place, step), one.outcome == "ok"
-            writes.append(Written(place, one, partition, name, (), (value,), offset, is_kept, None, one.invoke_ns))
-        for partition, records in polls_of(one):
-            end = records[-1][0] + 1
-            reads.append(Read(place, one, partition, position.next.get(partition, records[0][0]), end, records, True))
-            if position.is_alone:
-                position.next[partition] = end
-        if one.outcome != "ok":  # its position may have moved by an unknown amount
-            position.next = {}
-    return Traffic(writes, reads, frozenset(), frozenset())
+            writes.append(Written(place, one, partition, name, KEYS, (value,), offset, is_kept, None, one.invoke_ns))
+        reads += position.reads(place, one)
+    return Traffic(_settled(writes, reads), reads, frozenset(), frozenset())
+
+
+def _settled(writes: list[Written], reads: Sequence[Read]) -> list[Written]:
+    """The sends, with offsets only for transactions that committed. One did if any of its records was polled."""
+    if all(write.is_kept for write in writes):
+        return writes
+    senders = Counter((write.partition, write.values[0]) for write in writes if write.operation.outcome != "fail")
+    polled = {(read.partition, value) for read in reads if read.operation.outcome == "ok" for _, value in read.records}
+    committed = {
+        write.place
+        for write in writes
+        if write.operation.outcome == "info"
+        and (record := (write.partition, write.values[0])) in polled
+        and senders[record] == 1
+    }
+    return [
+        one if one.is_kept else one._replace(is_kept=True) if one.place in committed else one._replace(first=None)
+        for one in writes
+    ]

@@ -8,9 +8,9 @@ import msgspec
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.messages.committed import COMMITS, LISTS
-from splitbrain.experiments.checkers.messages.polls import ASSIGN, STEPS, SUBSCRIBE, steps_of
+from splitbrain.experiments.checkers.messages.polls import ASSIGN, STEPS, SUBSCRIBE, has_offset, steps_of
 
-Records: TypeAlias = tuple[tuple[int | float, Any], ...] | None
+Records: TypeAlias = tuple[tuple[int, Any], ...] | None
 """(offset, value) of each."""
 POLLS: dict[int, Any] = {1: Any, 2: tuple[str, tuple[tuple[Any, Records], ...] | None], 3: tuple[str, Any, Records]}
 """How long the step is -> its type."""
@@ -24,7 +24,9 @@ def refuse_misshapen(history: Sequence[Operation]) -> None:
     for place, one in enumerate(history):
         if one.function in STEPS:
             steps: Any = steps_of(one)
-            wrong = next((step for step in steps if not _is_step(step)), None) if isinstance(steps, tuple) else steps
+            wrong = (
+                next((step for step in steps if not _is_step(step, one)), None) if isinstance(steps, tuple) else steps
+            )
             if wrong is not None:
                 raise BadOperation(f"kafka knows the steps {STEP}, but no {_shown(wrong)}", place=place)
         elif one.function in (ASSIGN, SUBSCRIBE, *LISTS) and not _fits(one.value, tuple[Any, ...] | None):
@@ -34,11 +36,11 @@ def refuse_misshapen(history: Sequence[Operation]) -> None:
             raise BadOperation(f"{one.function}: {_shown(offsets)} is not a map of partitions to offsets", place=place)
 
 
-def _is_step(step: Any) -> bool:
+def _is_step(step: Any, one: Operation) -> bool:
     if not isinstance(step, tuple) or not step:
         return False
     if step[0] == "send":
-        return len(step) == 3
+        return len(step) == 3 and (not has_offset(step, one) or _fits(step[2], tuple[int | None, Any]))
     return step[0] == "poll" and len(step) in POLLS and _fits(step, POLLS[len(step)])
 
 

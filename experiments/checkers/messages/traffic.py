@@ -1,6 +1,6 @@
 """The writes and reads of a log's partitions, in one form for all kinds of histories."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.history import Operation
@@ -50,13 +50,14 @@ class Traffic(NamedTuple):
     committed: frozenset[Name]  # transactions that certainly committed
     aborted: frozenset[Name]
     policy: Policy = Policy()  # what the log may remove
+    committing_ns: Mapping[Name, int] = {}  # transaction -> when the first mark of its commit was sent
 
 
 def calls_of(history: Sequence[Operation]) -> Traffic:
     """What producers and consumers asked of the system `broker`."""
     refuse_unknown(history, (("append",), ("read",), ("mark",), ("leads",), ("bounds",)), "messages")
     writes, reads = list[Written](), list[Read]()
-    policy, begun_ns = Policy(), dict[Name, int]()
+    policy, begun_ns, committing_ns = Policy(), dict[Name, int](), dict[Name, int]()
     ended: dict[bool, set[Name]] = {True: set(), False: set()}  # whether they were committed -> transactions
     for place, one in enumerate(history):
         value: Any = one.value
@@ -67,28 +68,44 @@ def calls_of(history: Sequence[Operation]) -> Traffic:
             transaction = (producer, life) if kind == "open" else None
             since_ns = begun_ns.setdefault((one.key, *name), one.invoke_ns)
             writes.append(Written(place, one, one.key, name, keys, values, first, acks == -1, transaction, since_ns))
-        elif one.function == "mark" and one.outcome == "ok":  # else the decision may never have been made
-            ended[value[2]].add(value[:2])
+        elif one.function == "mark":
+            if value[2]:
+                committing_ns.setdefault(value[:2], one.invoke_ns)
+            if one.outcome == "ok":  # else the decision may never have been made
+                ended[value[2]].add(value[:2])
         elif one.outcome != "ok":
             continue
         elif one.function == "leads":
-            answer: Any = one.result
-            if isinstance(answer[0], tuple):  # logs of release 0.3.0 returned only the leaders, and removed nothing
-                policy = Policy(*answer[1])
+            policy = policy_in(one.result)
         elif one.function == "bounds":  # the start offset implies that all earlier records are gone
             start: Any = one.result
             reads.append(Read(place, one, one.key, 0, start[0], (), only_committed=True))
         elif one.function == "read":
-            result: Any = one.result
-            end, _, parts, *_ = result
-            records = tuple(
-                (first + step, each)
-                for first, keys, values in parts
-                for step, (key, each) in enumerate(zip(keys, values, strict=True))
-                if key is not None and first + step >= value[0]
-            )
-            reads.append(Read(place, one, one.key, value[0], end, records, value[2]))
-    return Traffic(writes, reads, frozenset(ended[True]), frozenset(ended[False]), policy)
+            reads.append(_read(place, one))
+    return Traffic(writes, reads, frozenset(ended[True]), frozenset(ended[False]), policy, committing_ns)
+
+
+def policy_in(leads: Any) -> Policy:
+    """The policy in a broker's answer to `leads`. Release 0.3.0 returned only the leaders, and removed nothing."""
+    return Policy(*leads[1]) if isinstance(leads[0], tuple) else Policy()
+
+
+def _read(place: int, one: Operation) -> Read:
+    value: Any = one.value
+    result: Any = one.result
+    end, _, parts, *_ = result
+    records = tuple(
+        (first + step, each)
+        for first, keys, values in parts
+        for step, (key, each) in enumerate(zip(keys, values, strict=True))
+        if key is not None and first + step >= value[0]
+    )
+    return Read(place, one, one.key, value[0], end, records, value[2])
+
+
+def removes_records(policy: Policy) -> bool:
+    """Whether a log with this policy ever removes a record."""
+    return policy.compact or policy.retention_ns is not None or policy.retention_size is not None
 
 
 def placed(write: Written) -> Iterator[tuple[int, Value]]:

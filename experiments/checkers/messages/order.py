@@ -1,0 +1,85 @@
+"""Checks that the records of a partition are stored in the order in which they were written."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from math import inf
+from typing import Any
+
+from splitbrain.actors.message import Value
+from splitbrain.experiments.checkers.messages.traffic import Name, Written
+
+
+def stored(writes: Sequence[Written], seen: Mapping[int, Value]) -> list[Written]:
+    """The writes whose offset is certain, in their order. If the writer got no offset, a read may have shown it.
+
+    A log may drop a batch that only its leader acknowledged, and give its offsets to others. Such a batch counts only
+    if it was read.
+    """
+    unplaced = {one.values[0] for one in writes if one.first is None and one.values}
+    names, offsets = defaultdict[Value, set[Name]](set), defaultdict[Value, list[int]](list)
+    if unplaced:
+        for offset, value in seen.items():
+            if value in unplaced:
+                offsets[value].append(offset)
+        for one in writes:
+            for value in offsets.keys() & one.values:
+                names[value].add(one.name)
+    found = []
+    for one in writes:
+        if not one.values or one.operation.outcome == "fail":
+            continue
+        value = one.values[0]
+        if one.first is None:
+            if len(offsets.get(value, ())) == 1 == len(names[value]) == one.values.count(value):
+                found.append(one._replace(first=offsets[value][0]))
+        elif one.is_kept or (one.first in seen and seen[one.first] == value):
+            found.append(one)
+    return found
+
+
+def reordered(writes: Iterable[Written]) -> Iterator[Any]:
+    """Records that precede others which were acknowledged before they were written."""
+    done = sorted((one for one in writes if one.first is not None), key=_acknowledged_ns)
+    latest: Written | None = None
+    index = 0
+    for write in sorted(done, key=lambda one: one.begun_ns):
+        while _acknowledged_ns(done[index]) < write.begun_ns:
+            latest = _later(latest, done[index])
+            index += 1
+        if latest is not None and _offset(write) < _offset(latest):
+            yield _case(write, latest, "acknowledged before that write began")
+
+
+def reordered_in_process(writes: Iterable[Written]) -> Iterator[Any]:
+    """Records that precede others which their process sent before: in their transaction, or in an acknowledged one.
+
+    Args:
+        writes: in the order of the history, each with its offset.
+    """
+    of_process, of_transaction = dict[int, Written](), dict[int, Written]()  # the record with the highest offset
+    for write in writes:
+        process = write.operation.process
+        latest = of_transaction.get(write.place) or of_process.get(process)
+        if latest is not None and _offset(write) < _offset(latest):
+            yield _case(write, latest, f"which process {process} sent before it")
+        of_transaction[write.place] = _later(latest, write)
+        if write.operation.outcome == "ok":
+            of_process[process] = of_transaction[write.place]
+
+
+def _acknowledged_ns(write: Written) -> float:
+    return inf if write.operation.return_ns is None else write.operation.return_ns
+
+
+def _offset(write: Written) -> int:
+    return write.first or 0
+
+
+def _later(one: Written | None, other: Written) -> Written:
+    return other if one is None or _offset(other) > _offset(one) else one
+
+
+def _case(write: Written, earlier: Written, why: str) -> tuple[str, dict[str, Any]]:
+    what = f"record {write.values[0]} is at offset {write.first} of partition {write.partition}, but record "
+    what += f"{earlier.values[0]}, {why}, is at the later offset {earlier.first}"
+    return "reordered", {"operation": write.place, "what": what}
