@@ -24,6 +24,7 @@ TOO_SOON = (
     "Give the workload a longer settle time, in which it only reads while all consumers run (with a queue, longer "
     "than its visibility and wait together), and record events"
 )
+NO_MESSAGE = "no message was acknowledged before the last read"
 
 Place: TypeAlias = tuple[str, str]
 """(log, partition)"""
@@ -59,7 +60,7 @@ def effects_in(
     if seen is None:
         return None
     effects = Counter(seen.result)
-    possible = {one.value for one in seen.asked if one.outcome != "fail"}
+    possible = {one.value for one in seen.asked if one.outcome != "fail" and one.invoke_ns <= seen.return_ns}
     lost = [one for one in seen.acknowledged if not effects[one]]
     is_too_soon = bool(lost) and (
         _is_taking(events, seen.invoke_ns) if run is None else _may_yet_come(run.whole or run, seen)
@@ -213,9 +214,9 @@ def delivered(
     found = {
         "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in lost],
         "message-doubled": [_case("{} had its effect twice", one) for one in effects.doubled],
-        "message-phantom": [_case("{} had an effect, and nobody sent it", one) for one in effects.phantom],
+        "message-phantom": [_case("{} had an effect, but was refused or not sent", one) for one in effects.phantom],
     }
-    unknown = TOO_SOON.format(len(effects.lost)) if effects.is_too_soon else ""
+    unknown = TOO_SOON.format(len(effects.lost)) if effects.is_too_soon else "" if effects.certain else NO_MESSAGE
     return verdict_of(found, checked=effects.certain, method="the last read", unknown=unknown)
 
 
@@ -230,5 +231,6 @@ DELIVERED = Checker(
     models=("messages",),
     bytes_an_operation=400,
     reads_the_end=True,
+    finds=("lost-write", "duplicate-delivery", "phantom-element"),
     properties=("one effect for each message",),
 )

@@ -27,6 +27,8 @@ READS, ADDS = ("read",), ("add",)
 def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), settle: SettleTimes = SETTLE) -> Verdict:
     """In the last read each acknowledged order is there, each order has its event, once, and no event lacks its order.
 
+    No order is there twice, or although it was refused.
+
     Sound and complete for that read, if all orders and events in flight have been handled by then.
 
     Unknown if events are missing during a fault or a retry between services or soon after, or only those of the
@@ -40,23 +42,31 @@ def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), s
     seen = last_read(history, *ADDS)
     if seen is None or len(seen.result) != 2:
         return verdict_of({}, checked=0, method="the last read", unknown="nobody read the orders")
+    found, checked = _anomalies(seen), len(set(seen.result[0]))
+    missing = found["event-lost"]
+    if not missing or not may_still_come(seen, held_up, settle):
+        unknown = "" if checked else "the last read shows no order"
+        return verdict_of(found, checked=checked, method="the last read", unknown=unknown)
+    unknown = too_soon(f"the last read lacks the event of order {missing[0]['order']}", max(settle))
+    return verdict_of(found, checked=checked, method="the last read", unknown=unknown, harmless=("event-lost",))
+
+
+def _anomalies(seen: LastRead) -> dict[str, list[dict[str, Any]]]:
     orders: Counter[Any] = Counter(seen.result[0])
     events: Counter[Any] = Counter(seen.result[1])
-    found = {
+    possible = Counter(one.value for one in seen.asked if one.outcome != "fail" and one.invoke_ns <= seen.return_ns)
+    return {
         "order-lost": _each(
             "order {} was acknowledged, but the last read lacks it", seen.acknowledged, lambda one: not orders[one]
         ),
+        "order-phantom": _each("order {} exists, but was refused or not sent", orders, lambda one: not possible[one]),
+        "order-doubled": _each("order {} is stored twice", orders, lambda one: orders[one] > possible[one] > 0),
         "event-lost": _each("the event of order {} never took effect", orders, lambda one: not events[one]),
         "event-phantom": _each(
             "there is an event for order {}, which does not exist", events, lambda one: not orders[one]
         ),
         "event-doubled": _each("the event of order {} took effect twice", events, lambda one: events[one] > 1),
     }
-    missing = found["event-lost"]
-    if not missing or not may_still_come(seen, held_up, settle):
-        return verdict_of(found, checked=len(orders), method="the last read")
-    unknown = too_soon(f"the last read lacks the event of order {missing[0]['order']}", max(settle))
-    return verdict_of(found, checked=len(orders), method="the last read", unknown=unknown, harmless=("event-lost",))
 
 
 def may_still_come(seen: LastRead, held_up: Sequence[Span], settle: SettleTimes) -> bool:
@@ -77,5 +87,6 @@ EVENTS_TOLD = Checker(
     models=("orders",),
     bytes_an_operation=400,
     reads_the_end=True,
+    finds=("lost-write", "duplicate-delivery", "phantom-element"),
     properties=("one event for each order",),
 )

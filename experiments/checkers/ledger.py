@@ -1,7 +1,9 @@
 """A balance is the sum of its account's movements, whichever way it is read."""
 
-from collections import defaultdict
+from bisect import bisect_right
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
@@ -44,16 +46,17 @@ def ledger(history: Sequence[Operation]) -> Verdict:
     """
     refuse_unknown(history, FUNCTIONS, "ledger")
     answers: dict[str, list[Told]] = defaultdict(list)
-    open_moves: dict[str, int] = defaultdict(int)  # movements of unknown outcome
+    open_moves: dict[str, list[Any]] = defaultdict(list)  # the amounts of movements of unknown outcome
     for place, one in enumerate(history):
         if one.outcome == "ok":
             result: Any = one.result
             answers[one.key].append(Told(place, one, *result[:3]))
         elif one.outcome == "info" and one.function == MOVES:
-            open_moves[one.key] += 1
+            open_moves[one.key].append(one.value)
     found: dict[str, list[Any]] = defaultdict(list)
     for account, of_account in answers.items():
-        for kind, case in judged(of_account, open_moves[account]):
+        amounts = open_moves[account]
+        for kind, case in chain(judged(of_account, len(amounts)), _unacknowledged(of_account, amounts)):
             found[kind].append(case)
     checked = sum(map(len, answers.values()))
     return verdict_of(
@@ -89,6 +92,20 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
         yield "phantom", {"what": what}
 
 
+def _unacknowledged(answers: Sequence[Told], amounts: Sequence[int]) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Versions that no acknowledged movement created, and whose change is that of no movement of unknown outcome."""
+    first = {one.version: one for one in reversed(answers)}
+    cents = {0: 0} | {version: one.cents for version, one in first.items()}
+    acknowledged = {one.version for one in answers if one.operation.function == MOVES}
+    unused = Counter(amount * CENTS for amount in amounts)
+    for version in sorted(first.keys() - acknowledged):
+        if version - 1 in cents:
+            change = cents[version] - cents[version - 1]
+            unused[change] -= 1
+            if unused[change] < 0:
+                yield "phantom", first[version].case(f", but no movement of {change} cents can have led there")
+
+
 def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Answers that report a movement's version before that movement began, so another movement had that version."""
     earliest: Told | None = None  # of the answers with this version or a later one
@@ -104,13 +121,22 @@ def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[st
 
 
 def missed(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Answers about a past moment that miss an earlier movement which was acknowledged before the query began."""
+    """Answers about a past moment that include a later movement, or miss an earlier, acknowledged one."""
+    versions = sorted(moves)
     for one in told:
-        if one.operation.function == PAST:
-            result: Any = one.operation.result
-            until_ns, later = result[3], moves.get(one.version + 1)
-            if later and later.at_ns <= until_ns and (later.operation.return_ns or 0) < one.operation.invoke_ns:
-                yield "past-missed", one.case(", but the next version already existed at the time that it asked about")
+        if one.operation.function != PAST:
+            continue
+        result: Any = one.operation.result
+        until_ns = result[3]
+        if one.version and one.at_ns > until_ns:
+            yield "past-exceeded", one.case(", which did not exist yet at the time that it asked about")
+        for index in range(bisect_right(versions, one.version), len(versions)):
+            later = moves[versions[index]]
+            if later.at_ns > until_ns:
+                break
+            if (later.operation.return_ns or 0) < one.operation.invoke_ns:
+                yield "past-missed", one.case(f", but version {later.version} existed at the time that it asked about")
+                break
 
 
 LEDGER = Checker(
@@ -119,5 +145,6 @@ LEDGER = Checker(
     lambda run: ledger(run.history),
     models=("ledger",),
     bytes_an_operation=1_000,
+    finds=("lost-update", "wrong-total", "foreign-value", "writes-reordered"),
     properties=("one balance at each version",),
 )

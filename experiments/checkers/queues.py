@@ -1,8 +1,11 @@
 """A queue: nothing is lost, delivered twice, delivered out of order or made up."""
 
 from collections import Counter, defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from math import inf
 from typing import Any
+
+from msgspec.structs import replace
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
@@ -13,35 +16,50 @@ from splitbrain.experiments.checkers.verdict import Verdict
 ENQUEUES = ("enqueue", "push", "send", "put", "publish", "produce", "offer", "insert", "add")
 DEQUEUES = ("dequeue", "pop", "poll", "take", "consume", "receive", "recv", "get")
 DRAINS = ("drain",)
+KINDS = ("lost", "duplicated", "phantom", "premature", "out-of-order", "left")
+INITIAL = -1  # in place of an index in the history
+NO_DEQUEUE = "no dequeue has a known outcome"
 
 
 def queue(history: Sequence[Operation], *, ordered: bool = True, initial: Any = None) -> Verdict:
     """Each element that was certainly put into the queue comes out once, and in order.
 
-    `lost`: it never came out, though the queue was later seen empty (a dequeue that found nothing, or a drain, began
-    after its enqueue had ended and no dequeue of unknown outcome may have taken it). `duplicated`: it came out more
-    often than clients tried to put it in. `phantom`: it was never put in. `out-of-order`: it was enqueued wholly before
-    another, and came out wholly after it. `left`: it did not come out, but the queue was not seen empty either.
+    `lost`: it never came out, though after its enqueue had ended the queue was seen empty (by a dequeue that found
+    nothing, or a drain) or got an element that did come out. Each dequeue of unknown outcome may have taken one of
+    these. `duplicated`: it came out more often than clients tried to put it in. `phantom`: it was never put in.
+    `premature`: it came out before its enqueue began. `out-of-order`: it was enqueued wholly before another, and came
+    out wholly after it. `left`: it did not come out, but may still be in the queue.
 
     Sound. Not complete for linearizability: `fifo-queue` is. Complete for these properties, except that
-    `out-of-order` reports one case for each element.
+    `out-of-order` reports one case for each element, and does not judge the order within a drain.
     """
     refuse_unknown(history, (ENQUEUES, DEQUEUES, DRAINS), "queue")
     by_key: dict[str, list[tuple[int, Operation]]] = defaultdict(list)
     for place, one in enumerate(history):
         by_key[one.key].append((place, one))
-    found: dict[str, list[Any]] = {kind: [] for kind in ("lost", "duplicated", "phantom", "out-of-order", "left")}
-    for key in by_key:
-        _judge(by_key[key], found, ordered, tuple(elements_of(initial, "queue")))
+    found: dict[str, list[Any]] = {kind: [] for kind in KINDS}
+    elements = tuple(elements_of(initial, "queue"))
+    for operations in by_key.values():
+        _judge(_initial_enqueues(elements, operations) + operations, found, ordered)
     checked = sum(1 for one in history if one.function in ENQUEUES)
-    unknown = "" if any(one.outcome == "ok" for one in history) else "no operation has a known outcome"
+    unknown = "" if any(one.outcome == "ok" and one.function not in ENQUEUES for one in history) else NO_DEQUEUE
     method = "counts of elements, and their order" if ordered else "counts of elements"
     return verdict_of(found, checked=checked, method=method, unknown=unknown, harmless=("left",), keys=len(by_key))
 
 
-def _judge(operations: list[tuple[int, Operation]], found: dict[str, list[Any]], ordered: bool, initial: Any) -> None:
-    tried = Counter([one.value for _, one in operations if one.function in ENQUEUES and one.outcome != "fail"])
-    tried.update(initial)
+def _initial_enqueues(elements: Sequence[Any], operations: list[tuple[int, Operation]]) -> list[tuple[int, Operation]]:
+    """The initial elements as enqueues, one after another, before all operations."""
+    first = operations[0][1]
+    return [
+        (INITIAL, replace(first, function=ENQUEUES[0], value=item, invoke_ns=at_ns, return_ns=at_ns, outcome="ok"))
+        for at_ns, item in enumerate(elements, first.invoke_ns - len(elements))
+    ]
+
+
+def _judge(operations: list[tuple[int, Operation]], found: dict[str, list[Any]], ordered: bool) -> None:
+    attempts = [one for _, one in operations if one.function in ENQUEUES and one.outcome != "fail"]
+    tried = Counter(one.value for one in attempts)
+    begun_ns = {one.value: one.invoke_ns for one in reversed(attempts)}  # of the first attempt
     out = [(place, one, item) for place, one in operations for item in taken(one)]
     came = Counter(item for _, _, item in out)
     for item, count in came.items():
@@ -49,15 +67,35 @@ def _judge(operations: list[tuple[int, Operation]], found: dict[str, list[Any]],
             found["phantom"].append(_case(item, f"{item!r} was dequeued, but never enqueued"))
         elif count > tried[item]:
             found["duplicated"].append(_case(item, f"{item!r} was dequeued {count} times, but enqueued {tried[item]}"))
-    empty_ns = max((one.invoke_ns for _, one in operations if _saw_empty(one)), default=None)
-    perhaps_taken = any(one.function in (*DEQUEUES, *DRAINS) and one.outcome == "info" for _, one in operations)
-    for place, one in operations:
-        if one.function in ENQUEUES and one.outcome == "ok" and not came[one.value]:
-            certain = empty_ns is not None and (one.return_ns or 0) < empty_ns and not perhaps_taken
-            what = f"{one.value!r}, enqueued in {named(one, place)}, never left the queue"
-            found["lost" if certain else "left"].append(_case(one.value, what))
+    for place, one, item in out:
+        if (one.return_ns or 0) < begun_ns.get(item, -inf):
+            found["premature"].append(_case(item, f"{named(one, place)} returned {item!r} before its enqueue began"))
+    # All that was enqueued before one of these times must have left the queue.
+    cleared_ns = [one.invoke_ns for _, one in operations if _saw_empty(one)]
+    cleared_ns += [begun_ns[item] for item in came if ordered and item in begun_ns]
+    for kind, case in _missing(operations, came, max(cleared_ns, default=-inf)):
+        found[kind].append(case)
     if ordered:
         found["out-of-order"] += _out_of_order(operations, out, tried, came)
+
+
+def _missing(
+    operations: list[tuple[int, Operation]], came: Counter[Any], cleared_ns: float
+) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Acknowledged elements that never came out, as `lost` or `left`. Of equal elements the earliest came out."""
+    unmatched = came.copy()
+    doubts = [one for _, one in operations if one.function not in ENQUEUES and one.outcome == "info"]
+    perhaps_taken = inf if any(one.function in DRAINS for one in doubts) else len(doubts)
+    note = f"; more are missing than {len(doubts)} dequeues of unknown outcome can have taken" if doubts else ""
+    put = [(place, one) for place, one in operations if one.function in ENQUEUES and one.outcome == "ok"]
+    for place, one in sorted(put, key=lambda pair: pair[1].return_ns or 0):
+        unmatched[one.value] -= 1
+        if unmatched[one.value] < 0:
+            origin = "an initial element" if place == INITIAL else f"enqueued in {named(one, place)}"
+            what = f"{one.value!r}, {origin}, never left the queue"
+            perhaps_taken -= 1
+            is_lost = (one.return_ns or 0) < cleared_ns and perhaps_taken < 0
+            yield ("lost", _case(one.value, what + note)) if is_lost else ("left", _case(one.value, what))
 
 
 def taken(one: Operation) -> tuple[Any, ...]:
@@ -81,11 +119,7 @@ def _out_of_order(
 ) -> list[dict[str, Any]]:
     """Elements that came out wholly after one that was put in wholly after them; for those put in and out once."""
     put = {one.value: one for _, one in operations if one.function in ENQUEUES and one.outcome == "ok"}
-    pairs = [
-        (put[item], one, place)
-        for place, one, item in out
-        if one.function in DEQUEUES and item in put and tried[item] == came[item] == 1
-    ]
+    pairs = [(put[item], one, place) for place, one, item in out if item in put and tried[item] == came[item] == 1]
     # From the last enqueue to the first: the earliest return of a dequeue among the elements put in later.
     pairs.sort(key=lambda pair: pair[0].invoke_ns)
     ends = sorted(pairs, key=lambda pair: pair[0].return_ns or 0)
@@ -114,5 +148,5 @@ QUEUE = Checker(
     queue,
     models=("fifo-queue",),
     bytes_an_operation=400,
-    finds=("duplicate-delivery", "phantom-element"),
+    finds=("lost-write", "duplicate-delivery", "phantom-element", "writes-reordered"),
 )

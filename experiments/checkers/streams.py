@@ -1,7 +1,10 @@
 """Checks that the streams of an event store keep every appended event at its version."""
 
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from bisect import bisect_right
+from collections import Counter, defaultdict
+from collections.abc import Container, Iterator, Sequence
+from itertools import chain
+from operator import itemgetter
 from typing import Any, TypeAlias
 
 from splitbrain.actors.history import Operation
@@ -14,43 +17,105 @@ from splitbrain.experiments.checkers.verdict import Verdict
 APPENDS, READS = ("append",), (("read",), ("load",), ("follow",))
 Case: TypeAlias = tuple[str, dict[str, Any]]
 """(kind of anomaly, what was found)"""
+Indexed: TypeAlias = Sequence[tuple[int, Operation]]
+"""Operations with their index in the history."""
 
 
 def streams(history: Sequence[Operation]) -> Verdict:
     """Each stream is one sequence without gaps, and so are the events of all streams together.
 
-    All readers of a version of a stream see the same event. Each version has one writer: of two appends that expect the
-    same version, one is refused. No event of a refused append is stored.
+    All readers of a version of a stream see the same event: the one that was acknowledged with it. Each version has one
+    writer: of two appends that expect the same version, one is refused. No event of a refused append is stored, and no
+    event twice. A read up to a time shows what was acknowledged until then; other reads may be stale.
 
     Sound, because the store gives two events the same time only if they were appended together. Complete for the events
     that were read, and for appends that were acknowledged with the same version.
     """
     refuse_unknown(history, (APPENDS, *READS), "streams")
-    found: dict[str, list[Any]] = defaultdict(list)
+    appends = [(place, one) for place, one in enumerate(history) if one.function in APPENDS]
+    reads = [(place, one) for place, one in enumerate(history) if one.function not in APPENDS and one.outcome == "ok"]
+    wanted = _wanted(appends)
     seen: dict[Any, Any] = {}  # (stream, version) or a position -> (time, the event there)
-    wanted = {
-        (one.key, *event) for one in history if one.function in APPENDS and one.outcome != "fail" for event in told(one)
-    }
+    cases = [(place, one, case) for place, one in reads for case in page(seen, wanted, one)]
+    read = len(seen)
     led_to: dict[Any, set[Any]] = defaultdict(set)  # request -> the versions that it expected to lead to
-    for place, one in enumerate(history):
-        if one.function in APPENDS:
-            led_to[request_of(place, one)].add(hoped_for(one))
-    for place, one in enumerate(history):
-        if one.outcome != "ok":
-            continue
-        cases = (
-            page(seen, wanted, one)
-            if one.function not in APPENDS
-            else acknowledged(seen, led_to[request_of(place, one)], one)
-        )
-        for kind, case in cases:
-            found[kind].append({"operation": place, "what": f"{named(one, place)}: {case}"})
-    for place, one in taken_for_copies(history):
-        what = f"{named(one, place)}: version {one.result[0]} belongs to another append"  # type: ignore[index]
-        found["two-events"].append({"operation": place, "what": what})
-    read = sum(event is not None for _, event in seen.values())
+    for place, one in appends:
+        led_to[request_of(place, one)].add(hoped_for(one))
+    for place, one in appends:
+        if one.outcome == "ok":
+            cases += [(place, one, case) for case in acknowledged(seen, led_to[request_of(place, one)], one)]
+    cases += [
+        (place, one, ("two-events", "its version belongs to another append"))
+        for place, one in taken_for_copies(history)
+    ]
+    found: dict[str, list[Any]] = defaultdict(list)
+    for place, one, (kind, what) in chain(cases, _lost(appends, reads)):
+        found[kind].append({"operation": place, "what": f"{named(one, place)}: {what}"})
+    for kind, what in chain(_doubled(seen, wanted), _gaps_of_all(seen)):
+        found[kind].append({"what": what})
     unknown = "" if read else "nobody read an event"
     return verdict_of(found, checked=read, method="the event at each version", unknown=unknown)
+
+
+def _wanted(appends: Indexed) -> Counter[tuple[Any, ...]]:
+    """How often each (stream, kind, data) may be stored. Of the copies of a request, one is carried out."""
+    by_request = defaultdict[Any, Counter[tuple[Any, ...]]](Counter)
+    for place, one in appends:
+        if one.outcome != "fail" and not _is_answered_as_refused(one):
+            by_request[request_of(place, one)] |= Counter((one.key, *event) for event in told(one))
+    return Counter(event for events in by_request.values() for event in events.elements())
+
+
+def _is_answered_as_refused(append: Operation) -> bool:
+    """Whether an append got the refusal of an earlier copy of its request."""
+    result: Any = append.result
+    asked = append_in(append.value)
+    return append.outcome == "ok" and asked is not None and result[2] != asked.refused
+
+
+def _doubled(seen: dict[Any, Any], wanted: Counter[tuple[Any, ...]]) -> Iterator[tuple[str, str]]:
+    """Events that are stored at more versions than they were appended."""
+    stored = Counter((key[0], *event) for key, (_, event) in seen.items() if isinstance(key, tuple) and event)
+    for (stream, *event), count in stored.items():
+        if count > (appended := wanted[stream, *event]) > 0:
+            yield "doubled", f"{event} is in {stream} {count} times, but only {appended} were appended"
+
+
+def _gaps_of_all(seen: dict[Any, Any]) -> Iterator[tuple[str, str]]:
+    """Positions among the events of all streams that leave out a version of a stream, or repeat one."""
+    last = dict[str, tuple[int, int]]()  # stream -> (position, version)
+    unread = before = 0  # the last position that nobody read, and the last that somebody did
+    for position in sorted(key for key in seen if isinstance(key, int)):
+        unread, before = unread if position == before + 1 else position - 1, position
+        stream, version = seen[position][1]
+        since, known = last.get(stream, (0, 0))
+        if version <= known or (version > known + 1 and unread <= since):
+            yield "gap", f"position {position} holds version {version} of {stream}, which follows version {known}"
+        last[stream] = position, version
+
+
+def _lost(appends: Indexed, reads: Indexed) -> Iterator[tuple[int, Operation, tuple[str, str]]]:
+    """Reads up to a time that end before an event of that time, which was acknowledged before they began."""
+    outcomes = defaultdict[str, list[tuple[int, int, int]]](list)  # stream -> (version, time, when acknowledged)
+    for _, one in appends:
+        if one.outcome == "ok":
+            result: Any = one.result
+            outcomes[one.key].append((result[0], result[1], one.return_ns or 0))
+    for known in outcomes.values():
+        known.sort()
+    for place, one in reads:
+        value: Any = one.value
+        result = one.result
+        if one.function == "follow" or value[1] is None or (one.function == "read" and result[0]):
+            continue  # it may be stale, or go on in another page
+        end, known = result[0] if one.function == "load" else value[0], outcomes[one.key]
+        for index in range(bisect_right(known, end, key=itemgetter(0)), len(known)):
+            version, at_ns, acknowledged_ns = known[index]
+            if at_ns > value[1]:
+                break
+            if acknowledged_ns < one.invoke_ns:
+                yield place, one, ("lost", f"{one.key} ends at version {end}, but {version} had been acknowledged")
+                break
 
 
 def told(append: Operation) -> list[tuple[Any, Any]]:
@@ -77,7 +142,11 @@ def acknowledged(seen: dict[Any, Any], led_to: set[Any], append: Operation) -> I
     version, at_ns, refused = result[:3]
     if refused or not told(append):
         return
-    yield from at(seen, (append.key, version), at_ns, None)
+    if result[3:] == (False,):  # else an earlier copy was carried out, which may have had other events
+        for own, event in enumerate(told(append), version - len(told(append)) + 1):
+            yield from at(seen, (append.key, own), at_ns, list(event))
+    else:
+        yield from at(seen, (append.key, version), at_ns, None)
     if None not in led_to and version not in led_to:
         yield "unexpected", f"it created version {version} of {append.key}, but its condition allows {sorted(led_to)}"
 
@@ -99,7 +168,7 @@ def taken_for_copies(history: Sequence[Operation]) -> Iterator[tuple[int, Operat
                 yield place, one
 
 
-def page(seen: dict[Any, Any], wanted: set[tuple[Any, ...]], read: Operation) -> Iterator[tuple[str, str]]:
+def page(seen: dict[Any, Any], wanted: Container[tuple[Any, ...]], read: Operation) -> Iterator[tuple[str, str]]:
     """What is wrong with the events that one answer shows, as (anomaly, words)."""
     columns: Any = read.result
     value: Any = read.value
@@ -110,15 +179,15 @@ def page(seen: dict[Any, Any], wanted: set[tuple[Any, ...]], read: Operation) ->
     for place, (stream, version, at_ns, _, *event) in enumerate(zip(*columns, strict=True), since + 1):
         if read.function == "follow":
             yield from at(seen, place, at_ns, (stream, version))
-        elif version != place:
-            yield "gap", f"it shows version {version} of {stream} in place of {place}"
+        elif (stream, version) != (read.key, place):
+            yield "gap", f"it shows version {version} of {stream} in place of version {place} of {read.key}"
         yield from at(seen, (stream, version), at_ns, event)
         if (stream, *event) not in wanted:
             yield "phantom", f"{event} is in {stream}, but no client appended it"
 
 
 def at(seen: dict[Any, Any], place: Any, at_ns: int, event: Any) -> Iterator[tuple[str, str]]:
-    """Record the event at a place; a different one there is an anomaly. An append supplies only the time."""
+    """Record the event at a place; a different one there is an anomaly. None: only its time is known."""
     before_ns, known = seen.get(place, (at_ns, None))
     if before_ns != at_ns or (event is not None and known not in (None, event)):
         where = f"position {place}" if isinstance(place, int) else f"version {place[1]} of {place[0]}"
@@ -133,5 +202,6 @@ STREAMS = Checker(
     lambda run: streams(run.history),
     models=("events",),
     bytes_an_operation=5_000,
+    finds=("lost-write", "lost-update", "foreign-value"),
     properties=("one event at each version",),
 )

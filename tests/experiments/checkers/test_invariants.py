@@ -168,9 +168,10 @@ def queue_of(history: list[Operation]) -> dict[str, int]:
         if any(ended(put[item], put[other]) and ended(out[other], out[item]) for other in out if other != item)
     ]
     empties = [one for one in ok(history, "dequeue") if one.result is None]
-    perhaps = any(one.function == "dequeue" and one.outcome == "info" for one in history)
+    perhaps = sum(one.function == "dequeue" and one.outcome == "info" for one in history)
+    passing = [one for one in history if one.function == "enqueue" and one.outcome != "fail" and came[one.value]]
     missing = [one for one in put.values() if not came[one.value]]
-    lost = [one for one in missing if not perhaps and any(ended(one, empty) for empty in empties)]
+    lost = [one for one in missing if any(ended(one, other) for other in empties + passing)][perhaps:]
     return {
         "phantom": sum(not tried[item] for item in came),
         "duplicated": sum(count > tried[item] > 0 for item, count in came.items()),
