@@ -15,7 +15,7 @@ from collections import defaultdict, deque
 from contextlib import suppress
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.actors.flow import Failed, Promise, Refused
+from splitbrain.actors.flow import Busy, Failed, Promise, Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.service import Service
 from splitbrain.actors.services.log.partition import NOBODY
@@ -86,8 +86,8 @@ class Producer:
         Args:
             partition: where to; None: the one that its key's hash picks.
 
-        Raises: Failed if the outcome is unknown; Refused if it was not written. After that a transaction takes no more.
-            If the network doubles requests, a broker may refuse one copy and write the other.
+        Raises: Failed if the outcome is unknown; Refused if it was not written, as Busy if the partition was
+            unavailable. After that a transaction takes no more.
         """
         transaction = self.transaction
         await self.route.find()
@@ -149,7 +149,7 @@ class Producer:
                 is_over = why.kind == "refused" and why.error != "not-leader"
                 if is_over or self.service.node.monotonic_ns() >= until_ns:
                     error = await self.give_up(me, why.error)
-                    raise Failed(error) if in_doubt else Refused(error) from None
+                    raise (Failed if in_doubt else Refused if is_over else Busy)(error) from None
             else:
                 if me == (self.identity, self.life):  # else it has a new life, with new serials
                     self.serials[number] = serial + len(batch)
