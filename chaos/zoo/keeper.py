@@ -70,6 +70,22 @@ class CommitsCopies(Keeper):
         return {}
 
 
+class AbortLiftsFence(Keeper):
+    """Answers a replaced producer's abort with the next life, until it shares the transaction of its successor."""
+
+    def owns(self, name: str, identity: int, life: int) -> bool:
+        """See `Producers.owns`."""
+        known, now, _ = self.producer(name)
+        return known == identity and life <= now
+
+
+class TrustsEmptyBroker(Keeper):
+    """Keeps a broker in sync that has lost its disk: as the leader it truncates the others."""
+
+    def check_disk(self, log: str, broker: NodeId, disk: int) -> None:
+        """See `Leaders.check_disk`."""
+
+
 KEEPER: dict[str, type[Actor]] = {
     "old-leader-returns": OldLeaderReturns,
     "old-proposal-counts": OldProposalCounts,
@@ -78,6 +94,8 @@ KEEPER: dict[str, type[Actor]] = {
     "awaits-last-marks": AwaitsLastMarks,
     "commits-unfenced": CommitsUnfenced,
     "commits-copies": CommitsCopies,
+    "abort-lifts-fence": AbortLiftsFence,
+    "trusts-empty-broker": TrustsEmptyBroker,
 }
 KEEPER_FACTS = {
     "old-leader-returns": Fact(SEQUENCE, "general knowledge", hunted=False),
@@ -87,4 +105,6 @@ KEEPER_FACTS = {
     "awaits-last-marks": Fact(SEQUENCE, SPLITBRAIN, hunted=False),
     "commits-unfenced": Fact(EFFECT, "Kafka, improvement proposal 447", hunted=False),
     "commits-copies": Fact(EFFECT, SPLITBRAIN, hunted=False),
+    "abort-lifts-fence": Fact(SEQUENCE, "Kafka, improvement proposal 98", hunted=False),
+    "trusts-empty-broker": Fact(SEQUENCE, "Kafka, improvement proposal 966", hunted=False),
 }

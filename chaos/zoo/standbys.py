@@ -93,6 +93,13 @@ class BlamesTheOthers(Monitor):
         self.heard_ns[server] = self.node.monotonic_ns()
 
 
+class TrustsEmptyServer(Monitor):
+    """Lets a primary go on that has lost its disk."""
+
+    def take_new_disk(self, database: str, server: NodeId, disk: int) -> None:
+        """See `Monitor.take_new_disk`."""
+
+
 LOG_SHIPPING: dict[str, type[Actor]] = {
     "counts-shipped": CountsShipped,
     "applies-after-gap": AppliesAfterGap,
@@ -105,6 +112,7 @@ MONITOR: dict[str, type[Actor]] = {
     "promotes-first": PromotesFirst,
     "counts-the-deaf": CountsTheDeaf,
     "blames-the-others": BlamesTheOthers,
+    "trusts-empty-server": TrustsEmptyServer,
 }
 
 LINEAR = "linearizability"
@@ -123,4 +131,5 @@ MONITOR_FACTS = {
     "promotes-first": Fact(LINEAR, "general knowledge", hunted=False),
     "counts-the-deaf": Fact("liveness", SPLITBRAIN, hunted=False),
     "blames-the-others": Fact(LINEAR, SPLITBRAIN, hunted=False),
+    "trusts-empty-server": Fact(LINEAR, SPLITBRAIN, hunted=False),
 }

@@ -23,6 +23,7 @@ chaos:
   - {random: {between: 1s, heal: 1s}, loss: {nodes: all, share: 20%}}
   - {random: {between: 1s, heal: 200ms}, wipe: {nodes: log1}, max_affected: all}
 check: [delivered, messages of log, invariants, {liveness: {within: 3s}}]
+expect: [undelivered_messages == 0] # consumers must catch up too: of one that is stuck, `delivered` says unknown
 hunt:
   calm: 4s
   vary:

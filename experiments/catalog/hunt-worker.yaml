@@ -26,6 +26,7 @@ chaos:
   - {random: {between: 1s, heal: 1s}, loss: {nodes: all, share: 20%}}
   - {random: {between: 1s, heal: 200ms}, wipe: {nodes: out1}, max_affected: all}
 check: [delivered, messages of log, messages of out, invariants, {liveness: {within: 3s}}]
+expect: [undelivered_messages == 0] # consumers must catch up too: of one that is stuck, `delivered` says unknown
 hunt:
   calm: 4s
   vary:

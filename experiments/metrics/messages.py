@@ -69,6 +69,13 @@ MESSAGES = (
         "lower",
     ),
     Metric(
+        "undelivered_messages",
+        "count",
+        "acknowledged messages without an effect by the last read, whether they are lost or still wait for a consumer",
+        _of_effects(lambda effects: len(effects.lost)),
+        "lower",
+    ),
+    Metric(
         "doubled_messages",
         "count",
         "messages that had their effect more than once by the last read",

@@ -24,6 +24,11 @@ OTHER_FILES = {
         "chaos": [{"at": "1s", "partition": {"between": ["primary of db", "monitor"], "direction": "in"}}],
         "check": [{"liveness": {"of": "db", "within": "2s"}}],
     },
+    "trusts-empty-server": {
+        "confirm": "all",
+        "duration": "2s",
+        "chaos": [{"at": "1s", "wipe": {"nodes": "primary of db"}, "for": "20ms"}],
+    },
     "blames-the-others": {
         "confirm": "none",
         "chaos": [

@@ -10,10 +10,12 @@ from splitbrain.actors.message import Value
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.doubled import with_doubts
+from splitbrain.experiments.checkers.messages.aborts import aborted_by_producers
 from splitbrain.experiments.checkers.messages.missing import missing
 from splitbrain.experiments.checkers.messages.order import reordered, reordered_in_process, stored
 from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, calls_of, placed, told
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording
 
 HARMLESS = ("copied", "unseen")
 
@@ -162,10 +164,18 @@ def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[An
             yield ("doubled" if has_numbers else "copied"), {"offsets": offsets, "what": what}
 
 
+def messages_of(run: Recording) -> Verdict:
+    """`messages` of a log's service. A transaction also counts as aborted if its producer takes it to be."""
+    traffic = calls_of(with_doubts(run, lambda one: one.function == "append").history)
+    if traffic.committing_ns:
+        traffic = traffic._replace(aborted=traffic.aborted | aborted_by_producers(run))
+    return judge(traffic, by_partition(traffic))
+
+
 MESSAGES = Checker(
     "messages",
     messages,
-    lambda run: messages(with_doubts(run, lambda one: one.function == "append").history),
+    messages_of,
     models=("log",),
     bytes_an_operation=5_000,
     finds=("lost-write", "phantom-element", "duplicate-delivery", "writes-reordered", "foreign-value"),

@@ -13,6 +13,9 @@ from splitbrain.actors.services.log.keeper import Keeper
 from splitbrain.actors.services.log.leaders import KeeperSettings
 from splitbrain.actors.services.log.producer import Producer
 from splitbrain.actors.settings import MS
+from splitbrain.chaos.zoo.keeper import AbortLiftsFence
+from splitbrain.experiments.checkers.messages.log import MESSAGES
+from splitbrain.experiments.recording.services import by_service
 from splitbrain.experiments.workloads.register import Register
 
 
@@ -83,3 +86,11 @@ def test_a_producer_goes_on_after_its_transaction_has_expired(late: str) -> None
     app = run_steps(f"a:send a:wait {late} a:abort a:send a:commit").actor(0)
     assert app.errors == [None, None, "expired", None, None, None]
     assert app.seen == [4]
+
+
+@pytest.mark.parametrize(("keeper", "seen", "valid"), [(Keeper, [7], True), (AbortLiftsFence, [1, 4, 7], False)])
+def test_the_checker_notices_a_record_that_its_producer_has_aborted(keeper, seen: list[int], valid: bool) -> None:
+    run = run_steps("a:open b:send a:abort a:abort a:send a:commit b:abort c:send c:commit", keeper)
+    verdict = MESSAGES(by_service(run.recording)["log"])
+    assert (sorted(run.actor(0).seen), verdict.valid) == (seen, valid)
+    assert valid or "whose transaction was aborted" in verdict.reason

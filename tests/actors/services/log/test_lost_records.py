@@ -7,14 +7,14 @@ import pytest
 import splitbrain
 
 
-def verdicts_of(store: Any, broker: dict[str, Any], chaos: list[Any], *, unclean: bool = False) -> dict[str, Any]:
+def verdicts_of(store: Any, broker: dict[str, Any], chaos: list[Any], **keeper: Any) -> dict[str, Any]:
     """Messages for 3 s through one partition."""
     document = {
         "name": "lost-records",
         "services": {
             "shop": {"sender": {"timeout": "200ms"}},
             "log": {"nodes": broker["replicas"], "broker": {"partitions": 1, "lag": "100ms", **broker}},
-            "keeper": {"keeper": {"session": "150ms", "beat_every": "50ms", "unclean": unclean}},
+            "keeper": {"keeper": {"session": "150ms", "beat_every": "50ms", **keeper}},
             "consumer": {"worker": {"timeout": "200ms", "group": {"faster": 50}}},
             "inbox": {"inbox": {}},
         },
@@ -36,6 +36,11 @@ def test_no_acknowledged_record_is_lost_with_the_disk_of_the_leader(away: list[s
         {"at": "1400ms", "wipe": {"nodes": "log1"}, "for": "20ms"},
     ]
     assert set(verdicts_of(tmp_path, {"replicas": 3, "min_in_sync": 2}, chaos).values()) == {True}
+
+
+def test_a_keeper_that_trusts_an_empty_broker_is_caught(tmp_path) -> None:
+    chaos = [{"at": "1s", "wipe": {"nodes": "log1"}, "for": "20ms"}]
+    assert verdicts_of(tmp_path, {"replicas": 3}, chaos, mutant="trusts-empty-broker")["messages of log"] is False
 
 
 @pytest.mark.parametrize("fault", ["crash", "pause"])
