@@ -5,6 +5,7 @@ On several servers a record is an entry of their Raft group.
 """
 
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from typing import Any, ClassVar, NamedTuple, TypeAlias
 
 import msgspec
@@ -139,6 +140,8 @@ class RowsService(ReplicatedService):
     async def once(self, work: Callable[[Name], Steps]) -> Value:
         """Carry out a request once for all its copies. A refusal holds for all of them, too.
 
+        The requests of one process run in turn, because only its last one is remembered, here and by participants.
+
         Args:
             work: must write the row `answer_row` in the same record as its changes.
         """
@@ -147,7 +150,10 @@ class RowsService(ReplicatedService):
         if name.serial < last:
             raise Failed("forgotten")  # an old copy: its caller has sent a later request since
         if answer is None or name.serial > last:
-            answer = self.spawn(self.carry_out(name, work(name)))
+            if answer is None or answer.done:
+                answer = self.spawn(self.carry_out(name, work(name)))
+            else:
+                answer = self.spawn(self._after(answer, name, work))
             self.asked[name.process] = name.serial, answer
             self.forget_idle()
         else:
@@ -156,6 +162,12 @@ class RowsService(ReplicatedService):
         if refused:
             raise Refused(refused)
         return value  # type: ignore[no-any-return]
+
+    async def _after(self, before: Promise, name: Name, work: Callable[[Name], Steps]) -> tuple[str, Value]:
+        """Carry out a request once the promise of its process's previous one has ended. See `carry_out`."""
+        with suppress(Failed):
+            await before
+        return await self.carry_out(name, work(name))
 
     def forget_idle(self) -> None:
         """Forget processes that have been idle for long; later copies of their last requests count as new."""
@@ -173,6 +185,8 @@ class RowsService(ReplicatedService):
         try:
             return "", await work
         except Refused as why:
+            if why.told is not None:  # a call was refused, but the work may have had effects before
+                raise
             self.write(answer_row(name, refused=why.error))
             return why.error, None
 

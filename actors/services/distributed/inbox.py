@@ -7,6 +7,7 @@ from splitbrain.actors.message import Event, Value
 from splitbrain.actors.services.rows import RowsService, RowsSettings
 
 TAKEN = "taken/"  # the event's key -> its effect
+BLANK = "blank/"  # the same for an event without a value, since a row can't hold None
 
 
 class InboxSettings(RowsSettings, frozen=True):
@@ -25,7 +26,9 @@ class Inbox(RowsService):
     def start(self) -> None:
         """See `Actor.start`."""
         super().start()
-        self.done = {key.partition("/")[0] for key, _ in self.under(TAKEN)}  # keys of events that had their effect
+        rows = [row for kind in (TAKEN, BLANK) for row, _ in self.under(kind)]
+        # The keys of the events that had their effect. Without `knows_copies` a row's name ends in a number of its own.
+        self.done = {row if self.settings.knows_copies else row.rpartition("/")[0] for row in rows}
 
     def on_take(self, key: str, value: Value) -> None:
         """Apply an event. Its effect here is that the order is stored."""
@@ -33,7 +36,8 @@ class Inbox(RowsService):
             self.confirm()
             return
         self.done.add(key)
-        self.write({TAKEN + (key if self.settings.knows_copies else f"{key}/{len(self.rows)}"): value})
+        row = key if self.settings.knows_copies else f"{key}/{len(self.rows)}"
+        self.write({BLANK + row: True} if value is None else {TAKEN + row: value})
         self.node.emit(EventTaken(key))
 
     def on_knows(self, key: str) -> bool:
