@@ -2,8 +2,11 @@
 
 Snapshots alone allow write skew. Each execution that is not serializable has three transactions, each concurrent with
 the next: one reads what a pivot replaces, the pivot reads what a third one replaces, and the third one is the first of
-the cycle to commit. So a transaction is aborted if it would be the last of three such to commit. If the first one only
-reads, the structure is dangerous only if the third one had committed before its snapshot.
+the cycle to commit. If the first one only reads, the structure is dangerous only if the third one had committed before
+its snapshot; that it only reads is known once it has committed.
+
+As in PostgreSQL, a structure is broken as soon as it is complete and its third transaction has committed. The pivot is
+doomed, or the first one if the pivot has committed. A doomed transaction is aborted at its next step or at its commit.
 
 Sources: Cahill, Röhm, Fekete, "Serializable isolation for snapshot databases", SIGMOD 2008; Ports and Grittner,
 "Serializable snapshot isolation in PostgreSQL", VLDB 2012, §3 and §4.
@@ -20,7 +23,7 @@ NEVER = 1 << 62
 class Member:
     """A serializable transaction, and those that it has an antidependency with. Times are ticks, see below."""
 
-    __slots__ = ("began", "commit", "ended", "first_out", "ins", "keys", "number", "outs", "ranges", "writes")
+    __slots__ = ("began", "commit", "doomed", "ended", "first_out", "ins", "keys", "number", "outs", "ranges", "writes")
 
     def __init__(self, number: int, began: int) -> None:
         self.number = number
@@ -28,6 +31,7 @@ class Member:
         self.ended = NEVER  # when it committed
         self.commit = 0  # its number among the commits that write
         self.writes = False
+        self.doomed = False  # it must not commit
         self.keys: dict[str, None] = {}  # the keys that it has read
         self.ranges: list[Range] = []
         self.ins: dict[int, Member] = {}  # they have read what it replaces
@@ -37,7 +41,7 @@ class Member:
     @property
     def acted(self) -> int:
         """The tick by which the third transaction must have committed for a dangerous structure with this one first."""
-        return self.ended if self.writes else self.began
+        return self.began if self.ended != NEVER and not self.writes else self.ended
 
 
 class Antidependencies:
@@ -92,18 +96,24 @@ class Antidependencies:
 
     def join(self, reader: Member, writer: Member) -> None:
         """Record an antidependency if reader and writer are concurrent, so that neither sees the other."""
-        if reader is not writer and reader.ended > writer.began and writer.ended > reader.began:
+        if reader is writer or reader.doomed or writer.doomed or writer.number in reader.outs:
+            return
+        if reader.ended > writer.began and writer.ended > reader.began:
+            if completes_structure(reader, writer):
+                (writer if writer.ended == NEVER else reader).doomed = True
             reader.outs[writer.number] = writer
             writer.ins[reader.number] = reader
 
+    def doom_pivots(self, third: Member) -> None:
+        """A transaction has committed: doom the pivots of the structures in which it is the first to do so."""
+        for pivot in third.ins.values():
+            firsts = pivot.ins.values()
+            if pivot.ended == NEVER and any(one is third or (one.ended == NEVER and not one.doomed) for one in firsts):
+                pivot.doomed = True
+
     def is_dangerous(self, member: Member) -> bool:
-        """Whether a transaction that wants to commit would be the last one of a dangerous structure."""
-        outs = [one for one in member.outs.values() if one.ended != NEVER]
-        as_first = self.ticks + 1 if member.writes else member.began
-        if any(pivot.first_out < as_first for pivot in outs):
-            return True
-        first = min((one.ended for one in outs), default=NEVER)
-        return any(first <= one.acted for one in member.ins.values() if one.ended != NEVER)
+        """Whether a transaction must be aborted to break a dangerous structure."""
+        return member.doomed
 
     def end(self, member: Member, commit: int | None) -> None:
         """A transaction is over.
@@ -121,7 +131,8 @@ class Antidependencies:
         else:
             self.ticks += 1
             member.ended, member.commit = self.ticks, commit
-            member.first_out = min((one.ended for one in member.outs.values()), default=NEVER)
+            member.first_out = first_commit(member.outs.values())
+            self.doom_pivots(member)
             self.over.append(member)
             if commit:
                 self.commits[commit] = member
@@ -145,3 +156,17 @@ class Antidependencies:
                 del self.readers[key]
         member.keys.clear()
         self.scanners.pop(member.number, None)
+
+
+def first_commit(members: Iterable[Member]) -> int:
+    """When the first of these transactions committed; NEVER if none has."""
+    return min((one.ended for one in members), default=NEVER)
+
+
+def completes_structure(reader: Member, writer: Member) -> bool:
+    """Whether a new antidependency completes a dangerous structure, with the writer or the reader as its pivot."""
+    is_open = writer.ended == NEVER
+    third_ended = first_commit(writer.outs.values()) if is_open else writer.first_out
+    if third_ended != NEVER and third_ended <= reader.acted:
+        return True
+    return not is_open and any(not first.doomed and writer.ended <= first.acted for first in reader.ins.values())

@@ -193,11 +193,14 @@ class TransactionClient(Client):
         assert slot.open is not None
         del self.attempts[number]
         aborted = is_refusal(error) or (error == LOST and slot.open.function != "commit")
+        if error is not None and (error.startswith("busy: ") or error == "copy-refused"):
+            self.leave(slot, attempt)  # the store had no room for the request, so the transaction holds its locks
+        elif slot.open.function not in ("commit", "abort") and outcome_of(error) == "info":
+            self.leave(slot, attempt)
         if slot.open.function == "abort":
             error = "refused: rolled back"
-        elif slot.open.function != "commit" and error is not None and outcome_of(error) == "info":
+        elif slot.open.function != "commit" and outcome_of(error) == "info":
             error = f"busy: {error} before the commit"
-            self.leave(slot, attempt)
         if aborted and attempt.number < self.workload.tries:
             self.again[number] = Attempt(attempt.plan, attempt.intended_ns, attempt.number + 1)
         self.end_whole(slot, error, attempt.done)
@@ -208,11 +211,10 @@ class TransactionClient(Client):
 
     def leave(self, slot: Slot, attempt: Attempt) -> None:
         """Send the store an abort for a transaction that the client gives up, without waiting for an answer."""
-        if attempt.transaction:
+        server = slot.target if slot.to == NOBODY else slot.to
+        if attempt.transaction and server != NOBODY:
             slot.serial += 1
-            self.node.send(
-                slot.to, Request(Command(slot.process, slot.serial, "abort", str(attempt.transaction), None))
-            )
+            self.node.send(server, Request(Command(slot.process, slot.serial, "abort", str(attempt.transaction), None)))
 
     def go_on(self, number: int) -> None:
         """See `Client.go_on`: a transaction that was aborted comes first, after a pause."""

@@ -113,10 +113,6 @@ class Lives(Steps):
             self.end(transaction, None, "a step is open")
             raise Refused("a step is open")
 
-    def is_dangerous(self, transaction: Transaction) -> bool:
-        """Whether there might be no order of transactions if this one committed."""
-        return transaction.member is not None and self.watched.is_dangerous(transaction.member)
-
     def log(self, commit: Commit) -> None:
         """Write a commit to the disk. Later messages leave only once it is there."""
         self.logged += 1

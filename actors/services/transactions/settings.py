@@ -12,6 +12,7 @@ class TransactionSettings(ReplicatedSettings, frozen=True):
     idle_ns: DurationNs = SECOND  # time without a request after which a transaction is aborted
     checkpoint_every: int = 10_000  # commits after which a checkpoint replaces the log
     mutant: MutantName | None = None
+    locks_missing: bool = True  # whether `lock` locks a key without a value; PostgreSQL's `for update` does not
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

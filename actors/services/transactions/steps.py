@@ -9,11 +9,14 @@ from splitbrain.actors.services.replicated import ReplicatedService
 from splitbrain.actors.services.transactions.antidependencies import Antidependencies, Member
 from splitbrain.actors.services.transactions.locks import Locks
 from splitbrain.actors.services.transactions.records import Transaction
+from splitbrain.actors.services.transactions.settings import TransactionSettings
 from splitbrain.actors.services.transactions.versions import Versions
 
 
 class Steps(ReplicatedService):
     """The part of the store that reads and writes for transactions."""
+
+    settings: TransactionSettings
 
     def start(self) -> None:
         """See `Actor.start`."""
@@ -53,6 +56,16 @@ class Steps(ReplicatedService):
         """For SSI, record a read of a key, and the concurrent transactions that have replaced it."""
         if transaction.member is not None and key not in transaction.writes:
             self.watched.read(transaction.member, key, *self.replacing(transaction, key))
+        self.refuse_dangerous(transaction)
+
+    def is_dangerous(self, transaction: Transaction) -> bool:
+        """Whether there might be no order of transactions if this one committed."""
+        return transaction.member is not None and self.watched.is_dangerous(transaction.member)
+
+    def refuse_dangerous(self, transaction: Transaction) -> None:
+        """Raise Refused if SSI has doomed a transaction."""
+        if self.is_dangerous(transaction):
+            raise Refused("not serializable")
 
     def replacing(self, transaction: Transaction, key: str) -> tuple[Iterable[int], Member | None]:
         """The commits, and the open transaction, that have replaced the version of a key that a transaction sees."""
@@ -75,6 +88,7 @@ class Steps(ReplicatedService):
         keys = sorted({*keys, *(key for key in written if low <= key < high)})
         if transaction.member is not None:
             self.watch_range(transaction, transaction.member, low, high)
+            self.refuse_dangerous(transaction)
         seen = ((key, self.seen(transaction, key)) for key in keys)
         return tuple((key, value) for key, value in seen if value is not None)  # type: ignore[misc]
 
@@ -88,10 +102,16 @@ class Steps(ReplicatedService):
         for key in (*self.values.between(low, high), *(key for key in self.locks.writers if low <= key < high)):
             self.watched.replaced(member, *self.replacing(transaction, key))
 
+    async def read_for_update(self, transaction: Transaction, key: str, _: Value) -> Value:
+        """`lock`: `select for update`. Whether it locks a key without a value is a setting."""
+        if not self.settings.locks_missing and self.seen(transaction, key) is None:
+            return await self.read(transaction, key, None)
+        return await self.claim(transaction, key)
+
     async def claim(self, transaction: Transaction, key: str, _: Value = None) -> Value:
-        """`lock`: read a key, and lock it exclusively until the end (`select for update`)."""
-        await self.own(transaction, key)
+        """Read a key, and lock it exclusively until the end."""
         self.watch_key(transaction, key)
+        await self.own(transaction, key)
         return self.seen(transaction, key)
 
     async def own(self, transaction: Transaction, key: str) -> None:
@@ -106,6 +126,8 @@ class Steps(ReplicatedService):
 
     async def write(self, transaction: Transaction, key: str, value: Value) -> Value:
         """`w`: replace the value of a key; None deletes it."""
+        if transaction.member is not None and self.seen(transaction, key) is not None:
+            self.watch_key(transaction, key)  # an `update` reads its row before it waits for the lock
         await self.own(transaction, key)
         self.keep(transaction, key, value)
         return None
@@ -119,13 +141,17 @@ class Steps(ReplicatedService):
         return None
 
     async def add(self, transaction: Transaction, key: str, value: tuple[int, int]) -> Value:
-        """`add`: add to a number, unless that takes it beyond a limit. Returns: what it was, and what it is now."""
-        more, limit = value
-        found = await self.claim(transaction, key) or 0
-        if not isinstance(found, int | float):
-            raise Refused("no number")
-        now = found + more
-        if now > limit if more > 0 else now < limit:
+        """`add`: add to a number, unless that takes it beyond a limit. Returns: what it was, and what it is now.
+
+        As in `update ... where`, it neither locks nor waits if the committed value that it sees fails the condition.
+        Levels whose reads lock, or see uncommitted values, always lock first.
+        """
+        if not transaction.rules.locks_items and transaction.rules.sees != "written":
+            found, now = added(await self.read(transaction, key, None), *value)
+            if now is None:
+                return found, found
+        found, now = added(await self.claim(transaction, key), *value)
+        if now is None:
             return found, found
         self.keep(transaction, key, now)
         return found, now
@@ -135,6 +161,17 @@ class Steps(ReplicatedService):
         transaction.writes[key] = value
         if transaction.member is not None:
             self.watched.write(transaction.member, key)
+            self.refuse_dangerous(transaction)
+
+
+def added(found: Value, more: int, limit: int) -> tuple[float, float | None]:
+    """A key's number, and its sum with `more`; None if that is beyond the limit. Raises Refused if it is no number."""
+    number = found or 0
+    if not isinstance(number, int | float):
+        raise Refused("no number")
+    now = number + more
+    is_beyond = now > limit if more > 0 else now < limit
+    return number, None if is_beyond else now
 
 
 def is_tuple_of(length: int, value: Any) -> bool:
@@ -163,6 +200,6 @@ STEPS: dict[str, Step] = {
     "w": lambda store, *given: store.write(*given),
     "append": lambda store, *given: store.append(*given),
     "range": lambda store, *given: store.read_range(*given),
-    "lock": lambda store, *given: store.claim(*given),
+    "lock": lambda store, *given: store.read_for_update(*given),
     "add": lambda store, *given: store.add(*given),
 }

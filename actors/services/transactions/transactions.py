@@ -9,7 +9,7 @@ is acknowledged.
 |---|---|---|
 | `read-uncommitted` | the latest write, committed or not | nothing |
 | `read-committed` | the latest commit | nothing |
-| `repeatable-read` | the latest commit | the keys that they find |
+| `repeatable-read` | the latest commit | the keys that they name; of a range, the keys that it has |
 | `snapshot` | what was committed at its first step; it can't write what others have replaced since | nothing |
 | `serializable` | the same, and dangerous structures abort (SSI) | nothing |
 | `two-phase-locking` | the latest commit | all keys of their range, also those that are not there |

@@ -30,3 +30,20 @@ def test_a_transaction_goes_on_where_it_was_begun_though_another_server_was_aske
     node.clock_ns = 2 * SECOND
     node.fire(client, "deadline")
     assert [(to, one.command.function) for to, one in node.sent(Request)] == [(first, "step"), (first, "abort")]
+
+
+@pytest.mark.parametrize("function", ["step", "commit"])
+@pytest.mark.parametrize("error", ["busy: overloaded", "copy-refused"])
+def test_a_transaction_is_aborted_when_the_store_has_no_room_for_a_request(function: str, error: str) -> None:
+    node = FakeNode(1, servers=1, clients=1)
+    settings = ClientSettings(
+        name="txn", workload=ListAppend(clients=1), processes=(0,), first_fresh=1, pool=0, pools=1, stop_after_ns=SECOND
+    )
+    client = TransactionClient(node, settings)
+    client.start()
+    while (command := node.sent(Request)[-1][1].command).function != function:
+        tell(client, 0, Reply(0, command.serial, None, 7 if command.function == "begin" else None))
+    node.forget()
+    tell(client, 0, Reply(0, command.serial, error, None))
+    sent = [(to, one.command.function, one.command.key) for to, one in node.sent(Request)]
+    assert sent == [(0, "abort", "7"), (0, "begin", "")]
