@@ -24,6 +24,11 @@ OTHER_FILES = {
         "chaos": [{"at": "1s", "partition": {"between": ["primary of db", "monitor"], "direction": "in"}}],
         "check": [{"liveness": {"of": "db", "within": "2s"}}],
     },
+    "reads-too-soon": {
+        "cluster": {"inside_region": "20ms"},
+        "duration": "2s",
+        "chaos": [{"every": "400ms", "restart": {"nodes": "primary of db", "down": "1ms"}, "allow_empty": True}],
+    },
     "trusts-empty-server": {
         "confirm": "all",
         "duration": "2s",

@@ -160,12 +160,12 @@ def test_a_producer_begins_anew_when_all_its_transactions_have_their_marks(kind,
     assert driven.answers[last] == (None, (identity, life + 6))
 
 
-def test_a_transaction_stays_committed_though_a_late_request_begins_another_life() -> None:
+def test_a_transaction_stays_committed_though_a_successor_begins_another_life() -> None:
     driven = keeper()
     identity, life = driven.told(4, "produce", "relay")
     driven.told(4, "include", "relay", (identity, life, ("log/0",)))
     driven.ask(4, "end", "relay", (identity, life, True, ()))
-    driven.send((4, 1), "produce", "relay")
+    driven.ask(5, "produce", "relay")
     driven.marked()
     assert driven.told(4, "end", "relay", (identity, life, True, ())) == life + 1
     assert driven.told(4, "end", "relay", (identity, life, False, ())) == "refused: fenced"

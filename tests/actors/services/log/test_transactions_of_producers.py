@@ -10,7 +10,7 @@ from splitbrain.actors.flow import Refused
 from splitbrain.actors.request import Command, Reply, TimedRequest
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.producer import Producer
-from splitbrain.chaos.zoo.worker import LateSendsJoinProducer, OpensTwiceProducer
+from splitbrain.chaos.zoo.worker import LateSendsJoinProducer, LeftoversJoinProducer, OpensTwiceProducer
 
 
 class Driven:
@@ -54,8 +54,9 @@ def test_records_that_are_sent_at_once_begin_one_life(kind, lives) -> None:
     assert len(driven.asked("produce")) == lives
 
 
-def test_what_was_aborted_on_its_way_joins_no_other_transaction() -> None:
-    driven = Driven()
+@pytest.mark.parametrize(("kind", "joins"), [(Producer, False), (LeftoversJoinProducer, True)])
+def test_what_was_aborted_on_its_way_joins_no_other_transaction(kind, joins) -> None:
+    driven = Driven(kind)
     first, second = driven.send_to_both()
     driven.answer("produce", (7, 0))
     driven.answer("include")
@@ -66,7 +67,8 @@ def test_what_was_aborted_on_its_way_joins_no_other_transaction() -> None:
     driven.answer("produce", (7, 1))
     assert ended.done
     driven.answer("include")
-    assert isinstance(second.why, Refused)
+    assert isinstance(second.why, Refused) is not joins
+    assert [one.value for one in driven.asked("include")] == ([(7, 1, ("log/1",))] if joins else [])
     assert driven.asked("append") == []
 
 
