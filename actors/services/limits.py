@@ -1,16 +1,19 @@
 """Rate limits: which requests of a customer are let through. Each algorithm is a class that is given the time.
 
 A token bucket and GCRA decide every request alike; they differ in their state. A sliding window keeps the limit in
-every second, wherever it begins. A fixed window is the classic mistake: where two windows meet, twice the limit passes
+every window, wherever it begins. A fixed window is the classic mistake: where two windows meet, twice the limit passes
 within a moment.
 """
 
 from collections import deque
 from collections.abc import Callable
+from math import ceil
 from typing import Literal, Protocol
 
 from splitbrain.actors.services.overload.service import ProtectedSettings
 from splitbrain.actors.settings import SECOND, Rate
+
+DIGITS = 9  # to which a share is rounded first: in floats, 98 * (1 / 49) is below 2
 
 
 class Limit(Protocol):
@@ -60,16 +63,22 @@ class Gcra:
         return True
 
 
+def window_of(rate: float) -> tuple[int, int]:
+    """The shortest window of a second or more in which a rate allows a whole number of requests: (that number, ns)."""
+    most = max(1, ceil(round(rate, DIGITS)))
+    return most, round(most * SECOND / rate)
+
+
 class SlidingWindow:
-    """The times of the requests let through in the last second: at most `rate` of them. Ignores `burst`."""
+    """The times of the requests let through in the last window (see `window_of`). Ignores `burst`."""
 
     def __init__(self, rate: float, burst: int) -> None:
-        self.most = max(1, int(rate))
+        self.most, self.window_ns = window_of(rate)
         self.times_ns: deque[int] = deque()
 
     def allows(self, now_ns: int) -> bool:
         """See `Limit.allows`."""
-        while self.times_ns and self.times_ns[0] <= now_ns - SECOND:
+        while self.times_ns and self.times_ns[0] <= now_ns - self.window_ns:
             self.times_ns.popleft()
         if len(self.times_ns) >= self.most:
             return False
@@ -78,15 +87,15 @@ class SlidingWindow:
 
 
 class FixedWindow:
-    """A count that restarts with each second of the clock. Ignores `burst`; twice the limit may pass at once."""
+    """A count that restarts with each window (see `window_of`). Ignores `burst`; twice the limit may pass at once."""
 
     def __init__(self, rate: float, burst: int) -> None:
-        self.most = max(1, int(rate))
+        self.most, self.window_ns = window_of(rate)
         self.window = self.count = 0
 
     def allows(self, now_ns: int) -> bool:
         """See `Limit.allows`."""
-        window = now_ns // SECOND
+        window = now_ns // self.window_ns
         if window != self.window:
             self.window, self.count = window, 0
         self.count += 1
@@ -127,7 +136,7 @@ class Limits:
         """
         self.algorithm = ALGORITHMS[settings.algorithm]
         self.rate = settings.rate * share
-        self.burst = max(1, int(settings.burst * share))
+        self.burst = max(1, int(round(settings.burst * share, DIGITS)))
         self.customers: dict[str, Limit] = {}
 
     def allow(self, customer: str, now_ns: int) -> bool:

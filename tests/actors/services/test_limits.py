@@ -59,3 +59,13 @@ def test_who_asks_evenly_and_not_too_often_always_passes(algorithm):
 def test_each_customer_has_a_limit_of_its_own():
     limits = Limits(LimitSettings(rate=10, burst=1))
     assert [limits.allow(customer, SECOND) for customer in ("a", "a", "b", "b")] == [True, False, True, False]
+
+
+@pytest.mark.parametrize("algorithm", ALGORITHMS)
+@pytest.mark.parametrize(
+    ("rate", "servers"), [(0.1, 1), (0.7, 1), (1.5, 1), (2.9, 1), (5, 1), (5, 10), (10, 3), (49, 49)]
+)
+def test_a_greedy_customer_gets_the_rate_whatever_it_is(algorithm, rate, servers):
+    limits = Limits(LimitSettings(algorithm=algorithm, rate=rate, burst=2 * servers), 1 / servers)
+    through = sum(limits.allow("a", time_ns) for time_ns in range(SECOND, 201 * SECOND, 25 * MS))
+    assert through == pytest.approx(200 * rate / servers, abs=3, rel=0.02)
