@@ -7,7 +7,7 @@ from splitbrain.actors.service_caller import Asked
 from splitbrain.actors.services.hot_keys.likes import CURES as HOT_KEY_CURES
 from splitbrain.actors.services.hot_keys.likes import Likes, Salted
 from splitbrain.actors.services.overload.breaker import Breaker, Circuit
-from splitbrain.actors.services.overload.codel import RequestCodel
+from splitbrain.actors.services.overload.codel import INTERVAL_NS, TARGET_NS, RequestCodel
 from splitbrain.actors.services.overload.deadlines import Deadlines
 from splitbrain.actors.services.overload.engine import ProtectedEngine
 from splitbrain.actors.services.overload.service import CURES
@@ -61,13 +61,16 @@ class DeadlineMeasuredAnew(Web):
 class LongestWaitCodel(RequestCodel):
     """The CoDel of that mutant."""
 
+    longest_ns = 0
+
     def drops(self, asked: Asked, now_ns: int) -> bool:
         """See `RequestCodel.drops`."""
-        self.shortest_ns = max(self.shortest_ns, now_ns - asked.came_ns)
-        longest_ns = self.shortest_ns
-        dropped = super().drops(asked, now_ns)
-        self.shortest_ns = longest_ns if now_ns < self.until_ns else 0
-        return dropped
+        waited_ns = now_ns - asked.came_ns
+        if now_ns >= self.until_ns:
+            self.is_overloaded = self.longest_ns > TARGET_NS
+            self.until_ns, self.longest_ns = now_ns + INTERVAL_NS, 0
+        self.longest_ns = max(self.longest_ns, waited_ns)
+        return self.is_overloaded and waited_ns > 2 * TARGET_NS
 
 
 class CodelFearsBursts(Web):

@@ -30,7 +30,8 @@ class RequestCodel(Cure):
         """See `Cure.drops`."""
         waited_ns = now_ns - asked.came_ns
         if now_ns >= self.until_ns:
-            self.is_overloaded = self.shortest_ns > TARGET_NS
+            # The interval may be long past. If this request did not wait, the queue has drained since.
+            self.is_overloaded = min(self.shortest_ns, waited_ns) > TARGET_NS
             self.until_ns, self.shortest_ns = now_ns + INTERVAL_NS, waited_ns
         self.shortest_ns = min(self.shortest_ns, waited_ns)
         return self.is_overloaded and waited_ns > 2 * TARGET_NS

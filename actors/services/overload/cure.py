@@ -38,5 +38,9 @@ class Cure:
         """How long a call waits for an answer until a second server is asked too; None: for ever."""
         return None
 
+    def call_ended(self, service: str, function: str, *, well: bool, took_ns: int, now_ns: int) -> None:
+        """Like `heard`, for a cure that needs the function that was called. The default calls `heard`."""
+        self.heard(service, well=well, took_ns=took_ns, now_ns=now_ns)
+
     def heard(self, service: str, *, well: bool, took_ns: int, now_ns: int) -> None:
         """Called when a call ends. `well`: the service answered in time, even if with a refusal."""

@@ -7,11 +7,12 @@ from typing import Any
 from splitbrain.actors.caller import Slot
 from splitbrain.actors.draws import one_of
 from splitbrain.actors.errors import meaning_of
-from splitbrain.actors.flow import Busy, First, Flow, Promise, first_of
+from splitbrain.actors.flow import Busy, Failed, First, Flow, Promise, Refused, first_of
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.service_caller import Asked, Call
 from splitbrain.actors.service_engine import ServiceEngine
 from splitbrain.actors.services.overload.cure import Cure
+from splitbrain.actors.services.overload.deadlines import Deadlines
 
 
 class Over(First, eq=False):
@@ -86,17 +87,36 @@ class ProtectedEngine(ServiceEngine):
         for cure in self.cures:
             timeout_ns = cure.time_left_ns(service, self.flows.request, timeout_ns, self.node.monotonic_ns())
             if timeout_ns <= 0:
-                refused = Promise(self.flows)
-                refused.end(why=Busy(cure.refusal))
-                return refused
-        ask = partial(super().call, service, function, key, value, timeout_ns=timeout_ns)
-        for cure in self.cures:
-            if to is None and (hedge_ns := cure.hedge_ns(service, function)) is not None:
-                return self.hedge(service, hedge_ns, ask)
-        return ask(to=to)
+                return self.refusal(cure.refusal)
+        for cure in self.cures if to is None else ():
+            if (hedge_ns := cure.hedge_ns(service, function)) is not None:
+                request = function, key, value
+                send = partial(super().call, service, *request, timeout_ns=timeout_ns)
+                until_ns = self.node.monotonic_ns() + timeout_ns
+                return self.hedge(service, hedge_ns, send, partial(self.call_until, until_ns, service, *request))
+        return super().call(service, function, key, value, to=to, timeout_ns=timeout_ns)
 
-    def hedge(self, service: str, hedge_ns: int, ask: Callable[..., Promise]) -> Promise:
-        """Ask a server, and if it does not answer in time another one too."""
+    def call_until(self, until_ns: int, service: str, function: str, key: str, value: Any, *, to: NodeId) -> Promise:
+        """The second request of a hedged call: it has the deadline of the first, and the cures may refuse it."""
+        left_ns = until_ns - self.node.monotonic_ns()
+        if left_ns <= 0:
+            return self.refusal(Deadlines.refusal)
+        return self.call(service, function, key, value, to=to, timeout_ns=left_ns)
+
+    def refusal(self, error: str) -> Promise:
+        """The promise of a call that is not made."""
+        refused = Promise(self.flows)
+        refused.end(why=Busy(error))
+        return refused
+
+    def hedge(
+        self,
+        service: str,
+        hedge_ns: int,
+        ask: Callable[..., Promise],
+        ask_again: Callable[..., Promise] | None = None,
+    ) -> Promise:
+        """Call a server, and if it does not answer in time another one too, by `ask_again` if that is given."""
         if service not in self.routes:
             self.find(service)
         route = self.routes[service]
@@ -105,21 +125,33 @@ class ProtectedEngine(ServiceEngine):
         server = self.choose(route, route.near)
         others = [one for one in route.near if one != server] or [one for one in route.servers if one != server]
         first = ask(to=server)
-        return self.spawn(self.first_answer(first, hedge_ns, partial(ask, to=one_of(self.choices, others))))
+        second = partial(ask_again or ask, to=one_of(self.choices, others))
+        return self.spawn(self.first_answer(first, hedge_ns, second))
 
     async def first_answer(self, first: Promise, hedge_ns: int, ask_other: Callable[[], Promise]) -> Any:
-        """The first server's answer, or the second one's if that is asked and answers sooner."""
+        """The first server's answer, or the second one's if that is asked and answers sooner.
+
+        If both fail, the call fails definitely only if both failures are definite.
+        """
         over = Over(self.flows)
         for promise in (first, self.sleep(hedge_ns)):
             promise.waiting.append(over)
         await over
-        return await (first if first.done else first_of(self.flows, [first, ask_other()]))
+        if first.done:
+            return await first
+        both = [first, ask_other()]
+        try:
+            return await first_of(self.flows, both)
+        except Failed as last:
+            indefinite = [one.why for one in both if one.why is not None and not isinstance(one.why, Refused)]
+            raise (indefinite[0] if indefinite else last) from None
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
         """See `Caller.end`."""
         assert isinstance(slot, Call)
+        assert slot.open is not None
         meaning, now_ns = meaning_of(error), self.node.monotonic_ns()
         well = error is None or (meaning is not None and meaning.answered)
         for cure in self.cures:
-            cure.heard(slot.service, well=well, took_ns=now_ns - slot.began_ns, now_ns=now_ns)
+            cure.call_ended(slot.service, slot.open.function, well=well, took_ns=now_ns - slot.began_ns, now_ns=now_ns)
         super().end(slot, error, value)

@@ -14,7 +14,7 @@ LATEST = 200  # calls from which the usual latency is estimated
 
 
 class Hedging(Cure):
-    """For calls of functions that may be done twice."""
+    """For calls of functions that may be done twice. Each function of each service has its own usual latency."""
 
     def __init__(self, *functions: str, after: float = 0.95) -> None:
         """Args:
@@ -22,15 +22,21 @@ class Hedging(Cure):
         """
         self.functions = functions
         self.after = after
-        self.took_ns = defaultdict[str, deque[int]](lambda: deque(maxlen=LATEST))  # by service
+        self.took_ns = defaultdict[tuple[str, str], deque[int]](lambda: deque(maxlen=LATEST))  # by service and function
+
+    def call_ended(self, service: str, function: str, *, well: bool, took_ns: int, now_ns: int) -> None:
+        """See `Cure.call_ended`."""
+        if function in self.functions:
+            self.took_ns[service, function].append(took_ns)
 
     def heard(self, service: str, *, well: bool, took_ns: int, now_ns: int) -> None:
-        """See `Cure.heard`."""
-        self.took_ns[service].append(took_ns)
+        """Count a latency for each hedged function, e.g. to start with known latencies."""
+        for function in self.functions:
+            self.call_ended(service, function, well=well, took_ns=took_ns, now_ns=now_ns)
 
     def hedge_ns(self, service: str, function: str) -> int | None:
         """See `Cure.hedge_ns`."""
-        took_ns = self.took_ns[service]
-        if function not in self.functions or len(took_ns) < LATEST // 2:
+        took_ns = self.took_ns.get((service, function), ())
+        if len(took_ns) < LATEST // 2:
             return None
-        return sorted(took_ns)[int(len(took_ns) * self.after)]
+        return sorted(took_ns)[min(int(len(took_ns) * self.after), len(took_ns) - 1)]

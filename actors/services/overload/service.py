@@ -45,7 +45,7 @@ CURES: dict[str, Callable[[ProtectedSettings], Cure]] = {
     "codel": lambda settings: RequestCodel() if settings.codel == "requests" else PacketCodel(),
     "adaptive": lambda _: VegasLimit(),
     "important": lambda settings: Shedding(
-        settings.queue or 0, lambda asked: asked.command.function in settings.important
+        settings.queue or 0, lambda asked: asked.command.function in settings.important, workers=settings.workers
     ),
     "hedged": lambda settings: Hedging(*settings.hedged),
 }

@@ -13,15 +13,18 @@ from splitbrain.actors.services.overload.cure import Cure
 
 
 class Shedding(Cure):
-    """Keeps half of the queue for important requests."""
+    """Keeps half of the queue, rounded up, for important requests."""
 
-    def __init__(self, queue: int, is_important: Callable[[Asked], bool]) -> None:
+    def __init__(self, queue: int, is_important: Callable[[Asked], bool], *, workers: int | None = None) -> None:
         """Args:
         queue: how many requests may wait, as the service's settings say.
+        workers: as the settings say; without it, an empty queue is open to all, since a worker may be free.
         """
         self.half = queue // 2
+        self.workers = workers
         self.is_important = is_important
 
     def admits(self, asked: Asked, working: int, waiting: int, now_ns: int) -> bool:
         """See `Cure.admits`."""
-        return waiting <= self.half or self.is_important(asked)
+        starts_now = not waiting and (self.workers is None or working < self.workers)
+        return starts_now or waiting < self.half or self.is_important(asked)

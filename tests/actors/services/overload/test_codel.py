@@ -53,3 +53,11 @@ def test_requests_that_waited_too_long_are_all_dropped_and_no_others():
     turns = [(SECOND + place * MS, (8 if place % 2 else 30) * MS) for place in range(500)]
     times_ns = dropped(RequestCodel(), turns)
     assert times_ns == [now_ns for now_ns, waited_ns in turns if now_ns >= times_ns[0] and waited_ns == 30 * MS]
+
+
+@KINDS
+@given(st.integers(INTERVAL_NS, 100 * SECOND))
+def test_a_short_burst_after_an_idle_time_is_no_overload(kind, idle_ns):
+    overload = [(SECOND + place * MS, 50 * MS) for place in range(350)]
+    burst = [(overload[-1][0] + idle_ns + waited_ns, waited_ns) for waited_ns in range(0, 90 * MS, 10 * MS)]
+    assert dropped(kind(), overload + burst) == dropped(kind(), overload)

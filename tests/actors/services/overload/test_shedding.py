@@ -29,3 +29,13 @@ def test_important_requests_find_room_as_long_as_they_alone_are_not_too_many(fun
     if functions.count("pay") <= 5:
         assert "pay" not in refused
     assert len(refused) >= len(functions) - 11
+
+
+@given(st.integers(1, 3), st.integers(1, 9))
+def test_half_of_a_queue_of_any_size_is_kept(workers, queue):
+    service, node = served(Shop, workers=workers, queue=queue, important=("pay",))
+    functions = ["browse"] * 20 + ["pay"] * 20
+    for process, function in enumerate(functions, start=1):
+        tell(service, CLIENT, TimedRequest(Command(process, 1, function, "k", None), SECOND))
+    refused = [functions[reply.process - 1] for _, reply in node.sent()]
+    assert (20 - refused.count("browse"), 20 - refused.count("pay")) == (workers + queue // 2, (queue + 1) // 2)
