@@ -54,9 +54,13 @@ class HybridClock(msgspec.Struct):
 
         Raises FarAhead, and leaves the clock as it was, if the stamp is more than `most_ahead_ns` ahead.
         """
-        if stamp[0] - self.node.now_ns() > self.most_ahead_ns:
+        if self.is_far_ahead(stamp):
             raise FarAhead("stamp-far-ahead")
         return self._later_than(max(self.latest, Stamp(*stamp)))
+
+    def is_far_ahead(self, stamp: tuple[int, int, NodeId]) -> bool:
+        """Whether a stamp is more than `most_ahead_ns` ahead of the wall clock."""
+        return stamp[0] - self.node.now_ns() > self.most_ahead_ns
 
     def _later_than(self, known: Stamp) -> Stamp:
         now_ns = self.node.now_ns()

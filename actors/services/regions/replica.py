@@ -87,6 +87,7 @@ class Replica(Service):
         self.others = [server for server in node.peers if server != node.id]
         self.clock = HybridClock(node)
         self.values: dict[str, State] = {}
+        self.stamps: dict[str, Stamp] = {}  # key -> the latest stamp of its changes
         self.changes = Changes()
         self.done: dict[int, int] = {}  # process -> the last serial of it that has changed something
         self.unsent: list[Change] = []
@@ -114,6 +115,13 @@ class Replica(Service):
         """The stamp of what happens now."""
         return Stamp(self.node.now_ns(), 0, self.node.id) if self.settings.clock == "wall" else self.clock.tick()
 
+    def stamp_for(self, key: str) -> Stamp:
+        """The stamp of a change. With a hybrid clock it is later than the key's, even if that is far ahead."""
+        now, latest = self.now(), self.stamps.get(key, Stamp(0))
+        if self.settings.clock == "wall" or now > latest:
+            return now
+        return Stamp(latest.time_ns, latest.counter + 1, self.node.id)
+
     def change(self, key: str, operation: Callable[[Any, Stamp], State]) -> None:
         """Make a change. It is on this disk before it is acknowledged or sent; other servers get it later.
 
@@ -122,7 +130,7 @@ class Replica(Service):
         me, asked, value = self.node.id, self.request.command, self.value_of(key)
         if asked.serial <= self.done.get(asked.process, 0):
             return
-        made = self.now()
+        made = self.stamp_for(key)
         try:
             what = operation(value, made)
         except ValueError as why:
@@ -140,8 +148,10 @@ class Replica(Service):
         """Merge a change, if it is the next one of its origin."""
         if not self.changes.take(change, self.node.monotonic_ns()):
             return False
-        self.clock.latest = max(self.clock.latest, change.made)  # else a later write here could lose to a fast clock
         key, (process, serial) = change.key, change.command
+        self.stamps[key] = max(change.made, self.stamps.get(key, change.made))
+        if not self.clock.is_far_ahead(change.made):  # else one wrong clock would set the time of all servers
+            self.clock.latest = max(self.clock.latest, change.made)
         value = self.values[key] = self.value_of(key).join(change.what)
         self.done[process] = max(serial, self.done.get(process, 0))
         self.node.emit(ChangeHeld(change.origin, change.number))
