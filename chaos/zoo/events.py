@@ -80,6 +80,9 @@ class HastyAboutPast(EventStore):
     def confirm(self) -> None:
         """See `EventStore.confirm`."""
 
+    def close_until(self, until_ns: int) -> None:
+        """See `EventStore.close_until`."""
+
 
 class RowsLater(Projection):
     """The read model of the next mutant."""

@@ -15,7 +15,10 @@ from splitbrain.actors.message import Value
 
 
 class Appended(msgspec.Struct, frozen=True):
-    """One record: events that were appended together, or the note that a request led to no events."""
+    """One record: events that were appended together, or the note that a request led to no events.
+
+    A record without a name belongs to no stream. It only says that all further records are later than `at_ns`.
+    """
 
     stream: str
     version: int  # of the stream before them
@@ -161,12 +164,14 @@ class StoredStreams:
 
     def add(self, record: Appended) -> None:
         """One more record, the last one of its stream and of the store."""
+        self.last_ns = record.at_ns
+        if not record.name:
+            return
         stream = self.by_name.setdefault(record.stream, self.stream_type())
         assert (record.version, record.position) == (stream.end, self.all.end), "a record lacks what is before it"
         stream.add(record)
         if record.kinds:
             self.all.add(record)
-        self.last_ns = record.at_ns
 
 
 def append_in(value: Any) -> Append | None:

@@ -7,6 +7,9 @@ of a stream's state is part of the record whose events lead to it.
 On several servers a read may be answered by a leader that was replaced and does not know it yet. Its answer is then
 stale but harmless, since an append that expects that version is refused. But its refusals, and its reads up to a past
 time, would stay wrong; so these answers wait until it has confirmed that it leads.
+
+A read up to a time always gets the same answer: before it is answered, the store records that all further events are
+later than that time, whatever its clock or the next leader's will say.
 """
 
 from collections.abc import Iterable
@@ -35,6 +38,8 @@ from splitbrain.actors.state.snapshot import Snapshot as RaftSnapshot
 
 OTHER_VERSION = "other-version"
 NOTHING = Appended("", 0, 0, 0, "", 1, (), ())  # an empty record, committed to confirm that a server leads
+NOT_YET = "time-not-reached"
+MOST_AHEAD_NS = 500 * MS  # how far the time of a read may be ahead of the store's; later events get later times
 WAIT_NS = 100 * MS  # how long `follow` waits for new events before an empty answer
 
 
@@ -148,11 +153,23 @@ class EventStore(ReplicatedService):
         if self.is_shared:
             self.node.append("events", [NOTHING])
 
+    def close_until(self, until_ns: int) -> None:
+        """Make sure that no further event has this time or an earlier one. Raises Refused if it is far ahead."""
+        if until_ns <= self.streams.last_ns:
+            self.confirm()
+            return
+        now_ns = self.node.now_ns()
+        if until_ns - now_ns > MOST_AHEAD_NS:
+            raise Refused(NOT_YET, now_ns)
+        record = msgspec.structs.replace(NOTHING, at_ns=max(until_ns, now_ns))
+        self.streams.add(record)
+        self.node.append("events", [record])
+
     def on_read(self, stream: str, value: tuple[int, int | None]) -> Page:
-        """The next events of a stream. `value`: after which version, and until when."""
+        """The next events of a stream. `value`: after which version, and until when. See `close_until` for errors."""
         since, until_ns = two_numbers(value)
         if until_ns is not None:
-            self.confirm()
+            self.close_until(until_ns)
         return self.streams.stream(stream).read(since, self.settings.page, until_ns)
 
     def on_load(self, stream: str, value: tuple[int, int | None]) -> tuple[int, Snapshot | None, Page]:
