@@ -176,7 +176,7 @@ def assumed(history: Columns, verdict: Verdict, model: str, options: Options) ->
         notes.append("--within TIME sets the bound; --within 0s judges the last reads as they are")
     if verdict.valid is False and options.initial is UNSAID:
         notes += _of_initial(history, verdict, model)
-    return notes
+    return [*notes, *verdict.evidence.get("assumed", ())]
 
 
 def _of_initial(history: Columns, verdict: Verdict, model: str) -> list[str]:

@@ -96,6 +96,14 @@ ANOMALIES: dict[str, Anomaly] = {
         ),
         Anomaly("dirty-update", "A transaction built on a write of an aborted transaction, and so preserved it."),
         Anomaly("internal", "A transaction did not see what it had read or written itself."),
+        Anomaly(
+            "own-write-unseen", "A transaction did not see its own write: a case of `internal` that no level allows."
+        ),
+        Anomaly("OTV", "Observed transaction vanishes: a transaction saw one write of another, and later missed one."),
+        Anomaly("fractured-read", "A transaction saw some writes of another transaction, but not all."),
+        Anomaly(
+            "conflict-missed", "Two transactions wrote one key, and the later missed another write of the earlier."
+        ),
         Anomaly("future-read", "A transaction read what it wrote only later."),
         Anomaly("incompatible-order", "Two reads of a list contradict each other: neither is a prefix of the other."),
         Anomaly("duplicate-elements", "One append appears in a list twice."),

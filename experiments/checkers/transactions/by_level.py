@@ -7,6 +7,7 @@ import msgspec
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.transactions.initial import INFERRED
 from splitbrain.experiments.checkers.transactions.levels import LEVELS
 from splitbrain.experiments.checkers.transactions.list_append import LIST_APPEND
 from splitbrain.experiments.checkers.transactions.predicate import PREDICATE
@@ -48,7 +49,7 @@ def _is_list(value: Any) -> bool:
 def _level(name: str) -> Checker:
     """The row of a level."""
 
-    def keeps(history: Sequence[Operation], *, clock_bound_ns: int = 0, initial: Any = None) -> Verdict:
+    def keeps(history: Sequence[Operation], *, clock_bound_ns: int = 0, initial: Any = INFERRED) -> Verdict:
         return checker_of(history)(history, consistency=name, clock_bound_ns=clock_bound_ns, initial=initial)
 
     def of_run(run: Recording) -> Verdict:

@@ -80,7 +80,7 @@ class Window:
         self._edges = [Edge(one.writer, one.node, WR, DATA, one.row) for one in self._reads if one.writer != AT_FIRST]
         self._edges += self._of_first_values()
         lacked = list(self._of_gaps(registers, begin, end))
-        self._has_gaps = bool(lacked)
+        self._has_gaps = bool(lacked) or any(one.lacked for one in self._reads)
         self._edges += lacked
         self._edges += _in_time(registers.acts.history, begin, end, registers.nodes, clock_bound_ns)
 
@@ -88,13 +88,16 @@ class Window:
         """A reader of the initial value precedes all writers of that key."""
         readers: dict[int, dict[int, None]] = defaultdict(dict)
         for read in self._reads:
-            if read.writer == AT_FIRST:
+            if read.writer == AT_FIRST and not read.lacked:
                 readers[read.key][read.node] = None
         return self._before_writes(readers, FIRST_PASSAGE, DATA)
 
     def _of_gaps(self, registers: Registers, begin: int, end: int) -> Iterator[Edge]:
         """A reader of a range that lacked a key precedes all writers of that key."""
         readers = readers_of(registers.gaps, self._writes, begin, end)
+        for read in self._reads:
+            if read.writer == AT_FIRST and read.lacked:
+                readers.setdefault(read.key, {})[read.node] = None
         return self._before_writes(readers, FIRST_PASSAGE - registers.acts.keys, RANGES)
 
     def _before_writes(self, readers: Mapping[int, Mapping[int, None]], first: int, rests_on: int) -> Iterator[Edge]:
@@ -163,6 +166,8 @@ class Window:
                 rows[write.key, place[write.node]] = write
         for read in self._reads:
             if read.writer == AT_FIRST or read.node not in place or read.writer not in place:
+                continue
+            if read.lacked and rests_on == DATA:
                 continue
             reader, writer = place[read.node], place[read.writer]
             others = writers[read.key] & ~(1 << reader | 1 << writer)

@@ -36,7 +36,11 @@ class Edges(NamedTuple):
 
 
 def edges(
-    source: Ints, target: Ints, kind: int | NDArray[np.int8], row: Ints | None = None, rests_on: int = DATA
+    source: Ints,
+    target: Ints,
+    kind: int | NDArray[np.int8],
+    row: Ints | None = None,
+    rests_on: int | NDArray[np.int8] = DATA,
 ) -> Edges:
     """Build edges, without those from a node to itself."""
     count = len(source)
@@ -44,7 +48,7 @@ def edges(
         source,
         target,
         np.full(count, kind, np.int8) if isinstance(kind, int) else kind,
-        np.full(count, rests_on, np.int8),
+        np.full(count, rests_on, np.int8) if isinstance(rests_on, int) else rests_on,
         np.full(count, -1) if row is None else row,
     )
     return only(found, source != target)

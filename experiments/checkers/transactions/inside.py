@@ -22,7 +22,10 @@ MOST = 10_000  # transactions that are looked at
 
 
 def contradictions(lists: Lists) -> Iterator[tuple[str, Case]]:
-    """`internal`: another list than the transaction itself had left; `future-read`: what it appends only later."""
+    """`internal`: another list than the transaction itself had left; `future-read`: what it appends only later.
+
+    `own-write-unseen` is the case of `internal` that no level allows (Adya 1999).
+    """
     suspects = _suspects(lists)[:MOST].tolist()
     repeated = {lists.acts.step(row)[1:] for row in lists.appends.row[lists.appends.twice].tolist() if suspects}
     for node in suspects:
@@ -30,6 +33,21 @@ def contradictions(lists: Lists) -> Iterator[tuple[str, Case]]:
         if found is not None:
             kind, what = found
             yield kind, case(f"txn {node} {what}", node)
+            unseen = _own_write_unseen(lists.acts.of(node))
+            if unseen is not None:
+                yield "own-write-unseen", case(f"txn {node} {unseen}", node)
+
+
+def _own_write_unseen(steps: Sequence[tuple[str, Any, Any]]) -> str | None:
+    """The end of a sentence, if a read lacks an earlier append of its transaction or does not end with the last one."""
+    added: dict[Any, tuple[Any, ...]] = {}
+    for function, key, value in steps:
+        own = added.get(key, ())
+        if function == "append":
+            added[key] = (*own, value)
+        elif own and not (set(own) <= set(value or ()) and value[-1] == own[-1]):
+            return f"read {show(value or ())} in {show(key)} after it had appended {show(own)}"
+    return None
 
 
 def problem_with(steps: Sequence[tuple[str, Any, Any]], repeated: Container[tuple[Any, Any]]) -> tuple[str, str] | None:

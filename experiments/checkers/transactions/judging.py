@@ -14,9 +14,11 @@ from splitbrain.experiments.checkers.columns import OK, Columns
 from splitbrain.experiments.checkers.picture import text_picture
 from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.cycles import Found, Times, find_cycles
+from splitbrain.experiments.checkers.transactions.findings import Findings, findings_of
 from splitbrain.experiments.checkers.transactions.graph import Edges, together
 from splitbrain.experiments.checkers.transactions.levels import (
     LEVELS,
+    OF_SINGLE_OBJECTS,
     RUNGS,
     broken_by,
     certain,
@@ -24,7 +26,7 @@ from splitbrain.experiments.checkers.transactions.levels import (
     strongest,
     weakest,
 )
-from splitbrain.experiments.checkers.transactions.telling import Case, case, cycle_case, in_short
+from splitbrain.experiments.checkers.transactions.telling import Case, in_short
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 from splitbrain.experiments.checkers.verdict import Verdict
 
@@ -42,35 +44,46 @@ def judge(
     level: str,
     method: str,
     steps: Callable[[int], Steps] | None = None,
+    further: Callable[[Findings, str], Findings] | None = None,
+    notes: Sequence[str] = (),
 ) -> Verdict:
-    """The verdict by one level, with all others in the evidence.
+    """The verdict by one level, with the others in the evidence.
 
     Args:
         anomalies: all anomalies other than cycles.
         steps: what pictures show of a transaction; None: what `acts` have.
+        further: completes the findings for a level, where anomalies and cycles do not decide it.
+        notes: the assumptions that the history does not confirm.
     """
-    level = level_named(level)
-    cases = {kind: list(some) for kind, some in anomalies.items() if some}
-    for kind, cycles in found.cycles.items():
-        cases[kind] = [*cases.get(kind, ()), *(cycle_case(cycle, acts) for cycle in cycles)]
-    for kind, size in found.proven.items():
-        if kind not in cases:
-            cases[kind] = [case(f"{size:,} transactions contain such a cycle; the search for a short one gave up")]
-    broken = broken_by(cases)
-    unsure = broken_by(found.unfinished) - broken
-    answered = int((acts.history.outcome == OK).sum())
-    unknown = "" if answered else "no transaction succeeded"
-    if level in unsure:
-        unknown = f"the search for {', '.join(found.unfinished)} ran out of budget"
-    evidence = ladder(acts, cases, broken, unsure, level, steps or acts.of)
-    if not unknown and level not in certain(evidence["keeps"]):  # if it is broken, that is what the verdict says
-        unknown = f"no anomaly found violates {level}, but it also forbids some that are not checked"
-    harmless = [kind for kind in cases if level not in broken_by([kind])]
+    asked = level_named(level)
+    level = OF_SINGLE_OBJECTS.get(asked, asked)
+    findings = findings_of(acts, anomalies, found, level)
+    findings = findings if further is None else further(findings, level)
+    cases, answered = findings.cases, int((acts.history.outcome == OK).sum())
+    evidence = ladder(acts, cases, findings.broken, set(findings.unsure), level, steps or acts.of, findings.decided)
+    is_broken = asked in findings.broken
     verdict = verdict_of(
-        cases, checked=answered, method=method, unknown=unknown, harmless=harmless, keys=acts.keys, consistency=level
+        cases,
+        checked=answered,
+        method=method,
+        unknown=_why_unknown(findings, asked, level) if answered else "no transaction succeeded",
+        harmless=[kind for kind in cases if not is_broken or level not in broken_by([kind])],
+        keys=acts.keys,
+        consistency=asked,
     )
-    verdict.evidence.update(evidence)
+    verdict.evidence.update(evidence | ({"assumed": list(notes)} if notes else {}))
     return structs.replace(verdict, reason=evidence["ladder"]) if verdict.valid is False else verdict
+
+
+def _why_unknown(findings: Findings, asked: str, level: str) -> str:
+    """Why a level is not known to hold; empty if it is."""
+    if level in certain(findings.kept()):
+        return ""
+    if asked != level:
+        return f"{asked} is a model of single objects; {level} would imply it, but was not shown to hold"
+    return findings.unsure.get(
+        level, f"no anomaly found violates {level}, but it also forbids some that are not checked"
+    )
 
 
 def cycles_of(history: Columns, edges: tuple[Edges, int], clock_bound_ns: int = 0) -> Found:
@@ -95,13 +108,15 @@ def ladder(
     unsure: set[str],
     level: str,
     steps: Callable[[int], Steps],
+    decided: Sequence[str] = (),
 ) -> dict[str, Any]:
     """The strongest levels that hold, the weakest that do not, and the fewest transactions that break one of these.
 
     Args:
         level: if it is broken, the transactions that are shown break it.
+        decided: levels beside the RUNGS that hold unless they are broken or unsure.
     """
-    kept = strongest([level for level in RUNGS if level not in broken and level not in unsure])
+    kept = strongest([level for level in (*RUNGS, *decided) if level not in broken and level not in unsure])
     lost = weakest([level for level in LEVELS if level in broken])
     satisfied = f"the history satisfies {_listed(kept)}" if kept else ""
     if not lost:

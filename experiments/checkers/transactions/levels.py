@@ -24,24 +24,28 @@ class Level(NamedTuple):
 
 
 LEVELS: dict[str, Level] = {
-    "read-uncommitted": Level((), ("G0", "duplicate-elements", "cyclic-versions"), "writes are not interleaved"),
+    "read-uncommitted": Level(
+        (), ("G0", "duplicate-elements", "cyclic-versions", "own-write-unseen"), "writes are not interleaved"
+    ),
     "read-committed": Level(
         ("read-uncommitted",),
         ("G1a", "G1b", "G1c", "dirty-update", "incompatible-order", "unwritten-read"),
         "no aborted or intermediate value is read",
     ),
-    "monotonic-atomic-view": Level(("read-committed",), (), "once an effect of a transaction is seen, all are"),
+    "monotonic-atomic-view": Level(("read-committed",), ("OTV",), "once an effect of a transaction is seen, all are"),
     "monotonic-view": Level(("read-committed",), (), "what was seen does not vanish"),
     "monotonic-snapshot-read": Level(("read-committed",), (), "each read sees a snapshot no older than the one before"),
     "read-atomic": Level(
-        ("monotonic-atomic-view",), ("internal", "future-read"), "all effects of a transaction are seen, or none"
+        ("monotonic-atomic-view",),
+        ("internal", "future-read", "fractured-read"),
+        "all effects of a transaction are seen, or none",
     ),
     "cursor-stability": Level(
         ("read-committed",), ("lost-update",), "no transaction overwrites a value that it has not seen"
     ),
-    "ROLA": Level(("read-atomic",), ("lost-update",), "read atomic, without lost updates"),
-    "causal-cerone": Level(("read-atomic",), (), "an effect is seen only with its causes"),
-    "prefix": Level(("causal-cerone",), (), "all see the same transactions first"),
+    "ROLA": Level(("read-atomic",), ("lost-update", "conflict-missed"), "read atomic, without lost updates"),
+    "causal-cerone": Level(("read-atomic",), ("cause-missed",), "an effect is seen only with its causes"),
+    "prefix": Level(("causal-cerone",), ("long-fork",), "all see the same transactions first"),
     "consistent-view": Level(
         ("cursor-stability", "monotonic-view"), ("G-single", "predicate-many-preceders"), "reads fit together"
     ),
@@ -74,8 +78,13 @@ LEVELS: dict[str, Level] = {
     "strong-session-read-committed": Level(
         ("read-committed", "strong-session-read-uncommitted"), ("G1c-process",), "and in each session's order"
     ),
+    "causal": Level(
+        ("causal-cerone", "strong-session-read-committed"),
+        ("cause-missed-process",),
+        "an effect is seen only with its causes, and a session's earlier transactions are causes",
+    ),
     "strong-session-snapshot-isolation": Level(
-        ("snapshot-isolation", "strong-session-read-committed"),
+        ("snapshot-isolation", "causal"),
         ("G-nonadjacent-process",),
         "snapshots that hold what the session had seen and written",
     ),
@@ -114,7 +123,24 @@ RUNGS = (
     "strong-snapshot-isolation",
     "strict-serializable",
 )
-"""The levels that can be confirmed by the absence of their anomalies. The others forbid more than is searched for."""
+"""The levels that every verdict decides, by the absence of their anomalies."""
+
+BY_CYCLES = (
+    "strong-session-read-uncommitted",
+    "strong-session-read-committed",
+    "strong-read-uncommitted",
+    "strong-read-committed",
+)
+"""Levels that are decided in the same way, but named as kept only in a verdict by one of them."""
+
+OF_SINGLE_OBJECTS = {
+    "linearizable": "strict-serializable",
+    "sequential": "strong-session-serializable",
+    **dict.fromkeys(
+        ("PRAM", "monotonic-reads", "monotonic-writes", "read-your-writes", "writes-follow-reads"), "causal"
+    ),
+}
+"""Elle's models of single objects -> the weakest level that implies each. No anomaly of transactions rules them out."""
 
 OTHER_NAMES = {
     "PL-1": "read-uncommitted",
@@ -129,6 +155,10 @@ OTHER_NAMES = {
     "PL-2.99": "repeatable-read",
     "PL-3": "serializable",
     "conflict-serializable": "serializable",
+    "view-serializable": "serializable",
+    "1SR": "serializable",
+    "session-serializable": "strong-session-serializable",
+    "update-atomic": "ROLA",
     "PL-SS": "strict-serializable",
     "strong-serializable": "strict-serializable",
     "strong-session-PL-1": "strong-session-read-uncommitted",
@@ -142,7 +172,7 @@ DEFAULT = "strict-serializable"
 def level_named(name: str) -> str:
     """A level's own name. Raises UnusableModel if there is none of this name."""
     plain = name.strip().removeprefix(":").replace("_", "-").replace(" ", "-").lower()
-    names = {one.lower(): one for one in (*LEVELS, *OTHER_NAMES)}
+    names = {one.lower(): one for one in (*LEVELS, *OTHER_NAMES, *OF_SINGLE_OBJECTS)}
     if plain not in names:
         near = get_close_matches(plain, names, 1, cutoff=0.5)
         hint = f"did you mean {names[near[0]]!r}?" if near else f"there are {', '.join(LEVELS)}"

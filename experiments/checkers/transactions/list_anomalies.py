@@ -6,11 +6,14 @@ Array operations find the few suspects, which are then checked one by one.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
+from itertools import islice
+from typing import TYPE_CHECKING, Any
 
 from splitbrain.experiments import numpy_later as np
-from splitbrain.experiments.checkers.columns import OK
+from splitbrain.experiments.checkers.columns import NEVER_NS, OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
+from splitbrain.experiments.checkers.linearizable.models import UnusableModel
+from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.lists import Lists
 from splitbrain.experiments.checkers.transactions.store import Ints, ranges
 from splitbrain.experiments.checkers.transactions.telling import Case, case
@@ -117,21 +120,61 @@ def intermediate_reads(lists: Lists) -> Iterator[Case]:
         yield case(what, writer, node)
 
 
-def unwritten_reads(lists: Lists) -> Iterator[Case]:
-    """A read has an element that was never appended, after one that was; at the front it could be an initial one."""
-    acts, reads, versions, appends = lists.acts, lists.reads, lists.versions, lists.appends
-    unknown = (versions.row < 0) & ~versions.aborted & ~versions.again
-    written = np.concatenate(([0], np.cumsum(versions.row >= 0)))
-    unknown &= written[:-1] > written[versions.first[versions.key]]
-    repeated = set(appends.key[appends.twice].tolist())  # keys whose writers are ambiguous
+def unwritten_reads(lists: Lists, initial: Any = INFERRED) -> Iterator[Case]:
+    """A read has an element that was never appended and is no initial one, or lacks an initial one."""
+    acts, reads, versions = lists.acts, lists.reads, lists.versions
+    unknown = (versions.row < 0) & ~versions.passed
+    if initial is INFERRED:
+        unknown &= ~inferred_elements(lists)
+    else:
+        sizes = np.zeros(acts.keys, np.int64)
+        yield from islice(_without_initial(lists, initial, sizes), MOST)
+        unknown &= np.arange(len(unknown)) - versions.first[versions.key] >= sizes[versions.key]
     for version in np.flatnonzero(unknown)[:MOST].tolist():
         code = int(versions.key[version])
         length = version - int(versions.first[code]) + 1
-        if code not in repeated:
-            read = int(np.flatnonzero((reads.key == code) & reads.fits & (reads.length >= length))[0])
-            node = int(reads.node[read])
-            _, key, value = acts.step(reads.row[read])
-            yield case(f"txn {node} read {show(value[length - 1])} in {show(key)}, which nobody appended", node)
+        read = int(np.flatnonzero((reads.key == code) & reads.fits & (reads.length >= length))[0])
+        node = int(reads.node[read])
+        _, key, value = acts.step(reads.row[read])
+        yield case(f"txn {node} read {show(value[length - 1])} in {show(key)}, which nobody appended", node)
+
+
+def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
+    """The shortest read of each key, if it does not begin with the given list. Writes that list's length to `sizes`."""
+    reads, given = lists.reads, by_key(initial, lists=True)
+    if given is None and not isinstance(initial, tuple | list | None):
+        raise UnusableModel(f"a list can't begin as {initial!r}; give a list, a map of lists, or null")
+    order = np.lexsort((reads.length, reads.key))
+    for read in order[np.flatnonzero(np.diff(reads.key[order], prepend=-1))].tolist() if initial else ():
+        node, (_, key, value) = int(reads.node[read]), lists.acts.step(reads.row[read])
+        due = tuple((initial if given is None else given.get(str(key))) or ())
+        sizes[reads.key[read]] = len(due)
+        if (value or ())[: len(due)] != due:
+            yield case(f"txn {node} read {show(value or ())} in {show(key)}, which began as {show(due)}", node)
+
+
+def inferred_elements(lists: Lists) -> NDArray[np.bool_]:
+    """The versions that are taken for initial: nobody appended them or one before them, and no read lacks them.
+
+    An element that was appended to another list by then is not, if some list starts empty: it is more likely misplaced.
+    """
+    acts, reads, versions, appends = lists.acts, lists.reads, lists.versions, lists.appends
+    found: NDArray[np.bool_] = (versions.row < 0) & ~versions.passed
+    if not found.any():
+        return found
+    begin = versions.first[versions.key]
+    others = np.concatenate(([0], np.cumsum(~found)))
+    shortest = _sizes(lists)
+    np.minimum.at(shortest, reads.key, reads.length)
+    found &= (others[:-1] == others[begin]) & (np.arange(len(found)) - begin < shortest[versions.key])
+    if (reads.length == 0).any():
+        first_read = np.full(acts.keys, NEVER_NS)
+        np.minimum.at(first_read, reads.key, acts.history.return_ns[reads.node])
+        elements, began = acts.values[acts.begin[appends.row]], acts.history.invoke_ns[appends.node]
+        since = dict(zip(elements[::-1].tolist(), began[::-1].tolist(), strict=True))
+        for version in np.flatnonzero(found).tolist():
+            found[version] = since.get(int(versions.element[version]), NEVER_NS) > first_read[versions.key[version]]
+    return found
 
 
 def dirty_updates(lists: Lists) -> Iterator[Case]:

@@ -1,17 +1,22 @@
 """Transactions that read lists and append to them, after Elle (Kingsbury and Alvaro, VLDB 2020)."""
 
 from collections.abc import Sequence
+from functools import cache, partial
 from typing import Any
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.transactions import list_anomalies as wrong
 from splitbrain.experiments.checkers.transactions.acts import acts_of
+from splitbrain.experiments.checkers.transactions.findings import SEARCHES, Findings, searched, with_writes_ordered
+from splitbrain.experiments.checkers.transactions.initial import INFERRED, NOTE_ON_UNWRITTEN, note_on_inferred
 from splitbrain.experiments.checkers.transactions.inside import contradictions
 from splitbrain.experiments.checkers.transactions.judging import cycles_of, judge
-from splitbrain.experiments.checkers.transactions.levels import DEFAULT
+from splitbrain.experiments.checkers.transactions.levels import DEFAULT, LEVELS, certain
 from splitbrain.experiments.checkers.transactions.list_edges import list_edges
-from splitbrain.experiments.checkers.transactions.lists import lists_of
+from splitbrain.experiments.checkers.transactions.lists import Lists, lists_of
+from splitbrain.experiments.checkers.transactions.observed import of_lists
 from splitbrain.experiments.checkers.transactions.telling import Case
 from splitbrain.experiments.checkers.verdict import Verdict
 
@@ -19,7 +24,7 @@ METHOD = "cycles of transactions, by the order of appends"
 
 
 def list_append(
-    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = None
+    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
 ) -> Verdict:
     """Transactions of `append` and `r` on lists keep a level of isolation: by default they are strictly serializable.
 
@@ -33,10 +38,11 @@ def list_append(
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: not needed: the reads show the initial elements of a list.
+        initial: what each list holds at first, or a map of such by key; None: nothing. Without it, elements that nobody
+            appended are initial ones if they begin every read of their list.
     """
     lists = lists_of(acts_of(history, ("append", "r"), "list-append"))
-    inside: dict[str, list[Case]] = {"internal": [], "future-read": []}
+    inside: dict[str, list[Case]] = {"internal": [], "own-write-unseen": [], "future-read": []}
     for kind, one in contradictions(lists):
         inside[kind].append(one)
     anomalies = {
@@ -46,12 +52,39 @@ def list_append(
         "dirty-update": list(wrong.dirty_updates(lists)),
         "cyclic-versions": list(wrong.cyclic_versions(lists)),
         "incompatible-order": list(wrong.incompatible_orders(lists)),
-        "unwritten-read": list(wrong.unwritten_reads(lists)),
+        "unwritten-read": list(wrong.unwritten_reads(lists, initial)),
         **inside,
         "lost-update": list(wrong.lost_updates(lists)),
     }
     found = cycles_of(lists.acts.history, list_edges(lists), clock_bound_ns)
-    return judge(lists.acts, anomalies, found, level=consistency, method=METHOD)
+    notes = _assumed(lists, bool(anomalies["unwritten-read"])) if initial is INFERRED else []
+    further = partial(_further, lists, clock_bound_ns)
+    return judge(lists.acts, anomalies, found, level=consistency, method=METHOD, further=further, notes=notes)
+
+
+def _further(lists: Lists, clock_bound_ns: int, findings: Findings, level: str) -> Findings:
+    """Decide a level that cycles leave open. An element that was appended twice leaves all levels open."""
+    observed = cache(partial(of_lists, lists, clock_bound_ns))
+    findings = with_writes_ordered(findings, lists.acts, observed)
+    if level in SEARCHES and level not in certain(findings.kept()):
+        findings = searched(findings, level, observed)
+    twice = lists.appends.row[lists.appends.twice]
+    if not len(twice):
+        return findings
+    _, key, value = lists.acts.step(twice[0])
+    return findings.doubting(LEVELS, f"{show(value)} was appended to {show(key)} twice, so its writer is unknown")
+
+
+def _assumed(lists: Lists, has_unwritten: bool) -> list[str]:
+    """The notes on the initial elements that were inferred, and on those that were not."""
+    notes = [NOTE_ON_UNWRITTEN] if has_unwritten else []
+    inferred = wrong.inferred_elements(lists)
+    keys = lists.versions.key[inferred]
+    if len(keys):
+        _, key, _ = lists.acts.step(lists.reads.row[lists.reads.key == keys[0]][0])
+        elements = lists.acts.store.values.decode(lists.versions.element[inferred][keys == keys[0]])
+        notes.append(note_on_inferred(key, tuple(elements), len(set(keys.tolist()))))
+    return notes
 
 
 LIST_APPEND = Checker(
@@ -64,5 +97,6 @@ LIST_APPEND = Checker(
     finds=(
         *("G0", "G1a", "G1b", "G1c", "G-single", "G-nonadjacent", "G2-item", "lost-update", "dirty-update"),
         *("internal", "future-read", "incompatible-order", "duplicate-elements", "cyclic-versions", "unwritten-read"),
+        *("own-write-unseen", "OTV", "fractured-read", "conflict-missed", "cause-missed", "long-fork"),
     ),
 )

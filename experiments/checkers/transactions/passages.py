@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.experiments import numpy_later as np
-from splitbrain.experiments.checkers.transactions.graph import THROUGH, Edges, edges, together
+from splitbrain.experiments.checkers.transactions.graph import DATA, THROUGH, Edges, edges, together
 from splitbrain.experiments.checkers.transactions.store import Ints
 
 if TYPE_CHECKING:
@@ -18,6 +18,7 @@ class Sources(NamedTuple):
     group: Ints
     node: Ints
     kind: NDArray[np.int8]  # of their edges
+    rests_on: NDArray[np.int8] | None = None  # of their edges; None: on data
 
 
 class Group(NamedTuple):
@@ -51,12 +52,15 @@ def to_all_others(sources: Sources, targets: Group, nodes: int) -> tuple[Edges, 
     first, end = np.searchsorted(group, sources.group), np.searchsorted(group, sources.group, side="right")
     begin = np.where(is_own, own + 1, first)
     later, earlier = np.flatnonzero(begin < end), np.flatnonzero(is_own & (own > first))
+    rests_on = np.full(len(sought), DATA, np.int8) if sources.rests_on is None else sources.rests_on
     parts = (
         edges(on, target, THROUGH, row),
         edges(back, target, THROUGH, row),
         edges(on[:-1][same], on[1:][same], THROUGH),
         edges(back[1:][same], back[:-1][same], THROUGH),
-        edges(sources.node[later], nodes + begin[later], sources.kind[later]),
-        edges(sources.node[earlier], nodes + count + own[earlier] - 1, sources.kind[earlier]),
+        edges(sources.node[later], nodes + begin[later], sources.kind[later], rests_on=rests_on[later]),
+        edges(
+            sources.node[earlier], nodes + count + own[earlier] - 1, sources.kind[earlier], rests_on=rests_on[earlier]
+        ),
     )
     return together(parts), nodes + 2 * count

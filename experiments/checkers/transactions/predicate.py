@@ -6,27 +6,29 @@ missed a key precedes all writers of that key. An anomaly that only such edges s
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Collection, Container, Iterator, Mapping, Sequence
+from functools import partial
 from operator import attrgetter
 from typing import Any, NamedTuple
 
 import msgspec
 
 from splitbrain.actors.history import Operation
+from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import BadOperation, UnknownFunction
 from splitbrain.experiments.checkers.transactions.acts import NAMES, acts_of
 from splitbrain.experiments.checkers.transactions.cycles import Found
 from splitbrain.experiments.checkers.transactions.gaps import Gap, Gaps, gaps_between
-from splitbrain.experiments.checkers.transactions.judging import cycles_of, judge
+from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT
 from splitbrain.experiments.checkers.transactions.register_anomalies import (
     cyclic_versions,
     intermediate_reads,
     lost_updates,
 )
-from splitbrain.experiments.checkers.transactions.register_edges import register_edges
+from splitbrain.experiments.checkers.transactions.register_judging import RegisterModel, judge_registers
 from splitbrain.experiments.checkers.transactions.registers import Registers, registers_of
 from splitbrain.experiments.checkers.transactions.store import hashable
 from splitbrain.experiments.checkers.transactions.telling import Case, case
@@ -46,12 +48,14 @@ class Seen(NamedTuple):
 
 
 def predicate(
-    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = None
+    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
 ) -> Verdict:
     """Transactions with range reads keep a level of isolation; predicate anomalies are counted.
 
     Beside `r` and `w` of registers there is `range`, with the key [low, high]: it returns [key, value] of all keys from
-    low up to but not including high. The counted anomalies are P1 (dirty reads), P2 (a key that changes while it is in
+    low up to but not including high. A write of nothing deletes.
+
+    The counted anomalies are P1 (dirty reads), P2 (a key that changes while it is in
     use), P3 (phantoms: a range in which keys appear), predicate-many-preceders (two ranges of one transaction that
     overlap and differ there, or a range that lacks what a transaction wrote that is seen elsewhere) and predicate-G2
     (transactions that each lack in a range what another one created).
@@ -61,26 +65,41 @@ def predicate(
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: the initial value of registers; None: they start empty.
+        initial: the initial value of all registers, or a map of such by key; None: they start empty. Without it, the
+            one value of a register that is read and never written is its initial one.
     """
     _refuse(history)
     history = sorted(history, key=attrgetter("invoke_ns"))  # as columns are, whose rows number the transactions
-    registers = registers_of(acts_of(_only_registers(history, initial), ("r", "w"), "predicate"), initial)
-    registers = registers._replace(gaps=_gaps_of(history, registers))
-    anomalies: dict[str, list[Case]] = defaultdict(list)
-    anomalies["P1"] = [*registers.wrong.get("G1a", ()), *intermediate_reads(registers)]
+    singles, lacked, expected = _only_registers(history, initial)
+    acts = acts_of(singles, ("r", "w"), "predicate")
+    first = np.searchsorted(acts.node, np.arange(len(history))).tolist()
+    rows = {first[node] + index for node, index in lacked}
+    registers = registers_of(acts, initial, clock_bound_ns=clock_bound_ns, lacked=rows)
+    registers = registers._replace(gaps=_gaps_of(history, registers, expected))
+    changes: dict[str, list[Case]] = defaultdict(list)
     for kind, one in _changes(history):
-        anomalies[kind].append(one)
-    anomalies["lost-update"] = list(lost_updates(registers))
-    anomalies["cyclic-versions"] = list(cyclic_versions(registers))
-    for kind in ("unwritten-read", "future-read"):
-        anomalies[kind] = list(registers.wrong.get(kind, ()))
-    found = cycles_of(registers.acts.history, register_edges(registers, clock_bound_ns), clock_bound_ns)
-    reported = {node for kind in ("P3", MANY) for one in anomalies[kind] for node in one["operations"]}
-    found = _without_reported(found, reported)
-    return judge(
-        registers.acts, anomalies, found, level=consistency, method=METHOD, steps=lambda node: _steps(history[node])
+        changes[kind].append(one)
+    reported = {node for kind in ("P3", MANY) for one in changes[kind] for node in one["operations"]}
+    model = RegisterModel(
+        METHOD,
+        partial(_anomalies, changes),
+        clock_bound_ns,
+        without_reported=partial(_without_reported, reported=reported),
+        steps=lambda node: _steps(history[node]),
     )
+    return judge_registers(registers, model, level=consistency, inferred=initial is INFERRED)
+
+
+def _anomalies(changes: Mapping[str, list[Case]], registers: Registers) -> dict[str, list[Case]]:
+    """All anomalies but cycles, with those that single transactions show."""
+    return {
+        "P1": [*registers.wrong.get("G1a", ()), *intermediate_reads(registers)],
+        **changes,
+        MANY: [*changes[MANY], *lost_updates(registers, by_ranges=True)],
+        "lost-update": list(lost_updates(registers)),
+        "cyclic-versions": list(cyclic_versions(registers)),
+        **{kind: registers.wrong.get(kind, []) for kind in ("unwritten-read", "future-read", "own-write-unseen")},
+    }
 
 
 def _steps(one: Operation) -> Sequence[Step]:
@@ -117,42 +136,65 @@ def _order(key: Any) -> tuple[int, Any]:
     return (1, key) if isinstance(key, str) else (0, key) if isinstance(key, int | float) else (2, show(key))
 
 
-def _only_registers(history: Sequence[Operation], initial: Any) -> list[Operation]:
-    """The history with reads of single keys in place of ranges: of those that were there.
+def _only_registers(
+    history: Sequence[Operation], initial: Any
+) -> tuple[list[Operation], list[tuple[int, int]], Sequence[Any]]:
+    """The history with reads of single keys in place of ranges.
 
-    A key that was there without being written, or holds something at first, is expected in all ranges: where it is
-    missing, that is read as well.
+    Most keys that a range lacks were never written before, and are left to `Gaps`. The others are *expected*: they are
+    deleted at some time or hold something at first. Where such a key is missing, or one that the transaction writes,
+    nothing is read in it.
+
+    Returns: the history; the transaction and the index of each read of a missing key; the expected keys.
     """
-    shown = [_singles(one) for one in history]
+    shown = [_singles(one)[0] for one in history]
     written = {(key, value) for steps in shown for f, key, value in steps if f == "w"}
-    expected = sorted(
-        {key for steps in shown for f, key, value in steps if initial is not None or _is_odd(f, key, value, written)},
-        key=_order,
-    )
-    done = []
-    for one, steps in zip(history, shown, strict=True):
-        singles = tuple(steps)
-        if expected and one.outcome == "ok":
-            singles = tuple(_singles(one, expected))
-        done.append(msgspec.structs.replace(one, value=singles, result=singles if one.outcome == "ok" else None))
-    return done
+    given = initial is not INFERRED and initial is not None
+    odd = {key for steps in shown for f, key, value in steps if given or _is_odd(f, key, value, written)}
+    expected = sorted(odd | _given_keys(initial, history, odd), key=_order)
+    done, lacked = [], []
+    for node, (one, steps) in enumerate(zip(history, shown, strict=True)):
+        singles, missing = steps, []
+        if one.outcome == "ok" and any(step[0] == "range" for step in _steps(one)):
+            own = sorted({key for f, key, _ in steps if f == "w"} - odd, key=_order)
+            singles, missing = _singles(one, (expected, own))
+        lacked += [(node, index) for index in missing]
+        value = tuple(singles)
+        done.append(msgspec.structs.replace(one, value=value, result=value if one.outcome == "ok" else None))
+    return done, lacked, expected
+
+
+def _given_keys(initial: Any, history: Sequence[Operation], known: Collection[Any]) -> set[Any]:
+    """The keys that only a map of initial values names. JSON has them as text, also where the ranges are numbers."""
+    names = (by_key(initial) or {}).keys() - set(map(str, known))
+    bounds = (key[0] for one in history for f, key, _ in _steps(one) if f == "range")
+    are_numbers = bool(names) and isinstance(next(bounds, None), int)
+    return {int(name) if are_numbers and name.removeprefix("-").isdecimal() else name for name in names}
 
 
 def _is_odd(f: str, key: Any, value: Any, written: Container[tuple[Any, Any]]) -> bool:
-    return f == "r" and value is not None and (key, value) not in written
+    """Whether a step deletes, or reads a value that nobody wrote."""
+    return value is None if f == "w" else value is not None and (key, value) not in written
 
 
-def _singles(one: Operation, expected: Sequence[Any] = ()) -> list[Step]:
-    """What a transaction did to single keys; those that are expected and missing in a range are read as None."""
+def _singles(one: Operation, expected: Sequence[Sequence[Any]] = ()) -> tuple[list[Step], list[int]]:
+    """What a transaction did to single keys, and which of these steps read an expected key that a range lacked.
+
+    Args:
+        expected: sorted lists of keys.
+    """
     steps: list[Step] = []
+    missing: list[int] = []
     for step in _steps(one):
         if step[0] != "range":
             steps.append(step)
         elif one.outcome == "ok":
             there = dict(step[2] or ())
             steps += (("r", key, value) for key, value in there.items())
-            steps += (("r", key, None) for key in _within(step[1], expected) if key not in there)
-    return steps
+            lacked = [("r", key, None) for keys in expected for key in _within(step[1], keys) if key not in there]
+            missing += range(len(steps), len(steps) + len(lacked))
+            steps += lacked
+    return steps, missing
 
 
 def _within(between: Sequence[Any], keys: Sequence[Any]) -> Sequence[Any]:
@@ -161,22 +203,20 @@ def _within(between: Sequence[Any], keys: Sequence[Any]) -> Sequence[Any]:
     return keys[bisect_left(keys, low, key=_order) : bisect_left(keys, high, key=_order)]
 
 
-def _gaps_of(history: Sequence[Operation], registers: Registers) -> Gaps:
-    """The parts of ranges that lacked a written key. Deleted keys are left out: their absence is ambiguous."""
+def _gaps_of(history: Sequence[Operation], registers: Registers, expected: Sequence[Any]) -> Gaps:
+    """The parts of ranges that lacked a written key, but for the expected keys, whose absence is read one by one."""
     acts = registers.acts
     names = {write.key: write.row for write in registers.writes}
     code = {acts.step(row)[1]: key for key, row in names.items()}
-    deleted = {
-        key for one in history if one.outcome != "fail" for f, key, value in _steps(one) if (f, value) == ("w", None)
-    }
-    keys = sorted(code.keys() - deleted, key=_order)
+    keys = sorted(code.keys() - set(expected), key=_order)
     rank = {key: place for place, key in enumerate(keys)}
     found: list[Gap] = []
     for node, one in enumerate(history):
         for f, between, pairs in _steps(one) if one.outcome == "ok" else ():
             if f == "range":
                 first, end = (bisect_left(keys, _order(key), key=_order) for key in between)
-                found += gaps_between(node, first, end, [rank[key] for key, _ in pairs or () if key in rank])
+                shown = [rank[key] for key, _ in pairs or () if first <= rank.get(key, -1) < end]
+                found += gaps_between(node, first, end, shown)
     return Gaps({code[key]: place for key, place in rank.items()}, found)
 
 
@@ -233,10 +273,11 @@ def _kind(before: Seen, now: Seen) -> str:
     """The name of the anomaly in which a transaction sees a key in two ways."""
     if before.between == OWN:
         return "internal"
+    if before.value is not None:  # a row that was read has changed or is gone (Berenson and others 1995, P2)
+        return "P2"
     if before.between is not None and now.between is not None and before.between != now.between:
         return MANY
-    by_range = before.between is not None or now.between is not None
-    return "P3" if by_range and None in (before.value, now.value) else "P2"
+    return "P2" if before.between is None and now.between is None else "P3"
 
 
 def _without_reported(found: Found, reported: Container[int]) -> Found:
@@ -257,5 +298,6 @@ PREDICATE = Checker(
         *("P1", "P2", "P3", "predicate-many-preceders", "predicate-G-nonadjacent", "predicate-G2"),
         *("internal", "future-read", "unwritten-read"),
         *("G0", "G1c", "G-single", "G-nonadjacent", "G2-item", "lost-update", "cyclic-versions"),
+        *("own-write-unseen", "OTV", "fractured-read", "conflict-missed", "cause-missed", "long-fork"),
     ),
 )

@@ -13,49 +13,56 @@ from splitbrain.experiments.checkers.transactions.telling import Case, case
 def intermediate_reads(registers: Registers) -> Iterator[Case]:
     """G1b: a read shows what its writer then overwrote."""
     for read in registers.reads:
-        if (read.key, read.value) in registers.overwritten:
+        if (read.key, read.value, read.writer) in registers.overwritten:
             _, key, value = registers.acts.step(read.row)
             what = f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which overwrote it"
             yield case(what, read.node, read.writer)
 
 
-def _updates(registers: Registers) -> Iterator[tuple[Read, int]]:
-    """Each first read of a transaction of a key that it then wrote, and the value that it wrote."""
+def _updates(registers: Registers) -> Iterator[tuple[Read, Any]]:
+    """The first read of a key by a transaction that then wrote it, and the value that it wrote.
+
+    A range that lacked the key counts beside that.
+    """
     wrote = {(write.key, write.node): write for write in registers.writes}
     seen = set()
     for read in registers.reads:
         write = wrote.get((read.key, read.node))
-        if write is not None and write.row > read.row and (read.key, read.node) not in seen:
-            seen.add((read.key, read.node))
+        if write is not None and write.row > read.row and (read.key, read.node, read.lacked) not in seen:
+            seen.add((read.key, read.node, read.lacked))
             yield read, write.value
 
 
-def lost_updates(registers: Registers) -> Iterator[Case]:
-    """Several transactions read the same value of a key, and each wrote to it."""
-    groups: dict[tuple[int, Any], list[Read]] = defaultdict(list)
+def lost_updates(registers: Registers, *, by_ranges: bool = False) -> Iterator[Case]:
+    """Several transactions read the same version of a key, and each wrote to it.
+
+    Args:
+        by_ranges: give instead the cases that need a range that lacked the key.
+    """
+    groups: dict[tuple[int, Any, int], list[Read]] = defaultdict(list)
     for read, _ in _updates(registers):
-        groups[read.key, read.value].append(read)
+        groups[read.key, read.value, read.writer].append(read)
     for reads in groups.values():
-        if len(reads) > 1:
-            one, other = reads[:2]
-            _, key, value = registers.acts.step(one.row)
-            what = f"txn {one.node} and txn {other.node} both read {show(value)} in {show(key)} and then wrote to it"
-            yield case(what, one.node, other.node)
+        single = [read.node for read in reads if not read.lacked]
+        nodes = list(dict.fromkeys(read.node for read in reads)) if by_ranges else single
+        if len(nodes) > 1 and not (by_ranges and len(single) > 1):
+            one, other = nodes[:2]
+            _, key, value = registers.acts.step(reads[0].row)
+            what = f"txn {one} and txn {other} both read {show(value)} in {show(key)} and then wrote to it"
+            yield case(what, one, other)
 
 
 def cyclic_versions(registers: Registers) -> Iterator[Case]:
     """Cycles of values of a key, in which the writer of each value had read the previous one."""
-    following: dict[tuple[int, Any], list[tuple[int, Any]]] = defaultdict(list)
-    writer: dict[tuple[int, Any], int] = {}
+    following: dict[tuple[int, Any, int], list[tuple[int, Any, int]]] = defaultdict(list)
+    reader: dict[tuple[int, Any, int], Read] = {}
     for read, value in _updates(registers):
-        following[read.key, read.value].append((read.key, value))
-        writer[read.key, value] = read.node
-    cycles: dict[int, list[int]] = defaultdict(list)
+        following[read.key, read.value, read.writer].append((read.key, value, read.node))
+        reader[read.key, value, read.node] = read
+    cycles: dict[int, list[Read]] = defaultdict(list)
     for version, component in components(following).items():
-        cycles[component].append(writer[version])
-    for nodes in cycles.values():
-        row = next(write.row for write in registers.writes if write.node == nodes[0])
-        writers = " and ".join(f"txn {node}" for node in sorted(nodes)[:4])
-        yield case(
-            f"{writers} each wrote to {show(registers.acts.step(row)[1])} over what another of them wrote", *nodes
-        )
+        cycles[component].append(reader[version])
+    for reads in cycles.values():
+        nodes, key = sorted(read.node for read in reads), registers.acts.step(reads[0].row)[1]
+        writers = " and ".join(f"txn {node}" for node in nodes[:4])
+        yield case(f"{writers} each wrote to {show(key)} over what another of them wrote", *nodes)

@@ -12,13 +12,13 @@ from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import NEVER_NS
 from splitbrain.experiments.checkers.transactions.forcing import forced_edges
 from splitbrain.experiments.checkers.transactions.gaps import gap_edges
-from splitbrain.experiments.checkers.transactions.graph import RW, TIME, WR, Edges, edges, together
+from splitbrain.experiments.checkers.transactions.graph import DATA, RANGES, RW, TIME, WR, WW, Edges, edges, together
 from splitbrain.experiments.checkers.transactions.passages import Group, Sources, to_all_others
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Read, Registers, Write
 
 
 def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges, int]:
-    """The write-read edges, the certain read-write edges, and the forced edges.
+    """The write-read edges, the certain write-write and read-write edges, and the forced edges.
 
     The initial value comes before all writes. A transaction that reads a value and then writes overwrites it. A write
     that began after another one had ended is the later one: that rests on real time.
@@ -27,24 +27,28 @@ def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges
     """
     reads, writes = registers.reads, registers.writes
     parts = [_edges([(read.writer, read.node, read.row) for read in reads if read.writer != AT_FIRST], WR)]
-    again = [(read, registers.overwritten.get((read.key, read.value))) for read in reads]
+    again = [(read, registers.overwritten.get((read.key, read.value, read.writer))) for read in reads]
     parts.append(_edges([(read.node, write.node, write.row) for read, write in again if write is not None], RW))
     parts.append(_edges(_later_writes(registers, clock_bound_ns), RW, rests_on=TIME))
-    at_first, nodes = _before_all(
-        [(read, read.key) for read in reads if read.writer == AT_FIRST], writes, registers.nodes
-    )
-    versions: dict[tuple[int, Any], int] = {}
-    groups = [(read, versions.setdefault((read.key, read.value), len(versions))) for read in reads]
+    parts.append(forced_edges(registers, clock_bound_ns))
+    first = [(read, read.key) for read in reads if read.writer == AT_FIRST]
+    at_first, nodes = _before_all(first, writes, registers.nodes)
+    versions: dict[tuple[int, Any, int], int] = {}
+    groups = [(read, versions.setdefault((read.key, read.value, read.writer), len(versions))) for read in reads]
     wrote = {(write.key, write.node): write for write in writes}
-    over = [
-        write._replace(key=group)
+    updates = [
+        (read, write._replace(key=group))
         for read, group in groups
         if (write := wrote.get((read.key, read.node))) is not None and write.row > read.row
     ]
-    overwritten, nodes = _before_all(groups, over, nodes)
+    overwritten, nodes = _before_all(groups, [write for _, write in updates], nodes)
+    installed = [
+        (read.writer, read.node, write.row)
+        for read, write in updates
+        if (read.key, read.writer) in wrote and wrote[read.key, read.writer].value == read.value
+    ]
     lacked, nodes = gap_edges(registers.gaps, writes, nodes)
-    parts.append(forced_edges(registers, clock_bound_ns))
-    return together([*parts, at_first, overwritten, lacked]), nodes
+    return together([*parts, at_first, overwritten, lacked, _edges(installed, WW)]), nodes
 
 
 def _edges(found: Sequence[tuple[int, int, int]], kind: int, rests_on: int = 0) -> Edges:
@@ -53,9 +57,10 @@ def _edges(found: Sequence[tuple[int, int, int]], kind: int, rests_on: int = 0) 
 
 
 def _before_all(reads: Sequence[tuple[Read, int]], writes: Iterable[Write], nodes: int) -> tuple[Edges, int]:
-    """Each reader of a group comes before all that wrote to it."""
-    node, group = np.array([(read.node, group) for read, group in reads], np.int64).reshape(-1, 2).T
-    sources = Sources(group, node, np.full(len(node), RW, np.int8))
+    """Each reader of a group comes before all that wrote to it. For a lacked key that rests on ranges."""
+    columns = [(read.node, group, read.lacked) for read, group in reads]
+    node, group, lacked = np.array(columns, np.int64).reshape(-1, 3).T
+    sources = Sources(group, node, np.full(len(node), RW, np.int8), np.where(lacked, RANGES, DATA).astype(np.int8))
     group, node, row = np.array([(one.key, one.node, one.row) for one in writes], np.int64).reshape(-1, 3).T
     return to_all_others(sources, Group(group, node, row), nodes)
 

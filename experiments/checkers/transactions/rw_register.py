@@ -7,39 +7,44 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.transactions import register_anomalies as wrong
 from splitbrain.experiments.checkers.transactions.acts import acts_of
-from splitbrain.experiments.checkers.transactions.judging import cycles_of, judge
+from splitbrain.experiments.checkers.transactions.initial import INFERRED
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT
-from splitbrain.experiments.checkers.transactions.register_edges import register_edges
-from splitbrain.experiments.checkers.transactions.registers import registers_of
+from splitbrain.experiments.checkers.transactions.register_judging import RegisterModel, judge_registers
+from splitbrain.experiments.checkers.transactions.registers import Registers, registers_of
+from splitbrain.experiments.checkers.transactions.telling import Case
 from splitbrain.experiments.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by who read whose writes"
 
 
 def rw_register(
-    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = None
+    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
 ) -> Verdict:
     """Transactions of `r` and `w` on registers keep a level of isolation: by default they are strictly serializable.
 
-    Values are micro-operations [f, key, value]; no value is written to a register twice. A read names its writer, but
-    most writes have no known order, so that less is found than with `list-append`.
+    Values are micro-operations [f, key, value]; a write of nothing deletes. A value that is written to a register once
+    names its writer, but most writes have no known order, so that less is found than with `list-append`.
 
     Sound: a level that is reported as broken is broken.
 
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: the initial value of registers; None: empty, or the one value that was read and never written.
+        initial: the initial value of all registers, or a map of such by key; None: they start empty. Without it, the
+            one value of a register that is read and never written is its initial one.
     """
-    registers = registers_of(acts_of(history, ("r", "w"), "rw-register"), initial)
-    anomalies = {
+    registers = registers_of(acts_of(history, ("r", "w"), "rw-register"), initial, clock_bound_ns=clock_bound_ns)
+    model = RegisterModel(METHOD, _anomalies, clock_bound_ns)
+    return judge_registers(registers, model, level=consistency, inferred=initial is INFERRED)
+
+
+def _anomalies(registers: Registers) -> dict[str, list[Case]]:
+    return {
         "cyclic-versions": list(wrong.cyclic_versions(registers)),
         "G1b": list(wrong.intermediate_reads(registers)),
         "lost-update": list(wrong.lost_updates(registers)),
         **registers.wrong,
     }
-    found = cycles_of(registers.acts.history, register_edges(registers, clock_bound_ns), clock_bound_ns)
-    return judge(registers.acts, anomalies, found, level=consistency, method=METHOD)
 
 
 RW_REGISTER = Checker(
@@ -52,5 +57,6 @@ RW_REGISTER = Checker(
     finds=(
         *("G0", "G1a", "G1b", "G1c", "G-single", "G-nonadjacent", "G2-item", "lost-update"),
         *("internal", "future-read", "cyclic-versions", "unwritten-read"),
+        *("own-write-unseen", "OTV", "fractured-read", "conflict-missed", "cause-missed", "long-fork"),
     ),
 )

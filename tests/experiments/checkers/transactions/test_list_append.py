@@ -50,7 +50,7 @@ UNKNOWN = Txn(steps_of("x+2"), "info")
         (at_once("x+1", "x+2", "x+3", "x=1,3", "x=1,2,3"), {"incompatible-order"}, {"read-committed"}),
         (at_once("x+1 x+2", "x+3", "x=2,1,3"), {"cyclic-versions"}, {"read-uncommitted"}),
         (at_once("x+1", "x=1 x="), {"internal", "G-single"}, {"read-atomic", "consistent-view", "repeatable-read"}),
-        (at_once("x+3 x="), {"internal"}, {"read-atomic"}),
+        (at_once("x+3 x="), {"internal", "own-write-unseen"}, {"read-uncommitted"}),
         (at_once("x=1 x+1"), {"future-read"}, {"read-committed"}),
         (at_once("x+1", "x=1,7"), {"unwritten-read"}, {"read-committed"}),
         (in_turn("x+1", "x+2", "x=1", "x=1,2"), {"G-single-realtime"}, {"strong-snapshot-isolation"}),
@@ -131,9 +131,9 @@ def test_write_skew_is_not_shown_for_a_snapshot_that_was_broken_by_more_transact
 
 
 def test_a_level_is_not_said_to_hold_if_not_all_that_it_forbids_is_looked_for() -> None:
-    """Atomic reads forbid half of a transaction, as in this history; but not all cycles with one read-write edge."""
+    """A monotonic view forbids some cycles with one read-write edge, but not all."""
     half = at_once("x+1 y+1", "x=1 y=")
-    assert judged(half, "read-atomic").valid == "unknown"
+    assert judged(half, "monotonic-view").valid == "unknown"
     assert judged(half, "read-committed").valid is True
     assert judged(half, "parallel-snapshot-isolation").valid is False
 

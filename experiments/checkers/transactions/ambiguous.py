@@ -1,0 +1,141 @@
+"""Reads whose value has several possible sources, as that of a key that was deleted: tries the sources.
+
+A level holds if it does with some source for each read. It is broken if it is with every choice of sources for a few of
+the reads, the others left out. Each trial judges the whole history, so their number is limited.
+"""
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Callable, Collection, Mapping
+from functools import cache
+from itertools import accumulate, product
+
+from splitbrain.experiments.checkers.columns import NEVER_NS
+from splitbrain.experiments.checkers.linearizable.explanation import show
+from splitbrain.experiments.checkers.transactions.findings import Findings
+from splitbrain.experiments.checkers.transactions.levels import LEVELS, broken_by, certain
+from splitbrain.experiments.checkers.transactions.observed import OutOfBudget
+from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
+
+ROWS = 200_000  # micro-operations of all trials together
+FEWEST, MOST = 4, 400  # trials
+IN_TIME = broken_by(["G-single-realtime"])
+"""The levels at which a read can't return a version that was overwritten before it began."""
+Sources = Mapping[int, int]  # an index in `Registers.ambiguous` -> a transaction, or AT_FIRST
+
+
+def with_sources_tried(
+    registers: Registers, known: Findings, check: Callable[[Registers], Findings], *, level: str, clock_bound_ns: int
+) -> Findings:
+    """The findings for a level once the sources of ambiguous reads are tried.
+
+    Args:
+        known: the findings without these reads.
+        check: gives the findings of registers.
+    """
+    return _Trials(registers, check, level, clock_bound_ns).findings(known)
+
+
+class _Trials:
+    """Repairs a guess of all sources, one group of reads at a time; groups grow until one has no repair."""
+
+    def __init__(
+        self, registers: Registers, check: Callable[[Registers], Findings], level: str, clock_bound_ns: int
+    ) -> None:
+        self.registers, self.check, self.level, self.slack_ns = registers, check, level, 2 * clock_bound_ns
+        self.trials = min(MOST, max(FEWEST, ROWS // len(registers.acts.node)))
+        history = registers.acts.history
+        self.began, self.ended = history.invoke_ns.tolist(), history.return_ns.tolist()
+        writers: dict[int, list[int]] = defaultdict(list)
+        for write in sorted(registers.writes, key=lambda write: self.ended[write.node]):
+            writers[write.key].append(write.node)
+        self.ends = {key: [self.ended[node] for node in nodes] for key, nodes in writers.items()}
+        self.begins = {key: list(accumulate((self.began[one] for one in nodes), max)) for key, nodes in writers.items()}
+        self.options = cache(self._options)
+
+    def _options(self, index: int) -> list[int]:
+        """The sources of a read, the likeliest first; at a level of real time only those that it allows, if any."""
+        one = self.registers.ambiguous[index]
+        node, key = one.reads[0].node, one.reads[0].key
+        done = bisect_left(self.ends[key], self.began[node] - self.slack_ns)
+        overwritten_ns = self.begins[key][done - 1] - self.slack_ns if done else -NEVER_NS
+        ends = {source: -NEVER_NS if source == AT_FIRST else self.ended[source] for source in one.sources()}
+        sources = sorted(
+            ends, key=lambda source: (ends[source] > self.ended[node], abs(ends[source] - self.began[node]))
+        )
+        fresh = [source for source in sources if ends[source] >= overwritten_ns]
+        return (fresh or sources[:1]) if self.level in IN_TIME else list(dict.fromkeys((*fresh, *sources)))
+
+    def _try(self, sources: Sources) -> Findings:
+        self.trials -= 1
+        if self.trials < 0:
+            raise OutOfBudget
+        more = [
+            read._replace(writer=source)
+            for index, source in sources.items()
+            for read in self.registers.ambiguous[index].reads
+        ]
+        return self.check(self.registers._replace(reads=sorted((*self.registers.reads, *more))))
+
+    def findings(self, known: Findings) -> Findings:
+        """See `with_sources_tried`."""
+        guess = {index: self.options(index)[0] for index in range(len(self.registers.ambiguous))}
+        groups: dict[int, frozenset[int]] = {}
+        guessed, group = self._try(guess), frozenset({0})
+        try:
+            while self.level in guessed.broken and self.level not in known.broken:
+                group = self._suspects(guessed, groups)
+                groups |= dict.fromkeys(group, group)
+                repair, known = self._repair(sorted(group), known)
+                if repair is not None:
+                    guess |= repair
+                    guessed = self._try(guess)
+        except OutOfBudget:
+            pass
+        read = self.registers.ambiguous[min(group)].reads[0]
+        _, key, value = self.registers.acts.step(read.row)
+        why = (
+            f"{len(guess):,} reads have several possible sources, such as txn {read.node}'s of {show(value)} in "
+            f"{show(key)}; no choice that was tried keeps {self.level}, but not all were tried"
+        )
+        kept = certain(guessed.kept())
+        return known._replace(decided=guessed.decided, unsure=guessed.unsure).doubting(LEVELS.keys() - kept, why)
+
+    def _suspects(self, guessed: Findings, groups: Mapping[int, frozenset[int]]) -> frozenset[int]:
+        """The reads of the smallest anomaly, with the groups that they are in; more reads if that was tried before."""
+        breaking = (some for kind, some in guessed.cases.items() if self.level in broken_by([kind]))
+        nodes = min((one["operations"] for some in breaking for one in some), key=lambda nodes: len(nodes) or NEVER_NS)
+        reads = [one.reads[0] for one in self.registers.ambiguous]
+        choices = [index for index in range(len(reads)) if len(self.options(index)) > 1]
+        found = _joined([index for index in choices if reads[index].node in nodes], groups)
+        if found and found not in groups.values():
+            return found
+        keys = {write.key for write in self.registers.writes if write.node in nodes}
+        middle = sum(nodes) // max(1, len(nodes))
+        others = [index for index in choices if index not in found]
+        others.sort(key=lambda index: (abs(reads[index].node - middle), reads[index].key not in keys))
+        tried = set(groups.values())
+        for count in range(1, len(others) + 1):
+            if (wider := _joined([*found, *others[:count]], groups)) not in tried:
+                return wider
+        return frozenset(choices or (0,))
+
+    def _repair(self, group: list[int], known: Findings) -> tuple[Sources | None, Findings]:
+        """Sources for some reads that keep the level; if there are none, the findings that all choices share."""
+        count = len(self.registers.ambiguous)
+        forced = {index: self.options(index)[0] for index in range(count) if len(self.options(index)) == 1}
+        broken = set(IN_TIME if self.level in IN_TIME else LEVELS)
+        likeliest = None
+        for chosen in product(*map(self.options, group)):
+            sources = dict(zip(group, chosen, strict=True))
+            found = self._try(forced | sources)
+            if self.level not in found.broken:
+                return sources, known
+            broken &= found.broken
+            likeliest = likeliest or found
+        assert likeliest is not None
+        return None, known._replace(cases={**known.cases, **likeliest.cases}, broken=known.broken | broken)
+
+
+def _joined(reads: Collection[int], groups: Mapping[int, frozenset[int]]) -> frozenset[int]:
+    return frozenset(reads).union(*(groups.get(index, ()) for index in reads))

@@ -1,0 +1,104 @@
+"""The verdict on registers, with or without ranges: cycles first, then what these leave open."""
+
+from collections.abc import Callable, Mapping, Sequence
+from functools import cache, partial
+from typing import NamedTuple
+
+from splitbrain.experiments.checkers.transactions.ambiguous import IN_TIME, with_sources_tried
+from splitbrain.experiments.checkers.transactions.cycles import Found
+from splitbrain.experiments.checkers.transactions.findings import (
+    SEARCHES,
+    Findings,
+    findings_of,
+    searched,
+    with_writes_ordered,
+)
+from splitbrain.experiments.checkers.transactions.graph import Edges
+from splitbrain.experiments.checkers.transactions.initial import NOTE_ON_UNWRITTEN, note_on_inferred
+from splitbrain.experiments.checkers.transactions.judging import Steps, cycles_of, judge
+from splitbrain.experiments.checkers.transactions.levels import certain
+from splitbrain.experiments.checkers.transactions.observed import of_registers
+from splitbrain.experiments.checkers.transactions.register_edges import register_edges
+from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
+from splitbrain.experiments.checkers.transactions.serial_order import has_serial_order
+from splitbrain.experiments.checkers.transactions.telling import Case
+from splitbrain.experiments.checkers.verdict import Verdict
+
+
+class RegisterModel(NamedTuple):
+    """How one checker of registers names and shows what is found."""
+
+    method: str
+    anomalies: Callable[[Registers], Mapping[str, Sequence[Case]]]  # all but cycles
+    clock_bound_ns: int
+    without_reported: Callable[[Found], Found] = lambda found: found  # drops cycles that another anomaly stands for
+    steps: Callable[[int], Steps] | None = None  # what pictures show of a transaction
+
+
+def judge_registers(registers: Registers, model: RegisterModel, *, level: str, inferred: bool) -> Verdict:
+    """The verdict by one level.
+
+    Args:
+        inferred: whether the initial values were inferred rather than given.
+    """
+    edges = register_edges(registers, model.clock_bound_ns)
+
+    def further(findings: Findings, level: str) -> Findings:
+        if not registers.ambiguous:
+            return _searched(registers, model, findings, level)
+        if not findings.cases and has_serial_order(registers, edges, model.clock_bound_ns):
+            return findings
+        check = partial(_findings, model=model, level=level)
+        return with_sources_tried(
+            registers,
+            _searched(registers, model, findings, level),
+            check,
+            level=level,
+            clock_bound_ns=model.clock_bound_ns,
+        )
+
+    return judge(
+        registers.acts,
+        model.anomalies(registers),
+        _cycles(registers, edges, model),
+        level=level,
+        method=model.method,
+        steps=model.steps,
+        further=further,
+        notes=_assumed(registers) if inferred else (),
+    )
+
+
+def _cycles(registers: Registers, edges: tuple[Edges, int], model: RegisterModel) -> Found:
+    return model.without_reported(cycles_of(registers.acts.history, edges, model.clock_bound_ns))
+
+
+def _findings(registers: Registers, *, model: RegisterModel, level: str) -> Findings:
+    found = _cycles(registers, register_edges(registers, model.clock_bound_ns), model)
+    return _searched(registers, model, findings_of(registers.acts, model.anomalies(registers), found, level), level)
+
+
+def _searched(registers: Registers, model: RegisterModel, findings: Findings, level: str) -> Findings:
+    """The findings after the searches that a level needs.
+
+    Cycles show a causal violation only where the order of its writes was inferred, which windows limit. So causal
+    consistency is searched before a level above it is said to hold, unless real time has ordered those writes.
+    """
+    kept, observed = certain(findings.kept()), cache(partial(of_registers, registers, model.clock_bound_ns))
+    if "causal-cerone" in kept and (findings.cases or level not in IN_TIME):
+        strongest = "causal" if "causal" in kept else "causal-cerone"
+        findings = searched(findings, strongest, partial(observed, gaps=False))
+    findings = with_writes_ordered(findings, registers.acts, partial(observed, gaps=True))
+    if level in SEARCHES and level not in certain(findings.kept()):
+        findings = searched(findings, level, partial(observed, gaps=True))
+    return findings
+
+
+def _assumed(registers: Registers) -> list[str]:
+    """The notes on the initial values that were inferred, and on those that were not."""
+    notes = [NOTE_ON_UNWRITTEN] if registers.wrong.get("unwritten-read") else []
+    if registers.at_first:
+        read = next(one for one in registers.reads if one.writer == AT_FIRST and one.value is not None)
+        _, key, value = registers.acts.step(read.row)
+        notes.append(note_on_inferred(key, value, len(registers.at_first)))
+    return notes
