@@ -69,13 +69,13 @@ def index_page(rows: Sequence[JudgedRow]) -> Page:
 
 
 def _verdict(row: JudgedRow) -> Markup:
-    return word(row.ok, yes=row.words, no=f"{row.words}: not as its file says")
+    return word(row.ok, yes=row.words, no=f"{row.words}: {'runs were lost' if row.lost else 'not as its file says'}")
 
 
 def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Page:
     """The page of one claim."""
     chapter = chapter_of(row.id)
-    over, data = _over_time(chapter, runs)
+    over, data = (_lost(row), {}) if row.lost else _over_time(chapter, runs)
     head = h(
         "header",
         h("div", h("span", row.id), cls="eyebrow"),
@@ -88,11 +88,18 @@ def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Pag
         Section("text", "Text", h("div", [h("p", text, cls="prose") for text in chapter.text])),
         Section("says", "What texts say", h("div", h("h2", "What texts say, and what was measured"), _statements(row))),
         over,
-        Section("runs", "Runs", _measured(chapter, runs)),
+        *([] if row.lost else [Section("runs", "Runs", _measured(chapter, runs))]),
         Section("file", "File", _file(row.experiment)),
         Section("questions", "Questions", _questions(chapter)),
     ]
     return Page(f"{chapter.title} ({row.id})", head, sections, data)
+
+
+def _lost(row: JudgedRow) -> Section:
+    """The lost runs, in place of the pictures that would need them."""
+    return Section(
+        "lost", "Lost runs", h("div", h("h2", "Lost runs"), h("ul", [h("li", str(one)) for one in row.lost]))
+    )
 
 
 def _statements(row: JudgedRow) -> Markup:

@@ -1,14 +1,15 @@
 """What was measured of a claim, on each fabric, and the verdict on it."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from importlib import import_module
 
 import msgspec
 
-from splitbrain.experiments.claims.runs import Runs
+from splitbrain.experiments.claims.runs import Lost, Runs
 from splitbrain.experiments.claims.table import Claim
-from splitbrain.experiments.judge import judge_group
-from splitbrain.experiments.judge.claims import JudgedClaim, Word, judge_claims
+from splitbrain.experiments.judge import judge_group, named_checkers
+from splitbrain.experiments.judge.claims import JudgedClaim, Word, judge_claims, variants_claimed
+from splitbrain.experiments.plan import Plan
 
 
 class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
@@ -19,29 +20,32 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     experiment: str
     statements: dict[str, tuple[JudgedClaim, ...]]  # fabric -> the text's statements, each with its measurement
     unmet: tuple[str, ...] = ()  # expectations that did not hold: fabric and line
+    lost: tuple[Lost, ...] = ()
 
     @property
     def verdict(self) -> Word:
-        """Over all statements and fabrics: `disagrees` if any does, else `unjudged` if any is, else `holds`."""
+        """Over all statements and fabrics: `disagrees` if any does, else `holds` if all do and no run is lost."""
         words = {one.verdict for found in self.statements.values() for one in found}
-        return "disagrees" if "disagrees" in words else "holds" if words == {"holds"} else "unjudged"
+        return "disagrees" if "disagrees" in words else "holds" if words == {"holds"} and not self.lost else "unjudged"
 
     @property
     def words(self) -> str:
         """How many of the statements hold, on all fabrics that were asked."""
         held = [all(one.verdict == "holds" for one in same) for same in zip(*self.statements.values(), strict=False)]
-        return "holds" if held and all(held) else f"{sum(held)} of {len(held)} hold"
+        return "holds" if held and all(held) and not self.lost else f"{sum(held)} of {len(held)} hold"
 
     @property
     def ok(self) -> bool:
         """Whether the runs give the verdicts that their files declare, which may be `disagrees`."""
         found = [one for statements in self.statements.values() for one in statements]
-        return bool(found) and all(one.as_declared for one in found) and not self.unmet
+        return bool(found) and all(one.as_declared for one in found) and not self.unmet and not self.lost
 
     @property
     def because(self) -> str:
         """Why the verdict is not `holds`, or why the row is not ok."""
         reasons = [f"{line} does not hold" for line in self.unmet]
+        if self.lost:
+            return "; ".join((*reasons, f"runs lost: {len(self.lost)}", f"the first: {self.lost[0]}"))
         for fabric, statements in self.statements.items():
             for one in statements:
                 if not one.as_declared:
@@ -53,22 +57,52 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
         return "; ".join(dict.fromkeys(reasons))
 
 
-def judge_row(claim: Claim, found: Mapping[str, Sequence[Runs]]) -> JudgedRow:
-    """Judge a claim.
+def judge_row(claim: Claim, found: Mapping[str, Sequence[Runs]], lost: Sequence[Lost] = ()) -> JudgedRow:
+    """Judge a claim. A statement that needs a lost run is unjudged.
 
     Args:
-        found: fabric -> the runs of each experiment.
+        found: fabric -> the finished runs of each experiment, in the order of `plans_for`.
+        lost: the other runs of the claim, on all fabrics.
     """
     statements = {}
     unmet = []
     for fabric, groups in found.items():
-        judged = [one for runs in groups for one in judge_claims(runs)]
-        statements[fabric] = (*_own_statements(claim, groups[0]), *(one for one in judged if one.id == claim.id))
-        for runs in groups:
-            unmet += [f"{fabric}: {line}" for line in _unmet(runs)]
+        judged: list[JudgedClaim] = []
+        for name, runs in zip((claim.experiment, *claim.more), groups, strict=False):
+            missing = [one.plan for one in lost if (one.plan.fabric, one.plan.experiment) == (fabric, name)]
+            if name == claim.experiment:
+                judged += [_unjudged(one) if missing else one for one in _own_statements(claim, runs)]
+            judged += [one for one in _statements(runs, missing) if one.id == claim.id]
+            unmet += [f"{fabric}: {line}" for line in _unmet(runs, whole=not missing)]
+        statements[fabric] = tuple(judged)
     return JudgedRow(
-        id=claim.id, says=claim.says, experiment=claim.experiment, statements=statements, unmet=tuple(unmet)
+        id=claim.id,
+        says=claim.says,
+        experiment=claim.experiment,
+        statements=statements,
+        unmet=tuple(unmet),
+        lost=tuple(lost),
     )
+
+
+def _statements(runs: Runs, missing: Sequence[Plan]) -> Iterator[JudgedClaim]:
+    """The statements of an experiment's file, also those whose runs are all lost."""
+    if not missing:
+        yield from judge_claims(runs)
+        return
+    plans = [*(plan for plan, _ in runs), *missing]
+    judged = {(one.id, one.says, one.metric, one.shown_by): one for one in judge_claims(runs)}
+    for one in dict.fromkeys(claim for plan in plans for claim in plan.claims):
+        needed = variants_claimed(one)
+        if not needed or any(plan.variant in needed for plan in missing):
+            texts = {name: getattr(one, name) for name in ("id", "says", "metric", "figure", "shown_by", "because")}
+            yield JudgedClaim(**texts, measured=None, runs=0, verdict="unjudged", declared=one.verdict)
+        elif (key := (one.id, one.says, one.metric, one.shown_by)) in judged:
+            yield judged[key]
+
+
+def _unjudged(one: JudgedClaim) -> JudgedClaim:
+    return msgspec.structs.replace(one, verdict="unjudged")
 
 
 def _own_statements(claim: Claim, runs: Runs) -> Sequence[JudgedClaim]:
@@ -80,10 +114,16 @@ def _own_statements(claim: Claim, runs: Runs) -> Sequence[JudgedClaim]:
     return found
 
 
-def _unmet(runs: Runs) -> list[str]:
-    """The expectations that did not hold, in single runs or between them."""
+def _unmet(runs: Runs, *, whole: bool) -> list[str]:
+    """The expectations and checks that did not hold, in single runs or, if none is lost, between them."""
     alone = [line.text for _, summary in runs for line in summary.expect if line.holds is False]
-    together = [line.text for line in judge_group(runs) if line.holds is False]
+    alone += [
+        f"{name} is valid"
+        for plan, summary in runs
+        for name, verdict in summary.verdicts.items()
+        if verdict.valid is False and name not in named_checkers(plan)
+    ]
+    together = [line.text for line in judge_group(runs) if line.holds is False] if whole else []
     return list(dict.fromkeys((*alone, *together)))
 
 
@@ -103,6 +143,7 @@ def document_of(row: JudgedRow) -> dict[str, object]:
         "ok": row.ok,
         "statements": msgspec.to_builtins(row.statements),
         "unmet": list(row.unmet),
+        "lost": [_lost_document(run) for run in row.lost],
     }
 
 
@@ -113,3 +154,9 @@ def _measured(claim: JudgedClaim | None) -> object:
     if claim.shown_by:
         return claim.verdict == "holds"
     return {"median": claim.measured, "low": claim.low, "high": claim.high, "runs": claim.runs}
+
+
+def _lost_document(run: Lost) -> dict[str, object]:
+    plan = run.plan
+    where = {"experiment": plan.experiment, "variant": plan.variant, "place": plan.matrix}
+    return {**where, "fabric": plan.fabric, "seed": plan.seed, "why": run.why}

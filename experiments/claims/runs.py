@@ -6,7 +6,7 @@ from typing import NamedTuple, TypeAlias
 
 import msgspec
 
-from splitbrain.cluster.fabric import unwatched
+from splitbrain.cluster.fabric import FabricError, unwatched
 from splitbrain.experiments.claims.table import Claim
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.claims import variants_claimed
@@ -29,6 +29,21 @@ class Scope(NamedTuple):
     fabric: str
     seed: int | None = None  # the first one; None: the file's
     full: bool = False  # all experiments of a claim, and 8 seeds
+
+
+class Lost(NamedTuple):
+    """A run that has no result: its store, its fabric or its process failed."""
+
+    plan: Plan
+    error: Exception
+
+    @property
+    def why(self) -> str:
+        """The cause, in words."""
+        return str(self.error) or type(self.error).__name__
+
+    def __str__(self) -> str:
+        return f"{self.plan.title} on {self.plan.fabric}, seed {self.plan.seed}: {self.why}"
 
 
 def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
@@ -85,36 +100,48 @@ def _key(entry: Entry) -> tuple[str, str, int]:
     return entry.experiment, entry.fabric, entry.seed
 
 
-def run(plans: Sequence[Plan], store: Path, told: Callable[[Plan, Summary], None]) -> Runs:
-    """Run plans, and give their summaries; runs that were lost are missing.
+def run(
+    plans: Sequence[Plan],
+    store: Path,
+    told: Callable[[Plan, Summary], None],
+    on_lost: Callable[[Lost], None] | None = None,
+) -> Runs:
+    """Run plans, and give the summaries of those that finished.
 
     A run on Ray that its machine did not keep up with gets a second try: one stall of a tenth of a second is enough.
 
     Args:
-        told: called once for each plan, after its last run.
+        told: called once for each plan that finished, after its last run.
+        on_lost: called for each other plan; without it the first one raises its error.
 
     Raises: KeyboardInterrupt if a run was interrupted. Finished runs stay in the store for the next call.
     """
     found: Runs = []
     late: list[Plan] = []
     group = new_group()
-    for plan, summary in _each(plans, store, group):
+    for plan, summary in _each(plans, store, group, on_lost):
         if _needs_another_try(plan, summary):
             late.append(plan)
         else:
             told(plan, summary)
             found.append((plan, summary))
-    for plan, summary in _each(late, store, group):
+    for plan, summary in _each(late, store, group, on_lost):
         told(plan, summary)
         found.append((plan, summary))
     return found
 
 
-def _each(plans: Sequence[Plan], store: Path, group: str) -> Iterator[tuple[Plan, Summary]]:
+def _each(
+    plans: Sequence[Plan], store: Path, group: str, on_lost: Callable[[Lost], None] | None
+) -> Iterator[tuple[Plan, Summary]]:
     batch = Batch(plans=plans, store=store, group=group, keep_going=True)
     for place, ended in run_batch(batch, unwatched) if plans else ():
-        if not isinstance(ended, Finished) or ended.summary.failed is not None:
+        if isinstance(ended, Finished) and ended.summary.failed is None:
+            if ended.summary.interrupted:
+                raise KeyboardInterrupt
+            yield plans[place], ended.summary
             continue
-        if ended.summary.interrupted:
-            raise KeyboardInterrupt
-        yield plans[place], ended.summary
+        error = ended if isinstance(ended, Exception) else FabricError(ended.summary.failed)
+        if on_lost is None:
+            raise error
+        on_lost(Lost(plans[place], error))

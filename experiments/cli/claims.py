@@ -3,8 +3,10 @@
 import re
 import signal
 import sys
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 
 import click
@@ -14,22 +16,26 @@ from rich.text import Text
 from splitbrain.cluster.fabric import fabric_session
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.judged import JudgedRow, document_of, judge_row
-from splitbrain.experiments.claims.runs import Runs, Scope, finished, plans_for, run, stored
+from splitbrain.experiments.claims.runs import Lost, Runs, Scope, finished, plans_for, run, stored
 from splitbrain.experiments.claims.statement import figure_text
 from splitbrain.experiments.claims.table import CLAIMS, Claim
 from splitbrain.experiments.cli.output import (
+    BAD_INPUT,
+    FABRIC_FAILED,
     INTERRUPTED,
     NOT_OK,
     OK,
     Answer,
     answering,
     console,
+    fault_of_the_machine,
     plain_table,
     store_option,
 )
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.report.claim_words import measured_text
+from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.summary import Summary
 
 COURSE = "Write a course there, as pages to read: a chapter for each claim, with pictures of its runs."
@@ -63,21 +69,30 @@ def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, repor
     for number in (signal.SIGINT, signal.SIGTERM):  # also where a shell starts us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     found, interrupted = dict[Claim, dict[str, list[Runs]]](), False
+    lost = defaultdict[Claim, list[Lost]](list)
     try:
         for name in FABRICS[fabric]:
-            for claim, groups in _runs(wanted, Scope(name, seed, full), store):
+            for claim, groups, missing in _runs(wanted, Scope(name, seed, full), store):
                 found.setdefault(claim, {})[name] = groups
+                lost[claim] += missing
     except KeyboardInterrupt:
         interrupted = True
-    rows = [judge_row(claim, by_fabric) for claim, by_fabric in found.items()]
+    rows = [judge_row(claim, by_fabric, lost[claim]) for claim, by_fabric in found.items()]
     if report is not None:
         _write_course(rows, {claim.id: runs[FABRICS[fabric][0]][0] for claim, runs in found.items()}, report)
+    return _answer(rows, total=len(wanted), interrupted=interrupted)
+
+
+def _answer(rows: Sequence[JudgedRow], *, total: int, interrupted: bool) -> Answer:
     ok = all(row.ok for row in rows) and not interrupted
-    document = {"claims": [document_of(row) for row in rows], "ok": ok}
+    document, code = {"claims": [document_of(row) for row in rows], "ok": ok}, OK if ok else NOT_OK
+    if lost := [one for row in rows for one in row.lost]:
+        document |= {"error": f"runs lost: {len(lost)}; the first: {lost[0]}", "problems": []}
+        no_room = any(isinstance(one.error, StoreError) or fault_of_the_machine(one.error) for one in lost)
+        code = BAD_INPUT if no_room else FABRIC_FAILED
     if interrupted:
-        document["error"] = "interrupted; the same call goes on from here"
-    code = INTERRUPTED if interrupted else OK if ok else NOT_OK
-    return Answer(document, lambda out: _show(out, rows, total=len(wanted)), code)
+        document["error"], code = "interrupted; the same call goes on from here", INTERRUPTED
+    return Answer(document, lambda out: _show(out, rows, total=total), code)
 
 
 def _make(folder: Path) -> None:
@@ -121,19 +136,26 @@ def _about(word: str) -> list[Claim]:
     return found
 
 
-def _runs(claims: Sequence[Claim], scope: Scope, store: Path) -> Iterator[tuple[Claim, list[Runs]]]:
-    """Each claim with the runs of each of its experiments, on one fabric."""
+def _runs(claims: Sequence[Claim], scope: Scope, store: Path) -> Iterator[tuple[Claim, list[Runs], list[Lost]]]:
+    """Each claim with the finished runs of each of its experiments, and its lost runs, on one fabric."""
     with ExitStack() as sessions:
         for claim in claims:
-            groups = []
+            groups, lost = [], list[Lost]()
             for name, plans in plans_for(claim, scope).items():
                 known = finished(plans, store)
                 done = [plan for plan, _ in known]
                 missing = [plan for plan in plans if plan not in done]
                 if missing:  # Ray takes seconds to start: the first run that needs it starts it for all
                     sessions.enter_context(fabric_session(scope.fabric, None))
-                groups.append(known + run(missing, store, _progress(claim, name, len(plans), len(known))))
-            yield claim, groups
+                progress = _progress(claim, name, len(plans), len(known))
+                groups.append(known + run(missing, store, progress, partial(_note_lost, claim, lost)))
+            yield claim, groups, lost
+
+
+def _note_lost(claim: Claim, lost: list[Lost], one: Lost) -> None:
+    """Keep a lost run, and name it at once."""
+    lost.append(one)
+    console(sys.stderr).print(f"{claim.id} lost: {one}", soft_wrap=True)
 
 
 def _progress(claim: Claim, name: str, total: int, known: int) -> Callable[[Plan, Summary], None]:
@@ -161,7 +183,7 @@ def _show(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
     for row in rows:
         if row.because:
             out.print(f"{row.id}: {row.because}", soft_wrap=True)
-    judged = sum(row.verdict != "unjudged" for row in rows)
+    judged = sum(row.verdict != "unjudged" and not row.lost for row in rows)
     out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} with the expected verdict")
 
 

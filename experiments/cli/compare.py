@@ -15,6 +15,7 @@ from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.view import print_comparison
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.store import find_runs
+from splitbrain.experiments.store.lost import lost_runs
 
 FAIL_ON = ("worse", "change")
 
@@ -31,7 +32,9 @@ FAIL_ON = ("worse", "change")
 @click.option("--all", "every", is_flag=True, help="Show every metric.")
 @click.option("--labels", is_flag=True, help="Show metrics by region and function too.")
 @click.option(
-    "--fail-on", type=click.Choice(FAIL_ON), help="Exit with 1 if a verdict or a shown metric got worse, or changed."
+    "--fail-on",
+    type=click.Choice(FAIL_ON),
+    help="Exit with 1 if a verdict or a shown metric got worse, or changed; or a run is lost.",
 )
 @click.option("--markdown", "as_markdown", is_flag=True, help="Print a short table in Markdown.")
 @click.option("--junit", "junit_file", type=click.Path(path_type=Path, dir_okay=False), help="Write a JUnit file too.")
@@ -61,7 +64,7 @@ def compare(
     sides = _sides(store, names, group_by=group_by, baseline=baseline)
     comparison = compare_sides(
         sides, metrics=shown["metrics"], every=shown["every"], labelled=shown["labels"], with_shift=not as_markdown
-    )
+    ).with_lost(_lost(store, names, sides))
     if junit_file is not None:
         try:
             junit_file.write_bytes(junit(comparison))
@@ -75,7 +78,16 @@ def compare(
             print_comparison(out, comparison)
 
     failed = {"worse": comparison.worse, "change": comparison.changed, None: False}[fail_on]
+    failed = failed or (fail_on is not None and bool(comparison.lost))
     return Answer(comparison.to_json(), view, NOT_OK if failed else OK)
+
+
+def _lost(store: Path, names: Sequence[str], sides: Sequence[Runs]) -> list[str]:
+    """The lost runs of the named groups, and of a baseline that was not among them."""
+    named = [Runs(name, find_runs(store, name)) for name in names or ["@last-group"]]
+    taken = {run.path for side in named for run in side.runs}
+    named += [side for side in sides if side.runs[0].path not in taken]
+    return [line for side in named for line in lost_runs(side.runs, side.name)]
 
 
 def _sides(store: Path, names: Sequence[str], *, group_by: str | None, baseline: str | None) -> list[Runs]:

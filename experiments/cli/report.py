@@ -25,6 +25,7 @@ from splitbrain.experiments.spec import InvalidFile, load_spec
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.index import PLAN
+from splitbrain.experiments.store.lost import lacks_others, lost_runs
 
 REPORT = "report.html"
 NAME_LENGTH = 60  # of a comparison's file name, at most
@@ -49,10 +50,12 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
     splitbrain report @last-group -o group.html
     splitbrain report @last-group~1 @last-group
     """
-    sides = [_side(find_runs(store, name)) for name in names]
+    found = [find_runs(store, name) for name in names]
+    sides = [_side(runs, name) for name, runs in zip(names, found, strict=True)]
+    lost = [line for name, runs in zip(names, found, strict=True) for line in lost_runs(runs, name)]
     path = (_place(sides, store) if out is None else out).absolute()
     try:
-        path.write_text(_page(sides, path).html(), encoding="utf-8")
+        path.write_text(_page(sides, path, lost).html(), encoding="utf-8")
     except OSError as error:
         raise BadRequest(f"{path} can't be written: {error.strerror or error}") from error
     if show:
@@ -60,15 +63,21 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
 
     def view(console: Console) -> None:
         console.print(f"report: {near(path)}", soft_wrap=True)
+        for line in lost:
+            console.print(f"lost: {line}", soft_wrap=True)
 
     ids = [run.origin.run for side in sides for run in side.runs]
-    return Answer({"report": str(path), "bytes": path.stat().st_size, "runs": ids}, view)
+    return Answer({"report": str(path), "bytes": path.stat().st_size, "runs": ids, "lost": lost}, view)
 
 
-def _side(runs: Sequence[StoredRun]) -> Runs:
+def _side(runs: Sequence[StoredRun], name: str) -> Runs:
     """Runs named by their run or group id, which unlike @last does not change with later runs."""
     origin = runs[0].origin
-    return Runs(origin.run if len(runs) == 1 else origin.group, runs)
+    return Runs(origin.run if len(runs) == 1 and not lacks_others(runs[0], name) else origin.group, runs)
+
+
+def _is_group(side: Runs) -> bool:
+    return side.name == side.runs[0].origin.group
 
 
 def _place(sides: Sequence[Runs], store: Path) -> Path:
@@ -77,16 +86,16 @@ def _place(sides: Sequence[Runs], store: Path) -> Path:
     if len(sides) > 1:
         name = re.sub(r"[^a-z0-9]+", "-", "-".join(side.name for side in sides).lower()).strip("-")[:NAME_LENGTH]
         return store / f"compare-{name}.html"
-    return first.runs[0].path / REPORT if len(first.runs) == 1 else store / f"report-{first.name}.html"
+    return store / f"report-{first.name}.html" if _is_group(first) else first.runs[0].path / REPORT
 
 
-def _page(sides: Sequence[Runs], path: Path) -> Page:
+def _page(sides: Sequence[Runs], path: Path, lost: Sequence[str]) -> Page:
     """Build the requested page, which will be written to `path`."""
     first = sides[0]
     if len(sides) > 1:
         command = {"The same in a terminal": shlex.join(["splitbrain", "compare", *(side.name for side in sides)])}
-        return comparison_page(compare_sides(sides), command)
-    if len(first.runs) > 1:
+        return comparison_page(compare_sides(sides).with_lost(lost), command)
+    if _is_group(first):
         command = {"Compare its variants": shlex.join(["splitbrain", "compare", first.name])}
         return group_page(first.runs, command, _run_pages(first.runs, path))
     return _run_page(first.runs[0])

@@ -14,6 +14,7 @@ from splitbrain.experiments.cli.run_view import run_view
 from splitbrain.experiments.plan.actors import event_types
 from splitbrain.experiments.report.words import figure
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.store.lost import lacks_others
 from splitbrain.experiments.store.marks import read_marks
 from splitbrain.experiments.store.summary import Effects
 
@@ -34,7 +35,7 @@ def show(run: str, *, labels: bool, store: Path) -> Answer:
     splitbrain show leader-election
     """
     group = find_runs(store, run)
-    if len(group) == 1:
+    if len(group) == 1 and not lacks_others(group[0], run):
         return _run(group[0], labels=labels)
     from splitbrain.experiments.cli.show_group import show_group  # it judges them together, which one run does not need
 

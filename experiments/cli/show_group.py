@@ -9,11 +9,12 @@ from splitbrain.experiments.cli.group_view import print_group
 from splitbrain.experiments.cli.output import Answer
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.lost import lost_runs
 
 
 def show_group(name: str, runs: Sequence[StoredRun]) -> Answer:
-    """Show the runs of a group or tag, and name those that were not judged."""
-
+    """Show the runs of a group or tag, and name those that are lost."""
+    lost = lost_runs(runs)
     done = [
         Finished(path=run.path, plan=run.plan, summary=run.summary, recording=None)
         for run in sorted(runs, key=lambda run: run.plan.place)
@@ -21,7 +22,7 @@ def show_group(name: str, runs: Sequence[StoredRun]) -> Answer:
     ]
     groups = {run.origin.group for run in runs}
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
-    whole = all(run.state == "complete" for run in runs)
+    whole = not lost and all(run.state == "complete" for run in runs)
     together = judged_together(done, whole=whole)
 
     def view(out: Console) -> None:
@@ -29,5 +30,7 @@ def show_group(name: str, runs: Sequence[StoredRun]) -> Answer:
             if run.summary is None:
                 out.print(f"run {run.origin.run} is {run.state}; it has not been judged")
         print_group(out, done, name, together, total=len(runs))
+        for line in lost:
+            out.print(f"lost: {line}", soft_wrap=True)
 
-    return Answer(group_document(done, name, together), view)
+    return Answer(group_document(done, name, together) | {"lost": lost}, view)

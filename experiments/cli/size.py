@@ -42,7 +42,7 @@ def size(file: Path, sets: tuple[str, ...], prices: str | None, store: Path) -> 
     splitbrain size cross-region-replication --set writes=5000/s --set round_trip=150ms
     """
     sizing = sizing_of(file, store, dict(map(_assigned, sets)), prices)
-    code = NOT_OK if any(one.is_confirmed is False for one in sizing.held) else OK
+    code = NOT_OK if sizing.lost or any(one.is_confirmed is False for one in sizing.held) else OK
     return Answer(_document(sizing, ok=code == OK), lambda out: _show(out, sizing, file), code)
 
 
@@ -90,6 +90,8 @@ def _show_run(out: Console, sizing: Sizing, file: Path) -> None:
         found = "no value" if one.measured is None else text_of(one.measured)
         table.add_row(one.name, text_of(one.expected), found, _verdict(one))
     out.print(table)
+    for line in sizing.lost:
+        out.print(f"lost: {line}", soft_wrap=True)
 
 
 def _times(sizing: Sizing, name: str) -> str:
@@ -144,6 +146,7 @@ def _document(sizing: Sizing, *, ok: bool) -> dict[str, Any]:
                 for one in sizing.held
             },
             "runs": [run.origin.run for run in sizing.runs],
+            "lost": list(sizing.lost),
         },
         "ok": ok,
     }

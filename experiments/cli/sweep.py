@@ -7,11 +7,13 @@ from pathlib import Path
 from typing import Any
 
 import click
+import msgspec
 from rich.console import Console
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.cli.curves import curves, lines
 from splitbrain.experiments.cli.output import (
+    FABRIC_FAILED,
     NOT_OK,
     OK,
     Answer,
@@ -23,6 +25,7 @@ from splitbrain.experiments.cli.output import (
     text,
     warn,
 )
+from splitbrain.experiments.judge import judge_group
 from splitbrain.experiments.metrics import KEY_METRICS
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.report.words import broken_lines
@@ -31,6 +34,7 @@ from splitbrain.experiments.run.sweep import (
     Row,
     Sweep,
     axis_of,
+    place_of,
     plan_sweep,
     run_sweep,
     summarised,
@@ -73,6 +77,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     def report(done: int, total: int, row: Row) -> None:
         where = " ".join(f"{path}={value}" for path, value in row.plan.matrix.items())
         word = f"lost: {row.lost}" if row.lost else "ok" if row.summary and row.summary.ok else "NOT OK"
+        word = "interrupted" if row.summary is not None and row.summary.interrupted else word
         stderr.print(f"[{done}/{total}] {where} seed {row.plan.seed}: {word}", soft_wrap=True)
 
     rows = run_sweep(grid, store, address=options["address"], told=report)
@@ -89,39 +94,55 @@ def _planned(file: Path, options: dict[str, Any]) -> Sweep:
 def _answer(grid: Sweep, rows: list[Row], path: Path) -> Answer:
     metrics = list(dict.fromkeys((*_named(grid), *KEY_METRICS)))
     points = list(summarised(rows, metrics))
-    ok = all(row.summary is not None and row.summary.ok for row in rows)
-    document = {
+    lost = [row for row in rows if row.lost]
+    together = () if lost else judge_group([(row.plan, row.summary) for row in rows if row.summary is not None])
+    unmet = [line.text for line in together if line.holds is not True]
+    ok = all(row.summary is not None and row.summary.ok for row in rows) and not unmet
+    document: dict[str, Any] = {
         "sweep": grid.name,
         "file": str(path),
         "points": [
             {"place": place, "runs": runs, "ok": good, "medians": medians} for place, runs, good, medians in points
         ],
-        "lost": [{"seed": row.plan.seed, "place": row.plan.matrix, "why": row.lost} for row in rows if row.lost],
+        "lost": [
+            {"seed": row.plan.seed, "variant": row.plan.variant, "place": row.plan.matrix, "why": row.lost}
+            for row in lost
+        ],
+        "expect": msgspec.to_builtins(together),
         "ok": ok,
     }
+    if lost:
+        document |= {"error": f"{len(lost)} of {len(rows)} runs were lost: {lost[0].lost}", "problems": []}
 
-    def view(out: Console) -> None:
-        shown = [name for name in metrics if any(name in medians for *_, medians in points)]
-        axes = list(dict.fromkeys(path for place, *_ in points for path in place))
-        for some in _side_by_side(shown, out.width - sum(len(last_word(axis)) + 2 for axis in axes) - len("runs  ok")):
-            table = plain_table(*(last_word(axis) for axis in axes), "runs", "ok", *some, right=len(axes))
-            for place, runs, good, medians in points:
-                figures = (f"{medians[name]:,.4g}" if name in medians else "" for name in some)
-                table.add_row(*(place.get(axis, "") for axis in axes), str(runs), str(good), *figures)
-            out.print(table)
+    code = FABRIC_FAILED if lost else OK if ok else NOT_OK
+    return Answer(document, lambda out: _show(out, rows, metrics, unmet=unmet, path=path), code)
+
+
+def _show(out: Console, rows: list[Row], metrics: list[str], *, unmet: list[str], path: Path) -> None:
+    points, lost = list(summarised(rows, metrics)), [row for row in rows if row.lost]
+    shown = [name for name in metrics if any(name in medians for *_, medians in points)]
+    axes = list(dict.fromkeys(axis for place, *_ in points for axis in place))
+    for some in _side_by_side(shown, out.width - sum(len(last_word(axis)) + 2 for axis in axes) - len("runs  ok")):
+        table = plain_table(*(last_word(axis) for axis in axes), "runs", "ok", *some, right=len(axes))
+        for place, runs, good, medians in points:
+            figures = (f"{medians[name]:,.4g}" if name in medians else "" for name in some)
+            table.add_row(*(place.get(axis, "") for axis in axes), str(runs), str(good), *figures)
+        out.print(table)
+        out.print()
+    for line in broken_lines([row.summary for row in rows if row.summary is not None and not row.summary.ok]):
+        out.print(f"broke: {line}", soft_wrap=True)
+    for line in unmet:
+        out.print(f"not met by the runs together: {line}", soft_wrap=True)
+    if len(axes) == 1:
+        named = {f"{last_word(axes[0])}={place[axes[0]]}": medians for place, _, _, medians in points}
+        for curve in curves(named):
+            out.print("\n".join(lines(curve)), soft_wrap=True, highlight=False)
             out.print()
-        for line in broken_lines([row.summary for row in rows if row.summary is not None and not row.summary.ok]):
-            out.print(f"broke: {line}", soft_wrap=True)
-        if len(axes) == 1:
-            named = {f"{last_word(axes[0])}={place[axes[0]]}": medians for place, _, _, medians in points}
-            for curve in curves(named):
-                out.print("\n".join(lines(curve)), soft_wrap=True, highlight=False)
-                out.print()
-        for row in [row for row in rows if row.lost][:LOST_SHOWN]:
-            out.print(f"lost: seed {row.plan.seed} {row.plan.matrix}: {row.lost}", soft_wrap=True)
-        out.print(f"medians over seeds; one row a run: {near(path)}", soft_wrap=True)
-
-    return Answer(document, view, OK if ok else NOT_OK)
+    for row in lost[:LOST_SHOWN]:
+        out.print(f"lost: seed {row.plan.seed} {place_of(row.plan)}: {row.lost}", soft_wrap=True)
+    if lost:
+        out.print(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same call repeats them")
+    out.print(f"medians over seeds; one row a run: {near(path)}", soft_wrap=True)
 
 
 def _side_by_side(names: list[str], room: int) -> Iterator[list[str]]:

@@ -80,13 +80,15 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         told=progress.show,
     )
     progress.about = tipping.about(every_size=every_size)
-    confirmed, code, failed = [], OK, {}
+    confirmed, code, failed, outcome = [], OK, {}, None
     try:
         outcome = tipping.find(every_size=every_size)
         if options["confirm"]:
             confirmed = _confirmed(tipping, outcome, store)
             code = OK if all(one.on_ray == one.simulated for one in confirmed) else NOT_OK
-    except FabricError as error:  # the simulator's result is still valid
+    except FabricError as error:
+        if outcome is None:  # else the simulator's result is still valid
+            raise
         click.echo(f"not confirmed, because the fabric failed: {error}", err=True)
         code, failed = FABRIC_FAILED, {"error": str(error)}
     except KeyboardInterrupt:

@@ -5,6 +5,7 @@ document of the command's contract; with more, each metric has a row for each si
 difference has a value for each side.
 """
 
+from collections.abc import Iterable
 from typing import Any, Literal, TypeAlias
 
 import msgspec
@@ -142,6 +143,12 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
     metrics: tuple[MetricRow, ...]  # shown rows first, and among them changed rows first
     shift: tuple[ShiftRow, ...] = ()
     notes: tuple[str, ...] = ()
+    lost: tuple[str, ...] = ()  # runs that the sides were to have: see `store.lost`
+
+    def with_lost(self, lost: Iterable[str]) -> "Comparison":
+        """The same, with these lost runs named."""
+        lines = tuple(dict.fromkeys(lost))
+        return msgspec.structs.replace(self, lost=lines, notes=(*(f"lost: {line}" for line in lines), *self.notes))
 
     @property
     def shown(self) -> tuple[MetricRow, ...]:
@@ -174,6 +181,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
             "shift": plain["shift"],
             "worse": self.worse,
             "notes": plain["notes"],
+            "lost": plain["lost"],
         }
 
     def _verdicts(self) -> dict[str, dict[str, Valid]]:

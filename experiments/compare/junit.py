@@ -1,4 +1,4 @@
-"""A comparison as a JUnit file for CI: a worse result is a failure, an unclear one is skipped."""
+"""A comparison as a JUnit file for CI: a worse result or a lost run is a failure, an unclear one is skipped."""
 
 import re
 from xml.etree import ElementTree
@@ -19,6 +19,9 @@ def junit(comparison: Comparison) -> bytes:
             _judged(suite, judged)
         for metric in (row for row in comparison.shown if row.of == side.letter):
             _metric(suite, metric)
+        if comparison.lost:
+            case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name="all runs finished")
+            ElementTree.SubElement(case, "failure", message=_text("; ".join(comparison.lost)))
         for name, tag in (("tests", "testcase"), ("failures", "failure"), ("skipped", "skipped")):
             suite.set(name, str(sum(1 for _ in suite.iter(tag))))
     ElementTree.indent(root)

@@ -32,6 +32,7 @@ from splitbrain.experiments.report.words import (
     word,
 )
 from splitbrain.experiments.store import StoredRun, Summary
+from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.store.summary import GroupExpected
 
 RUNS_SHOWN = 2_000
@@ -48,7 +49,8 @@ def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mappi
         pages: id of a run -> the address of its page, for those that have one.
     """
     judged = [(run.plan, run.summary) for run in runs if run.summary is not None]
-    whole = len(judged) == len(runs) and all(run.state == "complete" for run in runs)
+    lost = lost_runs(runs)
+    whole = not lost and len(judged) == len(runs) and all(run.state == "complete" for run in runs)
     expected = judge_group(judged) if whole else ()
     claims = judge_claims(judged) if whole else ()
     metrics, curves = metrics_of(runs), latency_curves(runs)
@@ -69,7 +71,7 @@ def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mappi
     title = f"{', '.join(names)}, {len(runs)} runs"
     return Page(
         title=title,
-        head=_head(runs, names, _outcome(runs, expected, claims, pages)),
+        head=_head(runs, names, _outcome(runs, expected, claims, pages, lost)),
         sections=sections,
         data={"curves": curves},
     )
@@ -96,12 +98,14 @@ def _outcome(
     expected: Sequence[GroupExpected],
     claims: Sequence[JudgedClaim],
     pages: Mapping[str, str],
+    lost: Sequence[str],
 ) -> Markup:
     good = sum(run.summary is not None and run.summary.ok for run in runs)
     unfinished = sum(run.state != "complete" for run in runs)
     parts = [f"{good} of {len(runs)} runs are ok"]
     if unfinished:
         parts.append(f"{unfinished} did not finish, so the group is not judged as a whole")
+    parts += lost[:REASONS]
     if expected:
         parts.append(
             f"{sum(line.holds is True for line in expected)} of {len(expected)} expectations of them together hold"
@@ -110,7 +114,7 @@ def _outcome(
         parts.append(f"{sum(claim.as_declared for claim in claims)} of {len(claims)} claims are as the file says")
     violated = good < len(runs) or any(line.holds is False for line in expected)
     unknown = any(line.holds is not True for line in expected)
-    if unfinished:
+    if unfinished or lost:
         return verdicts.banner("unsure", "Not complete", f"{'; '.join(parts)}.")
     if violated or any(not claim.as_declared for claim in claims):
         return verdicts.banner("bad", "Not ok", f"{'; '.join(parts)}.", _reasons(runs, pages))

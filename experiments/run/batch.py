@@ -36,6 +36,12 @@ class Batch(msgspec.Struct, frozen=True, kw_only=True):
     metered: bool = False  # pass the metrics to `watch` too
     keep_going: bool = False  # go on after a run that failed
     second_core: bool = False  # as in `execute`, for simulator runs that have the machine to themselves
+    group_size: int = 0  # the runs of the whole group, if it has more than these plans
+
+    @property
+    def total(self) -> int:
+        """How many runs the group is to have."""
+        return self.group_size or len(self.plans)
 
 
 def run_batch(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
@@ -98,6 +104,7 @@ def _run_one(batch: Batch, plan: Plan, watch: Callable[[Progress], None]) -> Fin
         address=batch.address,
         metered=batch.metered,
         second_core=batch.second_core,
+        group_size=batch.total,
     )
 
 
@@ -129,6 +136,7 @@ class RunTask(NamedTuple):
     plan: Plan
     group: str
     source: bytes | None
+    group_size: int = 0
 
 
 class Delivery(NamedTuple):
@@ -140,7 +148,7 @@ class Delivery(NamedTuple):
 
 def _as_tasks(batch: Batch) -> Iterator[Ended]:
     """Run each plan as a Ray task on any machine, and unpack its folder into the local store."""
-    tasks = [RunTask(plan, batch.group, batch.source) for plan in batch.plans]
+    tasks = [RunTask(plan, batch.group, batch.source, batch.total) for plan in batch.plans]
     for place, outcome in map_function(run_errand, tasks, address=batch.address):
         if isinstance(outcome, Exception):
             yield place, outcome
@@ -153,5 +161,7 @@ def _as_tasks(batch: Batch) -> Iterator[Ended]:
 def run_errand(task: RunTask) -> Delivery:
     """Run a plan in a folder of this machine, and pack the run's folder."""
     with tempfile.TemporaryDirectory() as store:
-        finished = execute(task.plan, Path(store), group=task.group, watch=unwatched, source=task.source)
+        finished = execute(
+            task.plan, Path(store), group=task.group, watch=unwatched, source=task.source, group_size=task.group_size
+        )
         return Delivery(pack(finished.path), msgspec.structs.replace(finished, recording=None))

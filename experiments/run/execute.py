@@ -50,6 +50,7 @@ def execute(
     address: str | None = None,
     metered: bool = False,
     second_core: bool = False,
+    group_size: int = 0,
 ) -> Finished:
     """Run one plan and keep what happened in a folder of the store.
 
@@ -62,12 +63,13 @@ def execute(
         address: of a running Ray cluster.
         metered: pass the run's metrics to `watch` too.
         second_core: let a second process seal and judge a long simulated run. Its recording is not returned then.
+        group_size: how many runs the group is to have, so that readers notice lost ones; 0: not known.
 
     Raises: StoreError if the store can't be written to; InvalidFile for an error in a file of the user's own.
     """
     with (
         seldom_collected(),
-        create(store, plan, group=group, source=source) as folder,
+        create(store, plan, group=group, source=source, group_size=group_size) as folder,
         _written(folder),
         closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
     ):

@@ -107,6 +107,7 @@ def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[
         source=sweep.source,
         address=address,
         keep_going=True,
+        group_size=len(sweep.plans),
     )
     for number, ended in run_batch(batch, unwatched) if left else ():
         place = left[number]

@@ -15,7 +15,7 @@ from splitbrain.experiments.store.naming import find_group
 
 
 def last_runs(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Sequence[StoredRun]:
-    """The finished runs of this experiment's latest group; empty if there are none.
+    """The runs of this experiment's latest group; empty if there are none.
 
     Args:
         own: what the variants and the matrix of the file set. Runs with other settings, of a command's `--set` or of a
@@ -25,7 +25,7 @@ def last_runs(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) 
     """
     ended = [entry for entry in entries(store) if entry.experiment == experiment and entry.ok is not None]
     groups = [entry.group for entry in ended if _without_seeds(entry.params) in own]
-    return [run for run in find_group(store, groups[-1]) if run.summary is not None] if groups else []
+    return find_group(store, groups[-1]) if groups else []
 
 
 def _without_seeds(params: Mapping[str, Any]) -> dict[str, Any]:

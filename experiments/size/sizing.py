@@ -15,6 +15,7 @@ from splitbrain.experiments.spec.points import places
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.sizing import SumFile
 from splitbrain.experiments.store.folder import StoredRun
+from splitbrain.experiments.store.lost import lost_runs
 
 
 class Sum(NamedTuple):
@@ -53,6 +54,7 @@ class Sizing(NamedTuple):
     scale: Mapping[str, float]  # the file's figure divided by the run's
     held: Sequence[Held]
     runs: Sequence[StoredRun]  # the runs that the measurements come from
+    lost: Sequence[str] = ()  # runs that their group lacks; then nothing counts as measured
 
 
 def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | None = None) -> Sizing:
@@ -72,6 +74,7 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
     given = {**section.given, **_set(section, sets)}
     own = [place.params for place in places(tree)]
     runs = last_runs(store, experiment, own) if section.measures else ()
+    lost = lost_runs(runs)
     return Sizing(
         experiment=experiment,
         prices=section.prices,
@@ -79,8 +82,9 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
         sums=tuple(_sums(section, given)),
         run=section.run,
         scale={name: (section.given[name] / figure).m_as("") for name, figure in section.run.items() if figure},
-        held=tuple(_held(section, runs)),
+        held=tuple(_held(section, () if lost else runs)),
         runs=runs,
+        lost=lost,
     )
 
 

@@ -54,6 +54,9 @@ Copy one to another machine, or a run into another store, and all works there: n
 A run is named by its folder, its id, a unique prefix, a tag, `@last` or `@last~1`; a group by its id, `@last-group` or
 `@last-group~1`. A tag that several runs have names them all, as a group does.
 
+Each run records how many runs its group was to have. If some did not finish, never started or were removed, `show`,
+`report`, `compare` and `size` say so under `lost`, and the group is not judged as a whole.
+
 `rm` and `gc` never remove a run in progress. `gc` takes runs that were cut off, failed or interrupted, and what killed
 processes left behind; with `--older-than` and `--keep` complete runs too. It keeps whatever has a tag or a note.
 

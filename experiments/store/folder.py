@@ -63,12 +63,13 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
     summary: Summary | None  # None: running, or cut off
 
 
-def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None) -> OpenRun:
+def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, group_size: int = 0) -> OpenRun:
     """Make a run's folder in the store and hold its lock. The folder appears whole or not at all.
 
     Args:
         group: what the runs of one command have in common.
         source: the experiment file as it was given, if there is one.
+        group_size: see `Origin`.
 
     Raises: StoreError if the store can't be written to.
     """
@@ -76,6 +77,7 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None) 
     origin = Origin(
         run=run,
         group=group,
+        group_size=group_size,
         created_ns=created_ns,
         versions=origins.versions(),
         machine=origins.machine(),

@@ -21,6 +21,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
 
     run: str  # the short id
     group: str  # what one command started together
+    group_size: int = 0  # how many runs that command was to make; 0: not known
     created_ns: int  # since 1970
     versions: dict[str, str] = {}
     machine: dict[str, str | int] = {}

@@ -41,10 +41,10 @@ def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
     batch = Batch(plans=plans, store=store, group=new_group())
     found = []
     for _, ended in run_batch(batch, unwatched):
+        if not isinstance(ended, Exception) and ended.summary.interrupted:
+            raise KeyboardInterrupt
         if isinstance(ended, Exception) or ended.recording is None or ended.summary.failed is not None:
             raise FabricError(f"a run was lost: {ended if isinstance(ended, Exception) else ended.summary.failed}")
-        if ended.summary.interrupted:
-            raise KeyboardInterrupt
         found.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
     (calm, _), *others = found
     return [

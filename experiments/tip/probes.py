@@ -12,12 +12,13 @@ from typing import NamedTuple, TypeAlias, TypeVar
 import msgspec
 
 from splitbrain.cluster.available_cores import cores
+from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.own_class import loaded_sources
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.hunt.trial import run_in_memory
 from splitbrain.experiments.plan import Plan, encode
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.run.pool import in_pools
+from splitbrain.experiments.run.pool import ProcessDied, in_pools
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.origin import commit
 from splitbrain.experiments.tip.served import Served, served
@@ -61,11 +62,17 @@ class Probes:
         self.known = _recalled(self.path)
 
     def answers(self, asked: Mapping[K, Probe]) -> dict[K, Answer]:
-        """The answer to each. Raises BadRequest if a run fails; StoreError; KeyboardInterrupt."""
+        """The answer to each.
+
+        Raises: BadRequest if a run fails; FabricError if one is lost; StoreError; KeyboardInterrupt.
+        """
         names = {key: probe.name for key, probe in asked.items()}
         new = {names[key]: probe for key, probe in asked.items() if names[key] not in self.known}
         in_order = list(new)
         for place, outcome in in_pools(_carried_out, list(new.values()), min(cores(), len(new))) if new else ():
+            if isinstance(outcome, ProcessDied):
+                plan = new[in_order[place]].plan
+                raise FabricError(f"the run of {plan.title} with seed {plan.seed} was lost: {outcome}")
             if isinstance(outcome, Exception):
                 raise outcome
             self._keep(in_order[place], outcome)

@@ -1,0 +1,50 @@
+"""The runs that a stored group lacks: those that did not finish, and those that have no folder."""
+
+from collections.abc import Iterator, Sequence
+
+from splitbrain.experiments.store.folder import StoredRun
+from splitbrain.experiments.store.index import entries
+
+
+def lost_runs(runs: Sequence[StoredRun], name: str | None = None) -> list[str]:
+    """A line for each unfinished run among these, and for each of their groups that lacks others.
+
+    Args:
+        name: by which the runs were found. If it names a single run, and not its group, the group does not matter.
+
+    Raises: StoreError if the store can't be read.
+    """
+    groups: dict[str, list[StoredRun]] = {}
+    for run in runs:
+        groups.setdefault(run.origin.group, []).append(run)
+    if name is not None and len(runs) == 1 and not _names_group(name, runs[0]):
+        return [_unfinished(run) for run in runs if run.state != "complete"]
+    return [line for group, members in groups.items() for line in _lost_of(group, members)]
+
+
+def lacks_others(run: StoredRun, name: str) -> bool:
+    """Whether a name that found one run stands for a group that was to have more."""
+    return run.origin.group_size > 1 and _names_group(name, run)
+
+
+def _names_group(name: str, run: StoredRun) -> bool:
+    return name.startswith("@last-group") or name == run.plan.experiment or run.origin.group.startswith(name)
+
+
+def _lost_of(group: str, members: Sequence[StoredRun]) -> Iterator[str]:
+    unfinished = [run for run in members if run.state != "complete"]
+    size = max(run.origin.group_size for run in members)
+    if not size:  # an earlier release did not record it
+        yield from map(_unfinished, unfinished)
+        return
+    stored = entries(members[0].path.parent)
+    lacking = size - sum(entry.group == group and entry.state == "complete" for entry in stored)
+    if lacking > 0:  # else a later try has replaced each unfinished run, as in a sweep that was continued
+        yield from map(_unfinished, unfinished)
+    if (others := lacking - len(unfinished)) > 0:
+        yield f"group {group} lacks {others} of its {size} runs: not started, not finished, or removed"
+
+
+def _unfinished(run: StoredRun) -> str:
+    why = f": {run.summary.failed}" if run.summary is not None and run.summary.failed else ""
+    return f"run {run.origin.run} ({run.plan.title}, seed {run.plan.seed}) is {run.state}{why}"
