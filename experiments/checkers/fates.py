@@ -6,13 +6,19 @@ from typing import NamedTuple
 
 import msgspec
 
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.actors.message import Value
+from splitbrain.experiments.checkers.replacements import Replacements
+from splitbrain.experiments.checkers.replacements import seen_by as seen_by
+from splitbrain.experiments.checkers.replacements import shown_by as shown_by
+from splitbrain.experiments.checkers.replacements import value_of as value_of
 from splitbrain.experiments.recording import Observed, of_kinds
 from splitbrain.experiments.recording.long_history import by_key
 
 WRITES = ("put", "delete")
 JUDGED = ("get", *WRITES)
+YOUNG_NS = SettleTimes().after_write_ns  # a write may still be on its way to the replicas for so long
 
 
 class Finding(NamedTuple):
@@ -22,6 +28,7 @@ class Finding(NamedTuple):
     value: Value
     write: Operation  # that wrote it, or that replaced it
     read: Operation
+    was_seen: bool = False  # whether a write had seen the value; only in the findings of last reads
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):
@@ -38,6 +45,8 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     undeleted: list[Finding]  # by reads at any time
     siblings_max: int
     settled_ns: dict[str, int]  # by key: from its last write's end to its last read
+    writes_read: int = 0  # keys with a read that began after an acknowledged put
+    deletes_read: int = 0  # the same for deletes of a value
 
 
 def judge_siblings(history: Sequence[Operation], events: Iterable[Observed] = ()) -> Judged:
@@ -46,10 +55,7 @@ def judge_siblings(history: Sequence[Operation], events: Iterable[Observed] = ()
     Args:
         events: the run's; operations that were sent again are read from them.
     """
-    resent: dict[int, list[int]] = defaultdict(list)
-    for one in of_kinds(events, Retried):
-        if isinstance(one.event, Retried):
-            resent[one.event.process].append(one.time_ns)
+    resent = resends_in(events)
     judged: dict[str, Judged] = {}
     for key, placed in by_key(history):
         operations = [one for _, one in placed if one.function in JUDGED]
@@ -68,109 +74,119 @@ def judge_siblings(history: Sequence[Operation], events: Iterable[Observed] = ()
         undeleted=[finding for part in found for finding in part.undeleted],
         siblings_max=max((part.siblings_max for part in found), default=0),
         settled_ns={key: waited_ns for part in found for key, waited_ns in part.settled_ns.items()},
+        writes_read=sum(part.writes_read for part in found),
+        deletes_read=sum(part.deletes_read for part in found),
     )
+
+
+def resends_in(events: Iterable[Observed]) -> dict[int, list[int]]:
+    """Process -> the times in ns at which it sent an open operation again."""
+    resent: dict[int, list[int]] = defaultdict(list)
+    for one in of_kinds(events, Retried):
+        if isinstance(one.event, Retried):
+            resent[one.event.process].append(one.time_ns)
+    return resent
+
+
+class KeyHistory:
+    """The operations of one key that may have had an effect, or returned a result.
+
+    Args:
+        resent: see `resends_in`.
+    """
+
+    def __init__(self, operations: list[Operation], resent: dict[int, list[int]]) -> None:
+        self.writes = [one for one in operations if one.function in WRITES and one.outcome != "fail"]
+        reads = (one for one in operations if one.function == "get" and one.outcome == "ok")
+        self.reads = sorted(reads, key=lambda one: one.invoke_ns)
+        self.written = {value_of(one): one for one in self.writes if one.function == "put" and one.outcome == "ok"}
+        doubled = (one for one in self.writes if one.process in resent and _is_resent(one, resent))
+        self.several = {value_of(one) for one in doubled if one.function == "put"}  # may stand for several events
+        self.replacements = Replacements(self.writes)
+
+    def stale(self) -> list[Finding]:
+        """Reads that show neither a value that was acknowledged before they began, nor what has replaced it."""
+        by_return = sorted(self.written.items(), key=lambda item: item[1].return_ns or 0)
+        until_ns, explains = self.replacements.due_until_ns, self.replacements.explains
+        due: list[tuple[Value, Operation]] = []
+        found, index = [], 0
+        for read in self.reads:
+            began_ns, shown = read.invoke_ns, shown_by(read)
+            while index < len(by_return) and (by_return[index][1].return_ns or 0) < began_ns:
+                due.append(by_return[index])
+                index += 1
+            due = [pair for pair in due if until_ns.get(pair[0], began_ns) >= began_ns]
+            for value, write in due:
+                if value not in shown and not explains(value, read, due_from_ns=began_ns):
+                    found.append(Finding(read.key, value, write, read))
+                    break
+        return found
+
+    def undeleted(self) -> list[Finding]:
+        """Reads that show a value though a delete of it was acknowledged before they began."""
+        deleted_by, found = self.replacements.deleted_by, []
+        for read in self.reads if deleted_by else ():
+            for value in shown_by(read):
+                delete = deleted_by.get(value)
+                if delete is not None and (delete.return_ns or 0) < read.invoke_ns and value not in self.several:
+                    found.append(Finding(read.key, value, delete, read))
+                    break
+        return found
+
+    def is_read_after(self, writes: Iterable[Operation]) -> bool:
+        """Whether a read began after one of these writes was acknowledged."""
+        last_ns = self.reads[-1].invoke_ns if self.reads else 0
+        return any(one.outcome == "ok" and (one.return_ns or 0) < last_ns for one in writes)
 
 
 def _judge_key(operations: list[Operation], resent: dict[int, list[int]]) -> Judged:
-    writes = [one for one in operations if one.function in WRITES and one.outcome != "fail"]
-    reads = [one for one in operations if one.function == "get" and one.outcome == "ok"]
-    written = {value_of(one): one for one in writes if one.function == "put" and one.outcome == "ok"}
-    first_cover: dict[Value, int] = {}  # when the first write that had seen a value was invoked
-    covered_by: dict[Value, Operation] = {}  # the first acknowledged one
-    for write in sorted(writes, key=lambda one: one.invoke_ns):
-        for value in seen_by(write):
-            first_cover.setdefault(value, write.invoke_ns)
-            if write.outcome == "ok" and value not in covered_by:
-                covered_by[value] = write
-    stale = _stale(reads, written, first_cover)
-    several = {value_of(write) for write in writes if write.function == "put" and _is_resent(write, resent)}
-    last = _last_read(reads, writes)
+    key = KeyHistory(operations, resent)
+    deletes = [one for one in key.writes if one.function == "delete" and one.outcome == "ok"]
     judged = Judged(
-        reads=len(reads),
-        last_reads=last is not None,
-        writes=len(written),
-        deletes=sum(one.function == "delete" and one.outcome == "ok" for one in writes),
-        stale=stale,
+        reads=len(key.reads),
+        last_reads=0,
+        writes=len(key.written),
+        deletes=len(deletes),
+        stale=key.stale(),
         lost=[],
         false_siblings=[],
         resurrected=[],
-        undeleted=_undeleted(reads, writes, several),
-        siblings_max=max((len(shown_by(read)) for read in reads), default=0),
+        undeleted=key.undeleted(),
+        siblings_max=max((len(shown_by(read)) for read in key.reads), default=0),
         settled_ns={},
+        writes_read=key.is_read_after(key.written.values()),
+        deletes_read=key.is_read_after(filter(seen_by, deletes)),
     )
-    if last is None:
-        return judged
-    key, shown = last.key, shown_by(last)
-    judged.settled_ns[key] = last.invoke_ns - max((one.ended_ns or 0 for one in writes), default=0)
-    for value, write in written.items():
-        if value not in shown and value not in first_cover:
-            judged.lost.append(Finding(key, value, write, last))
+    return _with_last_read(judged, key) if key.reads else judged
+
+
+def _with_last_read(judged: Judged, key: KeyHistory) -> Judged:
+    """Add the findings of a key's last read. If a write had not ended before it, only those about older writes."""
+    last, replacements = key.reads[-1], key.replacements
+    shown, until_ns = shown_by(last), replacements.due_until_ns
+    is_final = all(one.ended_ns is not None and one.ended_ns < last.invoke_ns for one in key.writes)
+    before_ns = last.invoke_ns if is_final else last.invoke_ns - YOUNG_NS
+
+    def add(findings: list[Finding], value: Value, write: Operation | None) -> None:
+        if write is not None and (write.ended_ns or write.invoke_ns) <= before_ns:
+            findings.append(Finding(last.key, value, write, last, value in replacements.direct))
+
+    for value, write in key.written.items():
+        is_missing = value not in shown and until_ns.get(value, before_ns) >= before_ns
+        if is_missing and not replacements.explains(value, last, due_from_ns=before_ns):
+            add(judged.lost, value, write)
     for value in shown:
-        cover = covered_by.get(value)
-        if cover is not None and value not in several:
-            (judged.resurrected if cover.function == "delete" else judged.false_siblings).append(
-                Finding(key, value, cover, last)
-            )
-    return judged
+        if value not in key.several:
+            add(judged.resurrected, value, replacements.deleted_by.get(value))
+            add(judged.false_siblings, value, replacements.overwriter(value, shown))
+    if not (is_final or judged.lost or judged.resurrected or judged.false_siblings):
+        return judged
+    earlier = (one for one in key.writes if one.invoke_ns <= (last.return_ns or 0))
+    ended_ns = max((one.ended_ns or one.invoke_ns for one in earlier), default=0)
+    return msgspec.structs.replace(judged, last_reads=1, settled_ns={last.key: max(0, last.invoke_ns - ended_ns)})
 
 
 def _is_resent(write: Operation, resent: dict[int, list[int]]) -> bool:
     """Whether it was sent more than once while it was open."""
     times_ns = resent.get(write.process, ())
     return any(write.invoke_ns <= at_ns and (write.ended_ns is None or at_ns <= write.ended_ns) for at_ns in times_ns)
-
-
-def _stale(reads: list[Operation], written: dict[Value, Operation], first_cover: dict[Value, int]) -> list[Finding]:
-    """Reads that miss a value which was due from before their start until after their end."""
-    by_return = sorted(written.items(), key=lambda item: item[1].return_ns or 0)
-    due: list[tuple[Value, Operation]] = []
-    found, place = [], 0
-    for read in sorted(reads, key=lambda one: one.invoke_ns):
-        while place < len(by_return) and (by_return[place][1].return_ns or 0) < read.invoke_ns:
-            due.append(by_return[place])
-            place += 1
-        due = [(value, write) for value, write in due if first_cover.get(value, read.invoke_ns) >= read.invoke_ns]
-        shown = shown_by(read)
-        end_ns = read.return_ns or 0
-        missing = [pair for pair in due if pair[0] not in shown and first_cover.get(pair[0], end_ns) >= end_ns]
-        found += [Finding(read.key, value, write, read) for value, write in missing[:1]]
-    return found
-
-
-def _undeleted(reads: list[Operation], writes: list[Operation], several: set[Value]) -> list[Finding]:
-    """Reads that show a value though a delete that had seen it was acknowledged before they began."""
-    deleted_by: dict[Value, Operation] = {}  # the delete that was acknowledged first
-    deletes = (one for one in writes if one.function == "delete" and one.outcome == "ok")
-    for delete in sorted(deletes, key=lambda one: one.return_ns or 0):
-        for value in seen_by(delete):
-            deleted_by.setdefault(value, delete)
-    found = []
-    for read in reads if deleted_by else ():
-        for value in shown_by(read):
-            gone = deleted_by.get(value)
-            if gone is not None and (gone.return_ns or 0) < read.invoke_ns and value not in several:
-                found.append(Finding(read.key, value, gone, read))
-                break
-    return found
-
-
-def _last_read(reads: list[Operation], writes: list[Operation]) -> Operation | None:
-    """The key's last read, if it began after every write had ended."""
-    last = max(reads, key=lambda one: one.invoke_ns, default=None)
-    ends = [one.ended_ns for one in writes]
-    if last is None or any(end is None or end >= last.invoke_ns for end in ends):
-        return None
-    return last
-
-
-def value_of(write: Operation) -> Value:
-    """What a put writes, without what its process had seen."""
-    return write.value[0] if isinstance(write.value, tuple) else write.value
-
-
-def seen_by(write: Operation) -> tuple[Value, ...]:
-    return write.value[1:] if isinstance(write.value, tuple) else ()
-
-
-def shown_by(read: Operation) -> tuple[Value, ...]:
-    return read.result if isinstance(read.result, tuple) else ()

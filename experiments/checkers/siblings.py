@@ -3,12 +3,12 @@
 Every put and delete names the values of its key that its process had seen; it may replace those, and no others. This
 is enough to judge a history of gets, for any protocol:
 
-- a value is *due* once its put is acknowledged, until some later write (that may have happened) has seen it;
-- a read that begins then and does not show it is stale; if it is the key's last read, after all writes, the value is
-  lost;
-- a value that an acknowledged write had seen is *superseded*: if the last read still shows it, it is a false sibling,
-  or, if that write was a delete, a resurrection. Where read quorums meet write quorums, no read at all that begins
-  after such a delete may show it.
+- a write *replaces* the values that it had seen, and all that those had replaced;
+- a read that begins after a put was acknowledged shows its value, or one that has replaced it, unless a delete may have
+  removed it. Else the read is stale; if it is the key's last read, the value is lost;
+- if the last read shows a value that an acknowledged put has replaced, or shows it beside its replacement, that is a
+  false sibling. If an acknowledged delete has replaced it, it is a resurrection. Where read quorums meet write quorums,
+  no read at all that begins after such a delete may show it.
 
 A put that its client sent more than once may have been carried out twice, by two servers independently: its value then
 stands for two events, and a write that saw one of them replaces that one alone. Such values count neither as false
@@ -16,13 +16,13 @@ siblings nor as resurrected.
 
 A last read right after the last write does not prove a loss: the missing value may still be on its way, for example to
 another continent. So it gives unknown, not invalid. So does a last read while replicas are cut off from each other, if
-read quorums need not meet write quorums.
+read quorums need not meet write quorums. Writes that follow a key's last read are not judged.
 
 Sound: each finding names operations that no store with this guarantee could have answered so.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from functools import partial
 
 import msgspec
@@ -34,23 +34,20 @@ from splitbrain.actors.message import Value
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.checkers.anomalies import named, span
 from splitbrain.experiments.checkers.checker import SIBLINGS, Checker
-from splitbrain.experiments.checkers.fates import (
-    JUDGED,
-    WRITES,
-    Finding,
-    Judged,
-    judge_siblings,
-    seen_by,
-    shown_by,
-    value_of,
-)
+from splitbrain.experiments.checkers.fates import JUDGED, Finding, Judged, KeyHistory, judge_siblings, resends_in
 from splitbrain.experiments.checkers.held_up import SETTLE, Span, is_held_up, settle_times_in, too_soon
+from splitbrain.experiments.checkers.replacements import seen_by, shown_by, value_of
 from splitbrain.experiments.checkers.replicas_apart import of_judged_stores, replicas_apart_in
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import by_key
 
 BACK = "{key}: {value} is back: {writer} deleted it, but {reader} returns it again"
+LOST = "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, {why}"
+UNSEEN = "and no later write had read {value}, so none was allowed to replace it"
+UNSHOWN = "nor the value of any write that had read {value}"
+MISSED = "{key}: {reader} no longer returns {value}, although its process had seen it in {writer}"
+RETURNED = "{key}: {reader} returns {value} again, although its process had seen it go in {writer}"
 
 
 def acknowledged_kept(
@@ -73,12 +70,8 @@ def acknowledged_kept(
     Returns: unknown if no key has a read after its last write, or if the read that misses a value came too soon.
     """
     judged = judge_siblings(history)
-    text = (
-        "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, and no "
-        "later write had read {value}, so none was allowed to replace it"
-    )
     found = _but_forgotten(judged.lost, events, quorums or {})
-    return _last_verdict(history, judged, found, text, name, held_up, settle)
+    return _last_verdict(history, judged, found, LOST, name, held_up, settle)
 
 
 def _but_forgotten(found: list[Finding], events: Iterable[Observed], quorums: Mapping[str, Quorums]) -> list[Finding]:
@@ -127,7 +120,7 @@ def deletes_visible(
     This is the half of a regular register's guarantee that `acknowledged_visible` leaves out.
     """
     judged = judge_siblings(history, events)
-    if not judged.reads or not judged.deletes:
+    if not judged.deletes_read:
         return Verdict(valid="unknown", checked=0, reason="no acknowledged delete was followed by a read")
     return _verdict(history, judged, judged.undeleted, BACK, name, checked=judged.reads)
 
@@ -155,7 +148,7 @@ def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str
     either order.
     """
     judged = judge_siblings(history)
-    if not judged.reads or not judged.writes:
+    if not judged.writes_read:
         return Verdict(valid="unknown", checked=0, reason="no acknowledged write was followed by a read")
     return _verdict(
         history,
@@ -167,44 +160,77 @@ def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str
     )
 
 
-def context_sessions(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
+def context_sessions(
+    history: Sequence[Operation], name: Callable[[int], str], events: Iterable[Observed] = ()
+) -> Verdict:
     """A process that has read or written a value finds it again later, or a newer one in its place.
 
-    Read your writes and monotonic reads (Terry and others, "Session guarantees for weakly consistent replicated data",
-    1994), each process a session.
+    A value that it has deleted, or has seen disappear, does not come back. These are read your writes and monotonic
+    reads (Terry and others, "Session guarantees for weakly consistent replicated data", 1994), each process a session.
     """
-    writes: dict[tuple[str, Value], int] = {}  # when the first write was invoked that had seen a value
-    sessions: dict[tuple[int, str], list[Operation]] = defaultdict(list)
-    for operation in history:
-        if operation.function in WRITES and operation.outcome != "fail":
-            for value in seen_by(operation):
-                place = operation.key, value
-                writes[place] = min(operation.invoke_ns, writes.get(place, operation.invoke_ns))
-        if operation.function in JUDGED and operation.outcome == "ok":
-            sessions[operation.process, operation.key].append(operation)
-    checked, found = 0, []
-    for (_, key), operations in sorted(sessions.items()):
-        seen: dict[Value, Operation] = {}
-        for operation in sorted(operations, key=lambda one: one.invoke_ns):
-            if operation.function == "put":
-                seen[value_of(operation)] = operation
-            if operation.function != "get":
-                continue
-            checked += bool(seen)
-            shown, end_ns = shown_by(operation), operation.return_ns or 0
-            missing = [value for value in seen if value not in shown and writes.get((key, value), end_ns) >= end_ns]
-            found += [Finding(key, value, seen[value], operation) for value in missing[:1]]
-            seen = dict.fromkeys(shown, operation)
+    resent, checked = resends_in(events), 0
+    missed: list[Finding] = []
+    back: list[Finding] = []
+    for _, placed in by_key(history):
+        operations = [one for _, one in placed if one.function in JUDGED]
+        key = KeyHistory(operations, resent)
+        stale = {(one.read.process, one.read.invoke_ns) for one in key.stale()}
+        sessions: dict[int, list[Operation]] = defaultdict(list)
+        for one in sorted(operations, key=lambda one: one.invoke_ns):
+            if one.outcome == "ok":
+                sessions[one.process].append(one)
+        checked += sum(_judge_session(session, key, stale, missed=missed, back=back) for session in sessions.values())
     if not checked:
         return Verdict(valid="unknown", checked=0, reason="no process read a key that it had read or written before")
-    text = "{key}: {reader} no longer returns {value}, although its process had seen it in {writer}"
+    first = min(missed or back, key=lambda one: (one.read.process, one.key), default=None)
     return Verdict(
-        valid=not found,
+        valid=first is None,
         checked=checked,
         method="what each process knew",
-        reason=_sentences(history, found[:1], text, name)[0] if found else "",
-        evidence={"found": len(found)},
+        reason="" if first is None else _sentences(history, [first], MISSED if missed else RETURNED, name)[0],
+        evidence={"found": len(missed) + len(back)},
     )
+
+
+def _judge_session(
+    session: list[Operation],
+    key: KeyHistory,
+    stale: Set[tuple[int, int]],
+    *,
+    missed: list[Finding],
+    back: list[Finding],
+) -> int:
+    """Add the findings of one process's operations on a key. Returns the number of reads that could have had one.
+
+    Args:
+        stale: (process, start in ns) of the reads that miss an acknowledged write. Any other read shows what has
+            replaced such a write, which saves following the later ones.
+    """
+    seen: dict[Value, Operation] = {}
+    gone: dict[Value, Operation] = {}
+    checked = 0
+    for one in session:
+        if one.function == "put":
+            seen[value_of(one)] = one
+        elif one.function == "delete":
+            gone |= dict.fromkeys(seen_by(one), one)
+        else:
+            checked += bool(seen or gone)
+            shown, due_from_ns = shown_by(one), 0 if (one.process, one.invoke_ns) in stale else one.invoke_ns
+            wrong = None
+            for value, source in seen.items():
+                if value in shown:
+                    continue
+                if key.replacements.explains(value, one, due_from_ns=due_from_ns):
+                    gone.setdefault(value, one)
+                else:
+                    wrong = wrong or Finding(one.key, value, source, one)
+            missed += [wrong] if wrong else ()
+            if not gone.keys().isdisjoint(shown):
+                again = [value for value in shown if value in gone and value not in key.several]
+                back += [Finding(one.key, value, gone.pop(value), one) for value in again[:1]]
+            seen = dict.fromkeys(shown, one)
+    return checked
 
 
 def conclusive(
@@ -281,13 +307,17 @@ def _sentences(history: Sequence[Operation], found: list[Finding], text: str, na
     def who(operation: Operation) -> str:
         return next(named(one, place, name, when=span(one)) for place, one in numbered if one == operation)
 
-    return [text.format(value=one.value, key=one.key, writer=who(one.write), reader=who(one.read)) for one in found]
+    texts = [text.replace("{why}", UNSHOWN if one.was_seen else UNSEEN) for one in found]
+    return [
+        own.format(value=one.value, key=one.key, writer=who(one.write), reader=who(one.read))
+        for own, one in zip(texts, found, strict=True)
+    ]
 
 
 CONTEXT_SESSIONS = Checker(
     "context-sessions",
     context_sessions,
-    lambda run: context_sessions(run.history, run.topology.name),
+    lambda run: context_sessions(run.history, run.topology.name, run.events),
     models=SIBLINGS,
     bytes_an_operation=400,
 )

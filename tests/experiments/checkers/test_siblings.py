@@ -71,7 +71,9 @@ def at_once(history: list[Operation]) -> list[Operation]:
 
 RIGHT = [put(0, 1), put(2, 2), get(4, 1, 2), put(6, 3, 1, 2), get(8, 3), delete(10, 3), get(12)]
 LOST = [put(0, 1), put(2, 2), get(4, 2)]
-COVERED_BY_A_MAYBE = [put(0, 1), put(2, 2, 1, outcome="info"), get(4)]
+COVERED_BY_A_MAYBE = [put(0, 1), put(2, 2, 1, outcome="info"), get(4, 2)]
+NEITHER_OLD_NOR_NEW = [put(0, 1), put(2, 2, 1, outcome="info"), get(4)]
+MAYBE_DELETED = [put(0, 1), op("delete", 2, (None, 1), outcome="info"), get(4)]
 KEPT_IN_VAIN = [put(0, 1), put(2, 2, 1), get(4, 1, 2)]
 BACK = [put(0, 1), delete(2, 1), get(4), get(6, 1)]
 BACK_FOR_A_WHILE = [put(0, 1), delete(2, 1), get(4, 1), get(6)]
@@ -102,6 +104,9 @@ def test_a_last_read_that_comes_at_once_after_the_last_write_condemns_nobody(che
         (acknowledged_kept, RIGHT, True),
         (acknowledged_kept, LOST, False),
         (acknowledged_kept, COVERED_BY_A_MAYBE, True),
+        (acknowledged_kept, NEITHER_OLD_NOR_NEW, False),
+        (acknowledged_kept, MAYBE_DELETED, True),
+        (acknowledged_kept, [*LOST, put(6, 3, 2)], False),
         (acknowledged_kept, STALE_THEN_FINE, True),
         (acknowledged_kept, [put(0, 1, outcome="fail"), get(2)], True),
         (acknowledged_kept, [put(0, 1)], "unknown"),
@@ -122,7 +127,10 @@ def test_a_last_read_that_comes_at_once_after_the_last_write_condemns_nobody(che
         (acknowledged_visible, STALE_THEN_FINE, False),
         (acknowledged_visible, OVERLAPPING, True),
         (acknowledged_visible, COVERED_BY_A_MAYBE, True),
+        (acknowledged_visible, NEITHER_OLD_NOR_NEW, False),
         (acknowledged_visible, [get(0)], "unknown"),
+        (acknowledged_visible, [get(0), put(2, 1)], "unknown"),
+        (deletes_visible, [put(0, 1), get(2, 1), delete(4, 1)], "unknown"),
         (context_sessions, [mine(put(0, 1)), mine(get(2, 1)), mine(get(4, 1, 2))], True),
         (context_sessions, [mine(put(0, 1)), mine(get(2))], False),
         (context_sessions, [put(0, 1), mine(get(2, 1)), mine(get(4))], False),
