@@ -29,7 +29,7 @@ class Trial(NamedTuple):
 
 
 COMMITS, SAGAS = Trial(TwoPhaseCommit), Trial(Saga)
-SAGAS_OF_THREE, HASTY_SAGAS = Trial(Saga, places=3), Trial(Saga, tries=1)
+SAGAS_OF_THREE, HASTY_SAGAS = Trial(Saga, places=3, tries=1), Trial(Saga, tries=1)
 
 TRIALS = {
     ("accounts", "lock-released-early"): COMMITS,
