@@ -28,7 +28,7 @@ variants:
     system.transactions.level: read-committed
     workload.predicate.for_update: true
     workload.predicate.writes: 100% # a transaction that also reads without a lock may lose an update
-    check: [cursor-stability]
+    check: [cursor-stability, {liveness: {within: 1200ms}}]
     hunt: {vary: {workload.predicate.writes: [100%]}}
   patient: # clients wait for as long as it takes, and only a disk is slow
     system.transactions.level: two-phase-locking
@@ -41,9 +41,10 @@ variants:
     chaos:
       - {random: {between: 300ms}, restart: {nodes: n1, down: 10ms}, max_affected: all}
       - {random: {between: 1s, heal: 3s}, loss: {nodes: all, share: 20%}}
-    check: [strict-serializable]
+      - {random: {between: 1s, heal: 2s}, duplicate: {nodes: all, share: 50%}}
+    check: [strict-serializable, {liveness: {within: 1200ms}}]
+    duration: 6s
     hunt:
-      calm: 500ms
       vary:
         cluster.inside_region: [10ms]
         workload.predicate.keys: [8, 16]
@@ -56,10 +57,10 @@ variants:
       - {random: {between: 2s, heal: 500ms}, crash: {nodes: random}}
       - {random: {between: 4s}, transfer: {to: random}}
       - {random: {between: 4s, heal: 1s}, reorder: {nodes: random, share: 30%, time: 60ms}}
-    check: [strict-serializable]
-    duration: 4s
+    check: [strict-serializable, {liveness: {within: 2s}}]
+    duration: 5700ms
     hunt:
-      calm: 500ms
+      calm: 2200ms
       vary:
         cluster.nodes: [3]
         cluster.inside_region: [15ms, 30ms]
@@ -68,6 +69,28 @@ variants:
         workload.predicate.keys: [8, 16]
         workload.predicate.longest: [1, 2]
         workload.predicate.ranges: [0%, 10%]
+  wide-area: # all times grow with the round trip; servers have few workers, and restart between the copies of a request
+    cluster.inside_region: 200ms
+    system.transactions: {level: serializable, idle: 2s, workers: 1, queue: 0, raft: {election_timeout: 1s..2s, heartbeat: 200ms}}
+    workload.predicate.timeout: 5s
+    workload.predicate.retry.after: 1s
+    duration: 30s
+    chaos:
+      - {at: 0s, duplicate: {nodes: all, share: 50%}, for: 15s}
+      - {random: {between: 2s}, restart: {nodes: random, down: 10ms}, max_affected: all}
+      - {random: {between: 5s, heal: 3s}, loss: {nodes: all, share: 20%}}
+      - {random: {between: 5s, heal: 3s}, reorder: {nodes: all, share: 20%, time: 500ms}}
+    check: [serializable, {liveness: {within: 12s}}]
+    hunt:
+      calm: 15s
+      vary:
+        cluster.nodes: [1, 3]
+        cluster.inside_region: [80ms, 200ms]
+        system.transactions.level: [serializable, two-phase-locking]
+        system.transactions.queue: [0, 2]
+        workload.predicate.keys: [4, 16]
+        workload.predicate.longest: [2, 3]
+        workload.predicate.retry.attempts: [1, 4]
 hunt:
   calm: 1500ms
   vary:
