@@ -172,6 +172,7 @@ class Columns(Sequence[Operation]):
     workload: str = ""
     timed: bool = True  # False: the history had no times, so these are event numbers
     place: Ints | None = None  # in the whole history, of which this is a part; None: the row
+    final: NDArray[np.bool_] | None = None  # which operations a file marks as final, as Maelstrom does; None: none
 
     def places(self, rows: Ints) -> list[int]:
         """The places of some rows in the whole history."""
@@ -248,6 +249,7 @@ class Columns(Sequence[Operation]):
             workload=self.workload,
             timed=self.timed,
             place=None if self.place is None else self.place[rows],
+            final=None if self.final is None else self.final[rows],
         )
 
 

@@ -10,14 +10,14 @@ from typing import BinaryIO, NamedTuple
 
 import numpy as np
 
-from splitbrain.experiments.checkers.columns import Columns, Ints
+from splitbrain.experiments.checkers.columns import NEVER_NS, Columns, Ints
 from splitbrain.experiments.formats import csv_history, edn_history, jepsen_log, json_events, json_operations
 from splitbrain.experiments.formats.building import HistoryBuilder, Rows
 from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.independence import keyed
 from splitbrain.experiments.formats.notes import Notes
 from splitbrain.experiments.formats.recognition import look_at
-from splitbrain.experiments.formats.source import Source, opened
+from splitbrain.experiments.formats.source import FENCE, Source, Unfenced, opened
 
 __all__ = ["FORMATS", "Foreign", "HistoryError", "read_history"]
 
@@ -83,6 +83,8 @@ def read_history(
 
     notes = Notes()
     with opened(path) as file:
+        if _is_fenced(file.head):
+            file = Source(Unfenced(file))
         name = format_name or _begin(file, notes)
         builder = HistoryBuilder()
         for rows in FORMATS[name].read(file, skip if lenient else None, notes):
@@ -90,6 +92,8 @@ def read_history(
     history = builder.finish(failed=failed or FORMATS[name].failed, skip=skip if lenient else None)
     if builder.unit != "ns":
         notes.add(f"times have fractions, and were taken as {builder.unit}")
+    if history.timed and len(history) > 1 and _is_instant(history):
+        notes.add("all operations have the same time, so only the order of each client's own operations counts")
     return Foreign(
         keyed(history, independent),
         name,
@@ -99,6 +103,24 @@ def read_history(
         notes.sentences(),
         builder.lines,
     )
+
+
+def _is_fenced(head: bytes) -> bool:
+    """Whether a fence comes before the first record, as in a history that was copied from a page."""
+    fence = FENCE.search(head)
+    if fence is None:
+        return False
+    try:
+        look_at(head[: fence.start()])
+    except HistoryError:
+        return True
+    return False
+
+
+def _is_instant(history: Columns) -> bool:
+    """Whether all calls and returns have one time."""
+    time_ns = history.invoke_ns[0]
+    return bool(time_ns == history.invoke_ns[-1] and np.isin(history.return_ns, (time_ns, NEVER_NS)).all())
 
 
 def _begin(file: Source, notes: Notes) -> str:

@@ -21,7 +21,9 @@ TIMES = ("called", "ended")
 class Rows:
     """A chunk of operations as lists, one item each."""
 
-    __slots__ = ("called", "client", "ended", "error", "function", "key", "line", "outcome", "result", "timed", "value")
+    __slots__ = (
+        "called", "client", "ended", "error", "final", "function", "key", "line", "outcome", "result", "timed", "value",
+    )  # fmt: skip
 
     def __init__(self) -> None:
         self.client: Sequence[Any] = []
@@ -34,12 +36,13 @@ class Rows:
         self.outcome: Sequence[int] = []
         self.error: Sequence[Any] = []
         self.line: Sequence[int] = []
+        self.final: Sequence[bool] = []  # see `Columns.final`; empty: none is
         self.timed = True  # False: times count events
 
     def only(self, rows: Sequence[int]) -> "Rows":
         """These rows alone."""
         if len(rows) < len(self.line):
-            for name in set(self.__slots__) - {"timed"}:
+            for name in set(self.__slots__) - ({"timed"} if len(self.final) else {"timed", "final"}):
                 column = getattr(self, name)
                 kept = (
                     column[np.array(rows, np.int64)]
@@ -83,6 +86,7 @@ class HistoryBuilder:
             "key": self._keys.codes(_key_texts(rows.key)),
             "outcome": np.array(rows.outcome, dtype=np.int8),
             "error": self._errors.codes(rows.error),
+            "final": np.array(rows.final, np.bool_) if len(rows.final) else np.zeros(len(rows.line), np.bool_),
         }
         for name, column in chunk.items():
             self._chunks.setdefault(name, []).append(column)
@@ -145,6 +149,7 @@ class HistoryBuilder:
             error=observed(column, functions, errors) if failed == "observed" else column["error"],
             workload="history",
             timed=self.timed,
+            final=column["final"] if column["final"].any() else None,
         )
         self.lines = column["line"] if order is None else column["line"][order]
         return history if order is None else history.take(order)

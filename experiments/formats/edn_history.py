@@ -15,7 +15,7 @@ from splitbrain.experiments.formats.times import LIMIT_NS
 from splitbrain.experiments.formats.values import Truth
 
 SEEKS = "seek-to-beginning?"  # of an `assign`, see `splitbrain.experiments.checkers.messages.polls`
-KNOWN = {"process", "type", "f", "value", "time", "key", "error", "index", "node", SEEKS}
+KNOWN = {"process", "type", "f", "value", "time", "key", "error", "index", "node", "final?", SEEKS}
 
 
 def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Rows]:
@@ -82,7 +82,8 @@ def event_of(form: Form) -> Event | None:
     value, error, key = (thaw(given.get(name)) for name in ("value", "error", "key"))
     if given.get(SEEKS) is Truth.TRUE:
         key = FROM_BEGINNING
-    return Event(process, str(kind), function, key, value, time, error, form.line)
+    final = given.get("final?") or given.get("final")
+    return Event(process, str(kind), function, key, value, time, error, form.line, final is Truth.TRUE)
 
 
 def _word(value: Any) -> Any:

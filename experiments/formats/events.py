@@ -1,6 +1,7 @@
 """From one event a line (invoke, then ok, fail or info) to operations."""
 
 from collections.abc import Callable, Iterator
+from itertools import chain
 from typing import Any, NamedTuple
 
 from splitbrain.experiments.checkers.columns import FAIL, INFO, NEVER_NS, OK
@@ -17,6 +18,10 @@ ROWS = 65_536
 NEMESIS = ("nemesis", ":nemesis")
 NO_TIME = -1  # Jepsen's, in histories that were made without a clock
 LITTLE = 0.1  # of the history's length; smaller steps back are clock errors, larger ones a different order
+TOUCHING = (
+    "some operations begin at the time at which another process's ends, and were taken as concurrent with it; "
+    "without times the order of the file counts"
+)
 __all__ = ["TIMED_OUT", "TYPES", "Event", "Opened", "Pairing", "Skip"]
 
 
@@ -31,6 +36,7 @@ class Event(NamedTuple):
     time: int | float | None  # ns; None: the file has no times, only an order
     error: Any
     line: int
+    final: bool = False  # marked as an operation of the last phase, after the system had time to recover
 
 
 class Opened(NamedTuple):
@@ -63,6 +69,7 @@ class Pairing:
         self._last_ns: int | float | None = None
         self._late = False  # whether the last event has a time that only keeps the order
         self._back: Back | None = None  # the largest step back
+        self._ended: Event | None = None  # the last event that ended an operation
         self._timed: bool | None = None
         self._count = 0
         self._done: list[tuple[Opened, Event | None, int | float]] = []
@@ -74,7 +81,7 @@ class Pairing:
         Raises: HistoryError with the line: a process that invokes with an operation open, an end without an invoke,
             times of another order than the file's. With `skip` such an event is left out.
         """
-        for event in events:
+        for event in self._without_placeholder(events):
             try:
                 self._take(event)
             except HistoryError as error:
@@ -88,6 +95,21 @@ class Pairing:
         if self._done:
             yield self._flush()
 
+    def _without_placeholder(self, events: Iterator[Event]) -> Iterator[Event]:
+        """The events; without their time if all have the same one, which then says nothing about their order."""
+        head: list[Event] = []
+        for event in events:
+            head.append(event)
+            if event.time in (None, NO_TIME) or event.time != head[0].time:
+                return chain(head, events)
+            if len(head) >= ROWS:
+                break
+        if len(head) < 2:
+            return iter(head)
+        time = head[0].time
+        self._notes.add(f"every event has the time {time}, which was taken as a placeholder")
+        return (event._replace(time=None) if event.time == time else event for event in chain(head, events))
+
     def _take(self, event: Event) -> None:
         time_ns = self._time(event)
         if event.process is None:
@@ -99,6 +121,8 @@ class Pairing:
                     f"process {event.process} invokes {event.function} while its {opened.event.function} of line "
                     f"{opened.event.line} is open"
                 )
+            if self._ended is not None and self._ended.time == time_ns and self._ended.process != event.process:
+                self._notes.add(TOUCHING)
             self._open[event.process] = Opened(self._count, event, time_ns)
             self._count += 1
             return
@@ -115,6 +139,8 @@ class Pairing:
             )
         self._open.pop(event.process, None)
         self._done.append((opened, event, time_ns))
+        if event.time is not None and event.time != NO_TIME:
+            self._ended = event
         if self._ends is not None:
             self._ends[event.process] = time_ns
 
@@ -180,6 +206,7 @@ class Pairing:
         rows.result = [result for _, result, _ in ends]
         rows.error = [error for _, _, error in ends]
         rows.line = [opened.event.line for opened, _, _ in done]
+        rows.final = [opened.event.final or (end is not None and end.final) for opened, end, _ in done]
         rows.timed = bool(self._timed)
         self._done = []
         return rows

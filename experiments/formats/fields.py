@@ -21,6 +21,7 @@ NAMES: dict[str, tuple[str, ...]] = {
     "time": ("time", "timens", "timestamp", "ts"),
     "type": ("type", "outcome", "status", "event", "kind", "phase", "ok", "success"),
     "error": ("error", "err", "exception"),
+    "final": ("final",),
     "run": ("run",),
 }
 """Meaning of a field -> its names, by precedence; in lower case and without marks."""

@@ -1,4 +1,4 @@
-"""Text logs with lines such as `INFO  jepsen.util - 3  :invoke  :write  4`, as Jepsen's etcd test prints them."""
+"""Text logs with lines such as `INFO  jepsen.util - 3  :invoke  :write  4`: `jepsen.log` and `history.txt`."""
 
 import re
 from collections.abc import Iterator
@@ -15,7 +15,11 @@ EVENT = re.compile(
     rb"(?:^|.*[\s:\-])(?P<process>\d{1,18}|:?nemesis)[ \t]+:(?P<type>invoke|ok|fail|info)[ \t]+:?(?P<f>[^\s:]\S*)"
     rb"(?:[ \t]+(?P<value>.*))?$"
 )
-OTHER = re.compile(rb"^(?:.*\s)?(?:TRACE|DEBUG|INFO|WARN|ERROR)\s(?!.*jepsen\.util\s)")
+ENTRY = re.compile(rb"\b(?:TRACE|DEBUG|INFO|WARN|ERROR)[\s\]]")
+"""In the first line of each entry of a log."""
+OTHER = re.compile(ENTRY.pattern + rb"(?!.*jepsen\.(?:util|print):?\s)")
+"""In an entry of another logger than that of operations."""
+FINAL_PHASE = b"Waiting for recovery..."  # Maelstrom logs this before its final operations
 OPERATION = re.compile(rb"(?:^|[\s:\-])(?:\d{1,18}|:?nemesis)[ \t]+:\w")
 WORD = re.compile(rb"nil|-?\d{1,18}|:[\w-]+")
 
@@ -26,23 +30,29 @@ def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Row
 
 
 def _events(file: BinaryIO, skip: Skip) -> Iterator[Event]:
+    in_other = False  # whether the last entry is no operation; its further lines, such as a map, may look like anything
+    final = False
     for chunk in chunks(file, skip):
         for number, text in numbered(chunk):
+            if in_other and not ENTRY.search(text) and not EVENT.match(text):
+                continue
             try:
                 event = event_of(text, number)
             except HistoryError as error:
                 error.line = number
                 skip_or_raise(error, skip)
                 continue
+            in_other = event is None and ENTRY.search(text) is not None
+            final = final or (in_other and text.endswith(FINAL_PHASE))
             if event is not None:
-                yield event
+                yield event._replace(final=True) if final and event.type == "invoke" else event
 
 
 def event_of(text: bytes, number: int) -> Event | None:
     """A line as an event; None for what is no operation of a client. Raises HistoryError without a line's number."""
     found = EVENT.match(text)
     if found is None:
-        if OTHER.match(text) or not OPERATION.search(text):
+        if OTHER.search(text) or not OPERATION.search(text):
             return None  # other lines of a log, and the traces of exceptions
         raise HistoryError(f"no line of a Jepsen log: {text[:60].decode(errors='replace')!r}")
     if not found["process"].isdigit():

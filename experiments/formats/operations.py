@@ -42,6 +42,7 @@ def rows_of(table: Table, skip: Skip, notes: Notes) -> Rows:
     returned = known(rows.ended)
     rows.outcome = _outcomes(table, returned, notes)
     rows.error = _failures(table, rows)
+    rows.final = finals(table) if "final" in table else []
     if "type" in table:
         for row in np.flatnonzero(~returned).tolist():
             if rows.outcome[row] == OK:
@@ -144,6 +145,11 @@ def _function(given: Any) -> str:
     if given in (None, ""):
         raise ValueError(f"it has no `f`, {SAYS['f']}")
     raise ValueError(f"{given!r} is not a name such as read or write")
+
+
+def finals(table: Table) -> list[bool]:
+    """Whether each record is marked as final."""
+    return [mark in (True, "TRUE", "true") for mark in table["final"]]
 
 
 def times(table: Table, meaning: str) -> Sequence[Any]:

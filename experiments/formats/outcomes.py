@@ -24,6 +24,7 @@ WORDS = {
 OBSERVED = ("compare-failed", "wrong-type")  # errors that came with what was found, as our own export writes them
 TIMED_OUT = ("timed-out", "timeout")
 COMPARED = re.compile(r"compare|\bcas\b|mismatch|precondition|not-(?:equal|expected)|unexpected|expected-.*but")
+TIME_OUT = re.compile(r"timed?-?out")
 REFUSABLE = (*COMPARES, "acquire", "lock", "try-lock")
 EMPTY = re.compile(r"empty|exhausted|no-(?:message|element|item)s?\b")
 
@@ -75,6 +76,8 @@ def failure(function: str, error: Any, result: Any) -> Failure:
     words = plain(" ".join(map(str, error)) if isinstance(error, tuple) else str(error or ""))
     if plain(function) in DEQUEUES and EMPTY.search(words):
         return Failure(OK, None, None)
+    if TIME_OUT.search(words):
+        return Failure(FAIL, None, "timed-out")
     if plain(function) not in COMPARES or not words or COMPARED.search(words):
         return Failure(FAIL, None, None)
     return Failure(FAIL, None, "timed-out")

@@ -6,13 +6,14 @@ from typing import BinaryIO, NamedTuple
 from splitbrain.experiments.formats.csv_history import header_of
 from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.fields import meaning_of
-from splitbrain.experiments.formats.jepsen_log import EVENT
+from splitbrain.experiments.formats.jepsen_log import ENTRY, EVENT
 from splitbrain.experiments.formats.source import SEEN_BYTES
 
 JSON_START = re.compile(rb'[\[\s]*\{\s*(?:"(?:[^"\\]|\\.)*"\s*:|\}|$)')
 NAME = re.compile(rb'"([^"\\]*)"\s*:')
 INVOKE = re.compile(rb'"\s*:\s*":?(?:invoke|invocation|call)"')
 EDN_START = re.compile(rb"(?:\(|\[|\{|#[\w.]+\s*\{|\^)")
+RECORD = re.compile(rb'[\[(\s]*(?:#[\w.]+\s*)?\{[^{}]*[:"](?:process|client|f)["\s]')
 COMMENTS = (b"#!", b"# ", b"//", b";")
 
 
@@ -44,13 +45,35 @@ def look_at(head: bytes) -> Recognised:
         if not line or line == b"#" or line.startswith(COMMENTS):
             continue
         name = _format_of(line, b"\n".join(lines[number : number + 1_000]))
+        if name not in (None, "jepsen-log") and _is_in_log([*title, line], lines[number:]):
+            return Recognised("jepsen-log", [], 0)
         if name is not None:
             return Recognised(name, title, number)
         title.append(line)
+    if any(map(_is_jepsens, title)):
+        return Recognised("jepsen-log", [], 0)
     raise HistoryError(
         "not recognised as JSON, EDN, a Jepsen log or CSV with names above its columns; name it with --format if it is "
         "one of these"
     )
+
+
+def _is_in_log(so_far: list[bytes], rest: list[bytes]) -> bool:
+    """Whether what looks like a first record is part of a log, as the map of settings that Jepsen logs first is.
+
+    Two of three signs are needed. One may mislead: a log entry can be the title of a history in another format, and a
+    log's first operation can lie beyond the bytes that were read.
+    """
+    has_entries = any(map(_is_jepsens, so_far))
+    is_no_record = not RECORD.match(b"\n".join(rest[:100])) and header_of(rest[0].decode(errors="replace")) is None
+    if has_entries == is_no_record:
+        return has_entries
+    return any(EVENT.match(line.strip()) for line in rest)
+
+
+def _is_jepsens(line: bytes) -> bool:
+    """Whether a line begins an entry in a log of Jepsen or Maelstrom."""
+    return (b"jepsen" in line or b"maelstrom" in line) and ENTRY.search(line) is not None
 
 
 def _format_of(line: bytes, rest: bytes) -> str | None:

@@ -6,7 +6,7 @@ from typing import Any
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.formats.events import NEMESIS, TYPES, Event, Skip
 from splitbrain.experiments.formats.fields import UNSET, Table
-from splitbrain.experiments.formats.operations import clients, functions, need, times, values
+from splitbrain.experiments.formats.operations import clients, finals, functions, need, times, values
 from splitbrain.experiments.formats.outcomes import outcome_of
 
 NAME_OF = {code: name for name, code in TYPES.items()}
@@ -24,6 +24,7 @@ def events_of(table: Table, skip: Skip) -> Iterator[Event]:
     types = _types(table)
     given, results, errors = values(table, "value"), values(table, "result"), values(table, "error")
     inputs, keys, moments = values(table, "input"), table["key"], times(table, "time")
+    lines, final = table.lines, finals(table)
     for row in [row for row in table.wrong if processes[row] in NEMESIS]:
         del table.wrong[row]
     for row in table.right(skip):
@@ -34,7 +35,7 @@ def events_of(table: Table, skip: Skip) -> Iterator[Event]:
         if value is None:
             value = inputs[row] if types[row] == "invoke" else _first(results[row], inputs[row])
         function = names[row].removeprefix(":")
-        yield Event(process, types[row], function, keys[row], value, moments[row], errors[row], table.lines[row])
+        yield Event(process, types[row], function, keys[row], value, moments[row], errors[row], lines[row], final[row])
 
 
 def _complete(table: Table) -> None:

@@ -5,6 +5,7 @@ import codecs
 import gzip
 import json
 import lzma
+import re
 import sys
 import zlib
 from collections.abc import Callable, Iterator
@@ -13,8 +14,11 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.experiments.formats.errors import HistoryError
+from splitbrain.experiments.formats.lines import chunks
 
 SEEN_BYTES = 1 << 16
+FENCE = re.compile(rb"^[ \t]*(?:`{3,}|~{3,})[ \t]*[\w-]*[ \t\r]*$", re.MULTILINE)
+"""A line that opens or closes a block of code in Markdown."""
 UNPACKED: dict[bytes, Callable[[Any], Any]] = {b"\x1f\x8b": gzip.open, b"BZh": bz2.open, b"\xfd7zXZ\x00": lzma.open}
 FOREIGN = {
     b"PK\x03\x04": "a zip archive or a workbook; unpack it, or save the sheet as CSV",
@@ -78,6 +82,17 @@ class _Lines:
 
     def read(self, size: int) -> bytes:
         return self._file.read(size).replace(b"\r", b"\n")
+
+
+class Unfenced:
+    """A file in which the lines of Markdown's fences are empty."""
+
+    def __init__(self, file: Any) -> None:
+        self._chunks = chunks(file)
+
+    def read(self, _: int) -> bytes:
+        """The next lines, however many bytes were requested."""
+        return next((data for chunk in self._chunks if (data := FENCE.sub(b"", chunk.data))), b"")
 
 
 @contextmanager
