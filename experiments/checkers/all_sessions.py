@@ -23,7 +23,9 @@ def all_sessions(history: Sequence[Operation], *, initial: Any = None) -> Verdic
     unknown = [name for name, verdict in verdicts.items() if verdict.valid == "unknown"]
     tested = [name for name in verdicts if name not in unknown]
     open_ = unknown if not tested or any("can't be judged" in verdicts[name].reason for name in unknown) else []
-    reasons = [f"{name}: {verdicts[name].reason}" for name in (broken or open_)]
+    reasons = [
+        f"{name}: {verdicts[name].reason.removeprefix(name.replace('-', ' ') + ': ')}" for name in broken or open_
+    ]
     return Verdict(
         valid=False if broken else "unknown" if open_ else True,
         checked=max(verdict.checked for verdict in verdicts.values()),
@@ -32,6 +34,7 @@ def all_sessions(history: Sequence[Operation], *, initial: Any = None) -> Verdic
         evidence={
             "keys": max(verdict.evidence["keys"] for verdict in verdicts.values()),
             "anomalies": {name: verdicts[name].evidence["anomalies"] for name in broken},
+            "counts": {name: sum(verdicts[name].evidence["counts"].values()) for name in broken},
             "verdicts": {name: verdict.valid for name, verdict in verdicts.items()},
         },
     )

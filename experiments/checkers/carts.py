@@ -49,7 +49,8 @@ def fates_of(history: Iterable[Operation]) -> Fates | None:
         there = _items(read)
         before = [one for one in changes[key] if (one.ended_ns or 0) < read.invoke_ns]
         added: set[Any] = {one.value for one in before if one.function == "add" and one.outcome == "ok"}
-        attempted = {one.value for one in changes[key] if one.function == "add" and one.outcome != "fail"}
+        begun = [one for one in changes[key] if one.invoke_ns <= (read.return_ns or 0)]
+        attempted = {one.value for one in begun if one.function == "add" and one.outcome != "fail"}
         kept = added - {one.value for one in changes[key] if one.function == "remove" and one.outcome != "fail"}
         removed: set[Any] = {one.value for one in before if one.function == "remove" and one.result is True}
         found = found._replace(certain=found.certain + len(kept), versions=max(found.versions, len(versions)))
@@ -134,7 +135,9 @@ def carts_kept(
         for kind in ("item-lost", "item-returned"):
             soon += [case["what"] for case in found[kind] if (case["cart"], case["item"]) in early]
             found[kind] = [case for case in found[kind] if (case["cart"], case["item"]) not in early]
-    unknown = too_soon(soon[0], max(settle)) if soon else ""
+    is_tested = fates.certain or any(one.function == "remove" and one.result is True for one in history)
+    untested = "" if is_tested else "no cart was read after an item was certainly added to it, or removed"
+    unknown = too_soon(soon[0], max(settle)) if soon else untested
     return verdict_of(found, checked=fates.certain, method="the last read of each cart", unknown=unknown)
 
 

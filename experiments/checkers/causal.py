@@ -29,9 +29,10 @@ def causal(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """
     accessed = accesses(history, initial=initial)
     order = Order(accessed)
-    seen = {number: [write] for number, write in order.reads() if write is not None}
+    seen = {number: order.items.get(number) or [write] for number, write in order.reads() if write is not None}
     clocks = order.clocks(seen)
-    found: dict[str, list[Any]] = {"never-written": unwritten(accessed)}
+    found: dict[str, list[Any]] = {kind: [] for kind in ("never-written", "cyclic", "stale", "out-of-order")}
+    found["never-written"] = unwritten(accessed, history)
     if is_cycle(clocks):
         found["cyclic"] = [_cycle(order, clocks, history)]
     else:

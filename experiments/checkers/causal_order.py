@@ -3,11 +3,12 @@
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named
-from splitbrain.experiments.checkers.versions import Accesses, Step, by_session, forked
+from splitbrain.experiments.checkers.versions import Accesses, Step, by_session, forked, never_written, new_items
 
 
 class Node(NamedTuple):
@@ -38,6 +39,18 @@ class Order:
         for number, node in enumerate(self.nodes):
             if node.step.writes:
                 self.of_key[node.step.version[0]][node.session].append(number)
+        self.items = self._items()
+
+    def _items(self) -> dict[int, list[int]]:
+        """For each read of a list, the appends of the items that are new to its session, and of the one before."""
+        found, last = {}, dict[tuple[int, str], Step]()
+        for number, (step, session, _) in enumerate(self.nodes):
+            if step.items:
+                key = step.version[0]
+                count = len(new_items(step, last.get((session, key))))
+                found[number] = [self.writer[key, item] for item in step.items[-count - 1 :]]
+                last[session, key] = step
+        return found
 
     def _add(self, node: Node, before: list[int]) -> int:
         self.nodes.append(node)
@@ -85,6 +98,20 @@ class Order:
         node = self.nodes[one]
         return clock.get(node.session, 0) >= node.place
 
+    def missing_item(self, read: int, clock: dict[int, int]) -> int | None:
+        """An append that precedes a read of a list, but whose item the list lacks. Those of its items precede it."""
+        step = self.nodes[read].step
+        if not step.items:
+            return None
+        counts = [
+            (writes, bisect_right(writes, clock.get(session, 0), key=lambda number: self.nodes[number].place))
+            for session, writes in self.of_key[step.version[0]].items()
+        ]
+        if sum(count for _, count in counts) <= len(step.items):
+            return None
+        items, before = set(step.items), (write for writes, count in counts for write in writes[:count])
+        return next(write for write in before if self.nodes[write].step.version[1] not in items)
+
     def last_writes(self, key: str, clock: dict[int, int], *, but: int) -> Iterable[int]:
         """The last write to a key of each session that comes before (or is) the node whose clock this is."""
         for session, writes in self.of_key[key].items():
@@ -99,7 +126,7 @@ def contradiction(order: Order, session: int, base: Mapping[int, list[int]]) -> 
     """The nodes of a cycle in the order that one process must have seen; None if some order explains all its reads.
 
     A write that precedes a read of another value must also precede that value's write. This rule is applied until it
-    adds no edge.
+    adds no edge. A list shows the order of its items, and must have every item whose append precedes the read.
 
     Args:
         base: node -> nodes before it, beside the sessions and what this process read.
@@ -109,12 +136,16 @@ def contradiction(order: Order, session: int, base: Mapping[int, list[int]]) -> 
     for read, write in mine:
         if write is not None and read not in base:
             more.setdefault(read, []).append(write)
+        for earlier, later in pairwise(order.items.get(read, ())):
+            more.setdefault(later, []).append(earlier)
     while True:
         clocks = order.clocks(more)
         if is_cycle(clocks):
             return clocks  # type: ignore[return-value]
         added = False
         for read, write in mine:
+            if read in order.items and (missing := order.missing_item(read, clocks[read])) is not None:  # type: ignore[arg-type]
+                return [missing, read]
             key = order.nodes[read].step.version[0]
             for other in order.last_writes(key, clocks[read], but=-1 if write is None else write):  # type: ignore[arg-type]
                 if write is None:
@@ -136,6 +167,7 @@ def case_of(order: Order, numbers: Sequence[int], history: Sequence[Operation], 
     for number in numbers:
         step = order.nodes[number].step
         value = "the initial value" if step.version[1] is None else repr(step.version[1])
+        value = f"a list that ends with {value}" if step.items else value
         did = "wrote" if step.writes else "read"
         where = f" in {step.version[0]}" if step.version[0] else ""
         parts.append(f"{named(history[step.place], step.place)} {did} {value}{where}")
@@ -143,8 +175,6 @@ def case_of(order: Order, numbers: Sequence[int], history: Sequence[Operation], 
     return {"operations": sorted(set(places)), "what": words + ", ".join(parts)}
 
 
-def unwritten(accessed: Accesses) -> list[dict[str, Any]]:
-    return [
-        {"operations": [step.place], "what": f"operation {step.place} read {step.version[1]!r}, which nobody wrote"}
-        for step in accessed.unwritten
-    ]
+def unwritten(accessed: Accesses, history: Sequence[Operation] = ()) -> list[dict[str, Any]]:
+    """The evidence for reads of values that nobody wrote; with the history it names writes that failed."""
+    return never_written([(step.place, step.version[1]) for step in accessed.unwritten], history)

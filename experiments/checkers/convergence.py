@@ -4,13 +4,14 @@ from collections.abc import Sequence
 from typing import Any, TypeAlias
 
 from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers import functions
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import SIBLINGS, VALUES, Checker
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.recording.long_history import by_key
 
-READS = ("read", "get")
+READS = (*functions.READS, "r")
 WITHIN_NS = 10_000_000_000  # after the last write and the last fault: until then replicas may differ
 
 Read: TypeAlias = tuple[int, Operation]

@@ -14,6 +14,7 @@ from splitbrain.experiments.checkers.linearizable.models import UnusableModel
 from splitbrain.experiments.checkers.verdict import Verdict
 
 INCREMENTS, DECREMENTS = ("add", "increment", "inc", "incr"), ("decrement", "dec", "decr", "subtract", "sub")
+METHOD = "bounds of every read"
 SIGNS = {**dict.fromkeys(INCREMENTS, 1), **dict.fromkeys(DECREMENTS, -1)}
 
 
@@ -33,12 +34,14 @@ def counter(history: Sequence[Operation], *, initial: Any = 0) -> Verdict:
     start = 0 if initial is None else initial
     if not is_number(start):
         raise UnusableModel(f"a counter can't begin with {start!r}, which is not a number")
+    for place, one in enumerate(history):
+        if one.function in SIGNS and one.outcome != "fail" and one.value is not None and not is_number(one.value):
+            why = f"{named(one, place)} has the amount {one.value!r}, which is not a number"
+            return verdict_of({}, checked=0, method=METHOD, unknown=why, keys=len(by_key))
     wrong = [case for key in by_key for case in _of_key(by_key[key], start)]
     reads = sum(1 for one in history if one.function in READS and one.outcome == "ok")
     unknown = "" if reads else "nobody read the counter"
-    return verdict_of(
-        {"out-of-bounds": wrong}, checked=reads, method="bounds of every read", unknown=unknown, keys=len(by_key)
-    )
+    return verdict_of({"out-of-bounds": wrong}, checked=reads, method=METHOD, unknown=unknown, keys=len(by_key))
 
 
 def _of_key(operations: Sequence[tuple[int, Operation]], initial: Any) -> list[dict[str, Any]]:

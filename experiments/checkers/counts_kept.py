@@ -8,7 +8,7 @@ from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.functions import is_number, refuse_unknown
 from splitbrain.experiments.checkers.held_up import (
     REGIONS_SETTLE,
     Span,
@@ -46,22 +46,27 @@ def counts_kept(
                 others.add(one.key)
         elif one.outcome == "ok" and (one.key not in last or one.invoke_ns >= last[one.key][1].invoke_ns):
             last[one.key] = place, one
-    last = {key: read for key, read in last.items() if key not in others}
+    # A key without changes may hold another type too.
+    last = {
+        key: read for key, read in last.items() if key not in others and (key in added or is_number(read[1].result))
+    }
+    tested = any(key in added for key in last)
     wrong, soon = [], []
     for key, (place, read) in last.items():
-        least, most = _bounds(added[key], read.invoke_ns)
-        value: Any = read.result
-        if not least <= value <= most:
+        begun = [one for one in added[key] if one.invoke_ns <= (read.return_ns or 0)]
+        least, most = _bounds(begun, read.invoke_ns)
+        value: Any = read.result or 0
+        if not is_number(value) or not least <= value <= most:
             what = (
                 f"{named(read, place)} shows {value} in {key}, but the increments add up to between {least} and {most}"
             )
             before = (one for one in added[key] if one.outcome == "ok" and (one.ended_ns or 0) < read.invoke_ns)
             early = is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, before, settle)
-            if early and _may_lack_changes(added[key], value):
+            if early and is_number(value) and _may_lack_changes(begun, value):
                 soon.append(what)
             else:
                 wrong.append({"operation": place, "what": what})
-    unknown = too_soon(soon[0], max(settle)) if soon else "" if last else "nobody read a counter"
+    unknown = too_soon(soon[0], max(settle)) if soon else "" if tested else "nobody read a counter that was changed"
     return verdict_of({"wrong-sum": wrong}, checked=len(last), method="the last read of each counter", unknown=unknown)
 
 
@@ -81,7 +86,7 @@ def _bounds(changes: Sequence[Operation], read_ns: int) -> tuple[int, int]:
     least = most = 0
     for one in changes:
         value: Any = one.value
-        if one.outcome == "ok" and (one.ended_ns or 0) < read_ns:
+        if one.outcome == "ok" and (one.ended_ns or one.return_ns or 0) < read_ns:
             least, most = least + value[1], most + value[1]
         elif one.outcome != "fail":
             least, most = least + min(0, value[1]), most + max(0, value[1])

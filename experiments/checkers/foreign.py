@@ -9,9 +9,10 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from splitbrain.actors.history import Operation
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.columns import FAIL, Columns
+from splitbrain.experiments.checkers.columns import FAIL, Columns, columns_of
 from splitbrain.experiments.checkers.functions import COMPARES, READS, plain
 from splitbrain.experiments.checkers.linearizable import linearizable
 from splitbrain.experiments.checkers.linearizable.models import (
@@ -19,9 +20,12 @@ from splitbrain.experiments.checkers.linearizable.models import (
     MODELS,
     BadOperation,
     KeyValue,
+    Model,
     UnusableModel,
     model_named,
 )
+from splitbrain.experiments.checkers.linearizable.single import numbered_steps
+from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.printable import one_line
 
@@ -33,6 +37,7 @@ OF_TRANSACTIONS = (
     "predicate",
 )  # models whose operations are transactions
 OF_LOGS = "kafka"  # the model whose transactions send records and poll them
+OF_KEYS = "linearizable"  # the model `kv`, for which transactions are split into their steps
 OF_LEVELS = ("list-append", "rw-register", "predicate")  # models that are judged by a level of isolation
 RUNGS = ("consistency", "keeps", "breaks", "ladder", "broken_by", "counts")  # the fields on levels in `--json`
 SHOWN = 40  # most characters of a suggested value
@@ -43,6 +48,8 @@ Invariant = Callable[..., Verdict]
 """history, and `initial` if a value was named -> verdict"""
 
 INVARIANTS: Mapping[str, Invariant] = {name: row.function for name, row in CHECKERS.items() if row.judges_files}
+NAMES = (*MODELS, *INVARIANTS, OF_KEYS)
+"""All built-in models."""
 
 
 class Options(NamedTuple):
@@ -60,7 +67,7 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
     """The verdict on a history.
 
     Args:
-        model: in `MODELS` (linearizability), in `INVARIANTS`, or `path/to/file.py:ClassName`.
+        model: in `MODELS` (linearizability), in `INVARIANTS`, `OF_KEYS`, or `path/to/file.py:ClassName`.
 
     Raises: UnusableModel and its like (ValueError) if there is no such model, or it does not understand an operation.
     """
@@ -73,23 +80,36 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
     if model in INVARIANTS:
         refuse_transactions(history, model)
         return INVARIANTS[model](history, **_arguments(model, options))
-    if model not in MODELS and ".py:" not in model:
-        known = [*MODELS, *INVARIANTS]
-        near = get_close_matches(model, known, 1, cutoff=0.4)
-        hint = f"did you mean {near[0]!r}?" if near else f"there are {', '.join(sorted(known))}"
+    if model not in NAMES and ".py:" not in model:
+        near = get_close_matches(model, NAMES, 1, cutoff=0.4)
+        hint = f"did you mean {near[0]!r}?" if near else f"there are {', '.join(sorted(NAMES))}"
         raise UnusableModel(f"there is no model {model!r}; {hint}")
     refuse_transactions(history, model)
-    rules = model_named(model)
-    if options.initial is not UNSAID:
-        rules = rules.starting_from(options.initial)
-    return linearizable(
-        history,
-        model=rules,
-        timeout_s=options.timeout_s,
-        clock_bound_ns=options.clock_bound_ns,
-        name=options.name,
-        called=model,
-    )
+    return _linearizable(history, model, options)
+
+
+def _linearizable(history: Columns, model: str, options: Options) -> Verdict:
+    rules, numbers, initial = _rules(model), None, options.initial
+    if model == OF_KEYS and any(map(is_transaction, history.value.table or ())):
+        numbers, steps = numbered_steps(history)
+        history = replace(columns_of(steps), timed=history.timed)
+        initial = UNSAID if initial in (None, ()) else initial  # a list that is empty has no appends yet
+    try:
+        return linearizable(
+            history,
+            model=rules if initial is UNSAID else rules.starting_from(initial),
+            timeout_s=options.timeout_s,
+            clock_bound_ns=options.clock_bound_ns,
+            name=options.name,
+            called=model,
+            numbers=numbers,
+        )
+    except BadOperation as error:
+        raise error if numbers is None else type(error)(error.message, place=numbers[error.place]) from None
+
+
+def _rules(model: str) -> Model:
+    return KeyValue() if model == OF_KEYS else model_named(model)
 
 
 def with_bound() -> list[str]:
@@ -102,6 +122,8 @@ def _arguments(model: str, options: Options) -> dict[str, Any]:
     given = {} if options.initial is UNSAID else {"initial": options.initial}
     if model in OF_LEVELS:
         given["clock_bound_ns"] = options.clock_bound_ns
+    if model == "sequential":
+        given["timeout_s"] = options.timeout_s
     if options.within_ns is not None:
         given["within_ns"] = options.within_ns
     return given if options.consistency is None else given | {"consistency": options.consistency}
@@ -113,7 +135,7 @@ def refuse_transactions(history: Columns, model: str) -> None:
     As plain values they would be judged wrongly: several clients poll the same message of a log, but not of a queue.
     """
     table = history.value.table
-    knowing = [name for name in sorted({*MODELS, *INVARIANTS}) if _knows_transactions(name)]
+    knowing = [name for name in sorted(set(NAMES)) if _knows_transactions(name)]
     if model in (*knowing, OF_LOGS) or ".py:" in model or table is None:
         return
     codes = [code for code, value in enumerate(table) if _is_transaction(value)]
@@ -127,7 +149,7 @@ def refuse_transactions(history: Columns, model: str) -> None:
 
 def _knows_transactions(model: str) -> bool:
     models = CHECKERS[model].models if model in INVARIANTS else (model,)
-    return not set(models).isdisjoint(OF_TRANSACTIONS)
+    return model == OF_KEYS or not set(models).isdisjoint(OF_TRANSACTIONS)
 
 
 def _is_transaction(value: Any) -> bool:
@@ -174,28 +196,60 @@ def assumed(history: Columns, verdict: Verdict, model: str, options: Options) ->
         notes.append("failed compares each found another value than they expected; --failed dropped leaves them out")
     if verdict.valid == "unknown" and "(`within`)" in verdict.reason:
         notes.append("--within TIME sets the bound; --within 0s judges the last reads as they are")
+    if verdict.valid is False:
+        notes += _of_time_outs(history)
     if verdict.valid is False and options.initial is UNSAID:
         notes += _of_initial(history, verdict, model)
     return [*notes, *verdict.evidence.get("assumed", ())]
+
+
+def _of_time_outs(history: Columns) -> list[str]:
+    """A note if operations that may change something are recorded as failed, although they only timed out."""
+    reads = [code for code, name in enumerate(history.functions) if plain(name) in (*READS, "r")]
+    errors = [code for code, error in enumerate(history.errors) if error == "timed-out"]
+    rows = np.flatnonzero(
+        (history.outcome == FAIL) & np.isin(history.error, errors) & ~np.isin(history.function, reads)
+    )
+    if not len(rows):
+        return []
+    more = f" and {len(rows) - 1:,} more" if len(rows) > 1 else ""
+    return [
+        f"operation {rows[0]}{more} failed with a time-out or a similar error, and fail means that it had no effect; "
+        "an operation that may have had one, as after a time-out, must be recorded as info"
+    ]
 
 
 def _of_initial(history: Columns, verdict: Verdict, model: str) -> list[str]:
     """A note if a value that was read but never written may be the initial one."""
     found = verdict.evidence.get("anomalies", {})
     if not isinstance(found, list):
-        return ["give the initial value with --initial VALUE"] if "never-written" in found else []
-    if not found or not isinstance(model_named(model), KeyValue):
+        is_unwritten = "never-written" in found or "never-written" in found.get("causal", ())
+        return ["if objects do not start empty, give the initial value with --initial VALUE"] if is_unwritten else []
+    if not found or not isinstance(_rules(model), KeyValue):
         return []
     read = found[0]["operation"]
     if plain(read["function"]) not in READS or read["result"] is None:
         return []
-    same = history.take(np.flatnonzero(history.key == history.key[read["operation"]]))
-    if any(one.value == read["result"] for one in same if plain(one.function) not in READS):
+    operations = numbered_steps(history)[1] if model == OF_KEYS else _of_key(history, read["operation"])
+    changes = [one for one in operations if one.key == found[0]["key"] and plain(one.function) not in READS]
+    if any(_may_have_written(one, read["result"]) for one in changes):
         return []
     value = _as_option(read["result"])
     if len(value) > SHOWN or value != one_line(value):
         return []
     return [f"objects start empty; if they start with {value or 'an empty text'}, give --initial {shlex.quote(value)}"]
+
+
+def _of_key(history: Columns, row: int) -> Columns:
+    """The operations on the key of a row."""
+    return history.take(np.flatnonzero(history.key == history.key[row]))
+
+
+def _may_have_written(one: Operation, value: Any) -> bool:
+    """Whether an operation, failed or not, is meant to leave this value or a part of it."""
+    if plain(one.function) in COMPARES:
+        return isinstance(one.value, tuple) and one.value[-1:] == (value,)
+    return one.value == value or (one.function == "append" and isinstance(value, tuple) and one.value in value)
 
 
 def _as_option(value: Any) -> str:

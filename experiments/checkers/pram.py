@@ -26,7 +26,7 @@ def pram(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """
     accessed = accesses(history, initial=initial)
     order = Order(accessed)
-    found: dict[str, list[Any]] = {"never-written": unwritten(accessed), "out-of-order": []}
+    found: dict[str, list[Any]] = {"never-written": unwritten(accessed, history), "out-of-order": []}
     readers = dict.fromkeys(order.nodes[number].session for number, _ in order.reads())
     for session in readers:
         cycle = contradiction(order, session, {})

@@ -5,24 +5,28 @@ data", PDIS 1994.
 
 Each process has a view of its own: an order of the versions of a key in which the writes of every session are in that
 session's order (and the items of a list in the list's). A guarantee is violated iff some process has no view in which
-the versions that it saw only go forward. So PRAM implies these guarantees, and causal consistency all of them. A store
-may order concurrent writes of different sessions in any way, and the times of operations play no part (`staleness` is
-about those).
+the versions that it saw only go forward; a list must also keep every item. Causal consistency implies all four
+guarantees, and PRAM all but writes follow reads. A store may order concurrent writes of different sessions in any way,
+and the times of operations play no part (`staleness` is about those).
 """
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from heapq import heapify, heappop, heappush
+from itertools import chain
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
+from splitbrain.experiments.checkers.causal_order import unwritten as unwritten_reads
 from splitbrain.experiments.checkers.checker import VALUES, Checker
 from splitbrain.experiments.checkers.components import components
+from splitbrain.experiments.checkers.session_causes import Causes
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.versions import Accesses, Step, Version, accesses, by_session
 
 METHOD = "cycles in what each process met of a key"
+LAST = 1 << 62  # the place of a version that has none in the order of writes
 
 
 class Edge(NamedTuple):
@@ -33,6 +37,8 @@ class Edge(NamedTuple):
     first: int  # place of the operation that saw `older`
     second: int
     guarantee: str
+    lacks: bool = False  # whether the second operation read a list without `older`, which violates it in any view
+    through: int = -1  # place of a write that followed the first operation, and that the reader had seen
 
 
 def read_your_writes(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
@@ -53,11 +59,11 @@ def monotonic_reads(history: Sequence[Operation], *, initial: Any = None) -> Ver
 
 
 def monotonic_writes(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
-    """The writes of a process to a key become visible in their order.
+    """The writes of a process become visible in their order.
 
-    Only reads show it: a violation is a reader that sees two writes of one process in the wrong order. (So it is also
-    reported as one of monotonic reads: the history can't show whether the writes or the reads went wrong.) Sound and
-    complete in the sense of `read_your_writes`.
+    Only reads show it: a violation is a reader that sees a write, and then misses an earlier write of the same process,
+    to any key. (On one key it is also reported as one of monotonic reads: the history can't show whether the writes or
+    the reads went wrong.) Sound and complete in the sense of `read_your_writes`.
     """
     return _judge(history, Wanted("monotonic-writes", successive_reads, (successive_writes,)), initial)
 
@@ -65,7 +71,8 @@ def monotonic_writes(history: Sequence[Operation], *, initial: Any = None) -> Ve
 def writes_follow_reads(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """A process that sees a write also sees what the writer had read before it.
 
-    Sound and complete in the sense of `monotonic_writes`.
+    That is the writer's last read of each key; `causal` follows longer chains. Sound and complete in the sense of
+    `monotonic_writes`.
     """
     return _judge(history, Wanted("writes-follow-reads", successive_reads, (reads_before_writes,)), initial)
 
@@ -75,12 +82,15 @@ Edges = Callable[[list[Step]], Iterator[Edge]]
 
 def own_writes(session: list[Step]) -> Iterator[Edge]:
     """From a process's last write of a key to what it reads there next."""
-    last: dict[str, Step] = {}
+    own: dict[str, list[Step]] = defaultdict(list)
     for step in session:
+        writes = own[step.version[0]]
         if step.writes:
-            last[step.version[0]] = step
-        elif step.version[0] in last:
-            yield _edge(last[step.version[0]], step, "read-your-writes")
+            writes.append(step)
+        elif writes:
+            items = frozenset(step.items or ())
+            missed = (write for write in writes if write.version[1] not in items) if items else ()
+            yield _edge(next(iter(missed), writes[-1]), step, "read-your-writes")
 
 
 def successive_reads(session: list[Step]) -> Iterator[Edge]:
@@ -114,7 +124,15 @@ def _successive(steps: Sequence[Step], guarantee: str) -> Iterator[Edge]:
 
 
 def _edge(first: Step, second: Step, guarantee: str) -> Edge:
-    return Edge(first.version, second.version, first.place, second.place, guarantee)
+    edge = Edge(first.version, second.version, first.place, second.place, guarantee)
+    if not second.items:
+        return edge
+    had = (first.version[1],) if first.writes else first.items or ()
+    if second.items[: len(had)] == had:
+        return edge
+    there = second.items if len(had) == 1 else frozenset(second.items)
+    missing = [item for item in had if item not in there]
+    return edge._replace(older=(first.version[0], missing[0]), lacks=True) if missing else edge
 
 
 GUARANTEES = {
@@ -137,22 +155,36 @@ def _judge(history: Sequence[Operation], wanted: Wanted, initial: Any) -> Verdic
     accessed = accesses(history, initial=initial)
     sessions = by_session(accessed.steps)
     violations = [describe(cycle, history) for cycle in violations_of(wanted, accessed, sessions)]
-    tested = any(True for session in sessions for _ in wanted.met(session))
+    unwritten = unwritten_reads(accessed, history)
+    tested = _is_tested(wanted, accessed, sessions)
+    unknown = why_unknown(accessed, tested, f"no process ran the operations that {wanted.name} constrains")
     return verdict_of(
-        {wanted.name: violations, "never-written": _unwritten(accessed)},
+        {wanted.name: violations, "never-written": unwritten},
         checked=len(accessed.steps),
         method=METHOD,
-        unknown=why_unknown(accessed, tested, f"no process ran the operations that {wanted.name} constrains"),
+        unknown=f"{unwritten[0]['what']}, so that read can't be judged" if unwritten else unknown,
         harmless=("never-written",) if wanted.name != "read-your-writes" else (),
         keys=len({step.version[0] for step in accessed.steps}),
     )
 
 
-def _unwritten(accessed: Accesses) -> list[dict[str, Any]]:
-    return [
-        {"operation": step.place, "what": f"operation {step.place} read {step.version[1]!r}, which nobody wrote"}
-        for step in accessed.unwritten
-    ]
+def _is_tested(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) -> bool:
+    """Whether some read could have violated the guarantee by returning another version."""
+    met = (edge.older[0] for session in sessions for edge in wanted.met(session))
+    if wanted.met is own_writes:
+        return any(True for _ in met)
+    if not wanted.done:
+        written = {key for key, _ in accessed.writers}
+        return any(key in written for key in met)
+    causes = _causes(wanted, accessed)
+    if any(True for session in sessions for _ in causes.owed(session)):
+        return True
+    ordered = {key for (key, _), write in accessed.writers.items() if causes.last(write)}
+    return any(key in ordered for key in met)
+
+
+def _causes(wanted: Wanted, accessed: Accesses) -> Causes:
+    return Causes(accessed, writes=reads_before_writes not in wanted.done)
 
 
 def why_unknown(accessed: Accesses, tested: bool, nothing: str) -> str:
@@ -170,17 +202,22 @@ def violations_of(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[St
     """A cycle for each process and key that has one, and for each key whose writes alone form one."""
     base = _base(wanted, accessed, sessions)
     if wanted.done:
-        yield from (cycle for graph in base.values() for cycle in _cycles_of_writers(graph))
+        yield from (cycle for graph in base.values() for cycle in _cycles_through(wanted.name, graph))
     place = {version: number for number, version in enumerate(_topological(base, accessed))}
+    causes = _causes(wanted, accessed) if wanted.done else None
     for session in sessions:
         by_key: dict[str, list[Edge]] = defaultdict(list)
-        for edge in wanted.met(session):
-            if edge.older != edge.newer:
+        owed = (
+            _edge(one.cause, one.read, wanted.name)._replace(through=one.effect.place)
+            for one in (causes.owed(session) if causes else ())
+        )
+        for edge in chain(wanted.met(session), owed):
+            if edge.older != edge.newer and edge.older[1] is not None:
                 by_key[edge.older[0]].append(edge)
         for key, edges in by_key.items():
             # Edges that all go forward in one order of the writes are on no cycle.
-            if any(place.get(edge.older, -1) >= place.get(edge.newer, -1) for edge in edges):
-                cycle = _cycle(edges, base[key], needs_writers=bool(wanted.done))
+            if any(edge.lacks or place.get(edge.older, LAST) >= place.get(edge.newer, -1) for edge in edges):
+                cycle = _cycle(edges, base[key], wanted)
                 if cycle is not None:
                     yield cycle
 
@@ -188,13 +225,19 @@ def violations_of(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[St
 def _base(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) -> dict[str, Graph]:
     """The edges that every view must respect, by key: each session's writes, the items of lists, and `wanted.done`."""
     base: dict[str, Graph] = defaultdict(lambda: defaultdict(dict))
+    unanswered = [step for step in accessed.writers.values() if step.return_ns is None]
+    # Of parallel edges the first is kept, so those of the wanted guarantee come first.
+    for edges in dict.fromkeys((*wanted.done, successive_writes)):
+        found = [edge for session in sessions for edge in edges(session)]
+        if unanswered:  # they are in no session, but follow the earlier steps of their process
+            writes = edges is successive_writes
+            causes, name = Causes(accessed, writes=writes), "monotonic-writes" if writes else wanted.name
+            found += [_edge(cause, step, name) for step in unanswered if (cause := causes.last(step))]
+        for edge in found:
+            if edge.older != edge.newer and edge.older[1] is not None:
+                base[edge.older[0]][edge.older].setdefault(edge.newer, edge)
     for older, newer in accessed.orders:
         base[older[0]][older].setdefault(newer, Edge(older, newer, -1, -1, "list-order"))
-    for session in sessions:
-        for edges in (*wanted.done, successive_writes):
-            for edge in edges(session):
-                if edge.older != edge.newer and edge.older[1] is not None:
-                    base[edge.older[0]][edge.older].setdefault(edge.newer, edge)
     return base
 
 
@@ -223,35 +266,29 @@ def _topological(base: dict[str, Graph], accessed: Accesses) -> list[Version]:
     return order
 
 
-def _cycles_of_writers(graph: Graph) -> Iterator[list[Edge]]:
-    """One for each component of versions that the order of writes and lists alone puts in a cycle."""
+def _cycles_through(guarantee: str, graph: Graph) -> Iterator[list[Edge]]:
+    """A cycle with an edge of this guarantee, for each component of versions that has one."""
     part_of, reported = components(graph), set()
     for older, part in part_of.items():
-        if part in reported:
-            continue
-        reported.add(part)
-        edge = next(edge for newer, edge in graph[older].items() if part_of.get(newer) == part)
-        yield [edge, *_path(graph, edge.newer, edge.older)]
+        for newer, edge in graph[older].items():
+            if edge.guarantee == guarantee and part_of.get(newer) == part and part not in reported:
+                reported.add(part)
+                yield [edge, *_path(graph, newer, older)]
 
 
-def _cycle(edges: Sequence[Edge], base: Graph, *, needs_writers: bool) -> list[Edge] | None:
-    """A cycle that contains a step of this process; None if there is none."""
-    to_first = [edge for edge in edges if edge.newer[1] is None]
-    if to_first and not needs_writers:
-        return [to_first[0]]
+def _cycle(edges: Sequence[Edge], base: Graph, wanted: Wanted) -> list[Edge] | None:
+    """A cycle that contains a step of this process and an edge of the guarantee; None if there is none."""
+    for edge in edges:
+        if edge.guarantee == wanted.name and (edge.lacks or edge.newer[1] is None):
+            return [edge]
     graph: Graph = {version: dict(following) for version, following in base.items()}
     for edge in edges:
-        if edge.newer[1] is not None:
-            graph.setdefault(edge.older, {}).setdefault(edge.newer, edge)
-    part_of = components(graph)
-    for edge in edges:
-        part = part_of.get(edge.older)
-        if part is None or part_of.get(edge.newer) != part:
-            continue
-        cycle = [edge, *_path(graph, edge.newer, edge.older)]
-        if not needs_writers or any(one.guarantee != edge.guarantee for one in cycle):
-            return cycle
-    return None
+        following = graph.setdefault(edge.older, {})
+        known = following.get(edge.newer)
+        if edge.newer[1] is not None and (known is None or known.guarantee != wanted.name == edge.guarantee):
+            following[edge.newer] = edge
+    mine = set(edges)
+    return next((cycle for cycle in _cycles_through(wanted.name, graph) if not mine.isdisjoint(cycle)), None)
 
 
 def _path(graph: Graph, begin: Version, end: Version) -> list[Edge]:
@@ -283,13 +320,14 @@ def describe(cycle: Sequence[Edge], history: Sequence[Operation]) -> dict[str, A
             parts.append(f"{older!r} precedes {newer!r}{where}")
             continue
         first, second = history[edge.first], history[edge.second]
-        parts.append(
-            f"{named(first, edge.first)} {_verb(first)} {_shown(older)}{where} and then "
-            f"{named(second, edge.second)} {_verb(second)} {_shown(newer)}"
-        )
+        did = f"{named(first, edge.first)} {_verb(first)} {_shown(older)}{where}"
+        if edge.through >= 0:
+            did += f" before {named(history[edge.through], edge.through)}, which process {second.process} saw,"
+        found = "a list without it" if edge.lacks else _shown(newer)
+        parts.append(f"{did} and then {named(second, edge.second)} {_verb(second)} {found}")
     return {
         "key": cycle[0].older[0],
-        "operations": sorted({place for edge in cycle for place in (edge.first, edge.second) if place >= 0}),
+        "operations": sorted({place for edge in cycle for place in (edge.first, edge.second, edge.through)} - {-1}),
         "what": ", but ".join(parts),
     }
 

@@ -54,17 +54,27 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
         }
         for one in stale
     ]
+    nothing = "no read began after a write to its key had ended" if measured else "nobody read anything"
     return verdict_of(
         {"stale": cases},
         checked=len(measured),
         method="least age and least number of newer versions, read by read",
-        unknown=_without_age(accessed.unwritten, history)
-        or why_unknown(accessed, bool(measured), "nobody read anything"),
+        unknown=_without_age(accessed.unwritten, history) or why_unknown(accessed, _is_tested(accessed.steps), nothing),
         keys=len({step.version[0] for step in accessed.steps}),
         stale_share=len(stale) / len(measured) if measured else 0.0,
         age_ms=quantiles([one.age_ns / 1e6 for one in measured]),
         versions=quantiles([one.versions for one in measured]),
     )
+
+
+def _is_tested(steps: Sequence[Step]) -> bool:
+    """Whether any read came late enough to be stale."""
+    written_ns: dict[str, int] = {}
+    for step in steps:
+        if step.writes and step.return_ns is not None:
+            written_ns[step.version[0]] = min(step.return_ns, written_ns.get(step.version[0], step.return_ns))
+    reads = (step for step in steps if not step.writes and step.version[0] in written_ns)
+    return any(read.invoke_ns > written_ns[read.version[0]] for read in reads)
 
 
 def _without_age(unwritten: Sequence[Step], history: Sequence[Operation]) -> str:

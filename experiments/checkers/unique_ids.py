@@ -19,7 +19,7 @@ def unique_ids(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
         if other != place:
             what = f"operations {other} and {place} both returned {one.result!r}"
             twice.append({"operations": [other, place], "id": one.result, "what": what})
-    unknown = "" if answered else "no identifier was given out"
+    unknown = "" if len(answered) > 1 else f"{'only one' if answered else 'no'} identifier was given out"
     return verdict_of({"duplicated": twice}, checked=len(answered), method="count of each", unknown=unknown, keys=1)
 
 

@@ -4,13 +4,15 @@ A version is a value that was written to a key; each must have been written once
 of a list reads its last item, and shows the order of all before it.
 """
 
+import enum
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Sequence
 from itertools import pairwise
-from typing import NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import functions
+from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.checkers.linearizable.objects import is_answer
 
 Version: TypeAlias = tuple[str, Hashable]
@@ -29,6 +31,7 @@ class Step(NamedTuple):
     process: int
     invoke_ns: int
     return_ns: int | None  # None: it may take effect at any later time
+    items: tuple[Hashable, ...] | None = None  # of a list that was read, without the initial ones
 
 
 class Accesses(NamedTuple):
@@ -41,58 +44,81 @@ class Accesses(NamedTuple):
     unclear: dict[str, str]  # key -> why its versions are ambiguous
 
 
+class Nil(enum.Enum):
+    """The value None in a version, where the initial value is another one."""
+
+    NIL = "nil"
+
+    def __repr__(self) -> str:
+        return "None"
+
+
 def accesses(history: Sequence[Operation], *, initial: Hashable = None) -> Accesses:
     """Split a history into reads and writes. Of failed operations only the value that they found is kept.
 
-    Of operations with an unknown outcome only writes are kept. Keys with a value written twice, or with the initial one
-    written, are `unclear`, and left out.
+    Of operations with an unknown outcome only writes are kept. A key is `unclear`, and left out, if a value was written
+    twice, if the initial one was written, or if it has appends but is not only a list that grows.
 
     Raises: UnknownFunction.
     """
     functions.refuse_unknown(history, (READS, WRITES, APPENDS, COMPARES), "this checker")
-    steps: list[Step] = []
-    orders: list[tuple[Version, Version]] = []
-    for place, one in enumerate(history):
-        steps.extend(_steps(one, place, orders, initial))
+    used = {(one.key, one.function) for one in history}
+    registers = {key for key, function in used if function in WRITES or function in COMPARES}
+    steps = [
+        step for place, one in enumerate(history) for step in _steps(one, place, initial, one.key not in registers)
+    ]
+    unclear = _unclear(steps, {key for key, function in used if function in APPENDS}, registers)
+    kept = [step for step in steps if step.version[0] not in unclear]
+    writers = {step.version: step for step in kept if step.writes}
+    written: dict[str, set[Hashable]] = defaultdict(set)
+    for key, value in writers:
+        written[key].add(value)
+    unwritten = [found for step in kept if not step.writes and (found := _unwritten(step, written[step.version[0]]))]
+    lost = {step.place for step in unwritten}
+    kept = [step for step in kept if step.writes or step.place not in lost]
+    pairs = {(step.version[0], pair): None for step in kept if step.items for pair in pairwise(step.items)}
+    orders = [((key, older), (key, newer)) for key, (older, newer) in pairs]
+    return Accesses(steps=kept, writers=writers, orders=orders, unwritten=unwritten, unclear=unclear)
+
+
+def _unclear(steps: Sequence[Step], appended: set[str], registers: set[str]) -> dict[str, str]:
+    """The keys whose versions are ambiguous, and why."""
     written = Counter(step.version for step in steps if step.writes)
     unclear = {
-        version[0]: f"{version[1]!r} was written more than once" if count > 1 else "its initial value was written"
+        version[0]: "its initial value was written"
+        if version[1] is None
+        else f"{version[1]!r} was written more than once"
         for version, count in written.items()
         if count > 1 or version[1] is None
     }
-    kept = [step for step in steps if step.version[0] not in unclear]
-    writers = {step.version: step for step in kept if step.writes}
-    unwritten = [
-        step for step in kept if not step.writes and step.version[1] is not None and step.version not in writers
-    ]
-    lost = {step.version for step in unwritten}
-    return Accesses(
-        steps=[step for step in kept if step.version not in lost],
-        writers=writers,
-        orders=[pair for pair in orders if pair[0][0] not in unclear and not lost & set(pair)],
-        unwritten=unwritten,
-        unclear=unclear,
-    )
+    no_lists = {step.version[0] for step in steps if not step.writes and step.items is None} | registers
+    return unclear | dict.fromkeys(sorted(appended & no_lists), "it has appends, but is not only a list that grows")
 
 
-def _steps(one: Operation, place: int, orders: list[tuple[Version, Version]], initial: Hashable) -> list[Step]:
+def _unwritten(read: Step, written: set[Hashable]) -> Step | None:
+    """The read with the first value or item in it that nobody wrote to its key; None if there is none."""
+    key, value = read.version
+    if read.items and not written.issuperset(read.items):
+        return read._replace(version=(key, next(item for item in read.items if item not in written)))
+    return None if value is None or value in written else read
+
+
+def _steps(one: Operation, place: int, initial: Hashable, may_be_list: bool) -> list[Step]:
     """The reads of an operation, then its writes."""
     known = one.outcome == "ok" and one.return_ns is not None
     shown = known or is_answer(one)
 
     def step(value: Hashable, *, writes: bool) -> Step:
-        end_ns = one.return_ns if shown else None
-        version = (one.key, None if value == initial and not writes else value)
-        return Step(writes, version, place, one.process, one.invoke_ns, end_ns)
+        if one.function not in APPENDS:
+            value = None if value == initial else Nil.NIL if value is None else value
+        return Step(writes, (one.key, value), place, one.process, one.invoke_ns, one.return_ns if shown else None)
 
     if one.function in READS and known:
-        return [step(_last(one, orders), writes=False)]
+        read = step(one.result, writes=False)
+        return [_of_list(read, one.result, initial) if may_be_list else read]
     if one.outcome == "fail":
-        return (
-            [step(one.result, writes=False)]
-            if shown and one.function in COMPARES and one.error == "compare-failed"
-            else []
-        )
+        found = shown and one.function in COMPARES and one.error == "compare-failed"
+        return [step(one.result, writes=False)] if found else []
     if one.function in WRITES or one.function in APPENDS:
         return [step(one.value, writes=True)]
     if one.function in COMPARES and isinstance(one.value, tuple) and len(one.value) == 2:
@@ -101,13 +127,41 @@ def _steps(one: Operation, place: int, orders: list[tuple[Version, Version]], in
     return []
 
 
-def _last(one: Operation, orders: list[tuple[Version, Version]]) -> Hashable:
-    """The version that a read saw: the value, or the last item of a list."""
-    if not isinstance(one.result, tuple):
-        return one.result
-    items = [(one.key, item) for item in one.result]
-    orders.extend(pairwise(items))
-    return items[-1][1] if items else None
+def _of_list(read: Step, found: Any, initial: Any) -> Step:
+    """A read with its items, if it found a list. One that no appends can build is a version that nobody wrote."""
+    if not isinstance(found, tuple | None) or not isinstance(initial, tuple | None):
+        return read
+    whole, first = found or (), initial or ()
+    items = whole[len(first) :]
+    if whole[: len(first)] != first or len(set(items)) < len(items):
+        return read._replace(version=(read.version[0], whole), items=())
+    return read._replace(version=(read.version[0], items[-1] if items else None), items=items)
+
+
+def new_items(read: Step, earlier: Step | None) -> tuple[Hashable, ...]:
+    """The items of a list that was read; without those of an earlier read, if it begins with them."""
+    items, before = read.items or (), (earlier.items if earlier else None) or ()
+    return items[len(before) :] if items[: len(before)] == before else items
+
+
+def never_written(reads: Sequence[tuple[int, Hashable]], history: Sequence[Operation]) -> list[dict[str, Any]]:
+    """The evidence for each (index, value) of a read of a value that nobody wrote; it names a write that failed."""
+    if not reads:
+        return []
+    wanted, keys, failed = {index for index, _ in reads}, {}, {}
+    for index, one in enumerate(history):
+        if index in wanted:
+            keys[index] = one.key
+        if one.outcome == "fail" and one.function not in READS:
+            is_pair = one.function in COMPARES and isinstance(one.value, tuple) and len(one.value) == 2
+            failed[one.key, one.value[1] if is_pair else one.value] = index, one  # type: ignore[index]
+    cases = []
+    for index, value in reads:
+        what = f"operation {index} read {value!r}, which nobody wrote"
+        if writer := failed.get((keys.get(index, ""), value)):
+            what += f": {named(writer[1], writer[0])}, which would have written it, failed"
+        cases.append({"operation": index, "operations": [index, *(writer[:1] if writer else ())], "what": what})
+    return cases
 
 
 def by_session(steps: Sequence[Step]) -> list[list[Step]]:

@@ -18,7 +18,7 @@ from splitbrain.experiments.checkers import CHECKERS, foreign
 from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.columns import Columns, Ints, columns_of
 from splitbrain.experiments.checkers.foreign import UNSAID, Options
-from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation
+from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.picture import svg_picture
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
@@ -207,7 +207,7 @@ class _Run(NamedTuple):
 
 def models() -> list[str]:
     """All names that `--model` accepts."""
-    return sorted([*MODELS, *foreign.INVARIANTS])
+    return sorted(foreign.NAMES)
 
 
 def _read(path: Path, asked: dict[str, Any]) -> Foreign:
@@ -297,8 +297,9 @@ def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict,
         if places:
             out.print()
             out.print(", ".join(places), soft_wrap=True)
+    counts = verdict.evidence.get("counts", {})  # the evidence lists only the first cases
     for name, cases in found.items() if isinstance(found, dict) else ():
-        out.print(f"  {name}: {len(cases):,}" if isinstance(cases, list) else f"  {name}: {cases}", soft_wrap=True)
+        out.print(f"  {name}: {counts.get(name) or len(cases):,}", soft_wrap=True)
 
 
 def _view_levels(out: Console, verdict: Verdict) -> None:

@@ -1,17 +1,31 @@
 """The linearizability checker: splits a history by key, decides each key, and explains what can't be ordered."""
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments import numpy_later as np
-from splitbrain.experiments.checkers.columns import OK, Columns, columns_of
-from splitbrain.experiments.checkers.linearizable.explanation import Naming, explain, facts_of, window
+from splitbrain.experiments.checkers.columns import FAIL, OK, Columns, columns_of
+from splitbrain.experiments.checkers.linearizable.explanation import Naming, explain, facts_of, failed_writer, window
 from splitbrain.experiments.checkers.linearizable.judging import judge_objects
-from splitbrain.experiments.checkers.linearizable.models import KeyValue, Model, UnknownFunction, model_named
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed, object_history, rows_by_key
+from splitbrain.experiments.checkers.linearizable.models import (
+    BadOperation,
+    KeyValue,
+    Model,
+    UnknownFunction,
+    model_named,
+)
+from splitbrain.experiments.checkers.linearizable.models.key_value import READS
+from splitbrain.experiments.checkers.linearizable.objects import (
+    ObjectHistory,
+    Placed,
+    object_history,
+    placed,
+    rows_by_key,
+)
 from splitbrain.experiments.checkers.linearizable.prefix import shortest_failing_prefix, shortest_prefix_that_clashes
 from splitbrain.experiments.checkers.linearizable.search import Limits, return_ns
 from splitbrain.experiments.checkers.linearizable.zones import Zones, zones
@@ -25,7 +39,7 @@ EXPLAINING_S = 10.0  # to find a key's shortest failing prefix; at most the time
 SOON_S = 0.1
 SEARCH = "Wing-Gong search with Lowe's memoisation, just in time, key by key"
 ZONES = "zones of unique writes (Gibbons and Korach)"
-NOTHING_TESTED = "no operation has a known outcome, so nothing was tested"
+NOTHING_TESTED = "no operation has an answer that depends on the state, as a read has, so nothing was tested"
 
 
 class Anomaly(NamedTuple):
@@ -45,6 +59,7 @@ def linearizable(
     configurations: int = CONFIGURATIONS,
     name: Callable[[NodeId], str] | None = None,
     called: str | None = None,
+    numbers: Sequence[int] | None = None,
 ) -> Verdict:
     """Whether all operations can be put in an order that respects real time and that the model allows.
 
@@ -67,14 +82,15 @@ def linearizable(
         configurations: how many the search may hold at once, which bounds its memory.
         name: client node -> its name in explanations.
         called: the model's name in explanations, if it has none of its own.
+        numbers: each operation's number in explanations, if that is not its index.
 
-    Returns: invalid with the operations that can't be ordered; unknown if a limit was met or nothing has an outcome.
+    Returns: invalid with the operations that can't be ordered; unknown if a limit was met or nothing was read.
     Raises: ValueError if there is no such model, or it does not understand an operation.
     """
     rules = model_named(model) if isinstance(model, str) else model
     columns, deadline_s = columns_of(history), time.monotonic() + timeout_s
     check_functions(rules, columns, called or (model if isinstance(model, str) else type(rules).__name__))
-    naming = Naming(name, columns.timed)
+    naming = Naming(name, columns.timed, numbers)
     part = judge_part(columns, rules, clock_bound_ns, Limits(deadline_s, configurations), naming)
     return verdict_of_parts([part], clock_bound_ns)
 
@@ -83,7 +99,7 @@ class Part(NamedTuple):
     """The result for some keys of a history."""
 
     checked: int  # operations
-    tested: bool  # whether any has a known outcome
+    tested: bool  # whether any has an answer that depends on the state
     zoned: int  # keys that zones decided
     searched: int
     configurations: int
@@ -108,13 +124,32 @@ def judge_part(columns: Columns, rules: Model, bound_ns: int, limits: Limits, na
     ]
     return Part(
         checked=len(columns),
-        tested=True,
+        tested=bool(failing) or _is_observed(columns, rules, objects),
         zoned=len(by_zones.decided),
         searched=len(judged),
         configurations=sum(one.finding.configurations for one in judged),
         undecided={one.history.key: one.finding.reason for one in judged if one.finding.linearizable is None},
-        anomalies=[anomaly_of(prefix, stuck, rules, naming) for prefix, stuck in failing],
+        anomalies=[
+            anomaly_of(prefix, stuck, rules, naming, _failed(columns, prefix.key, rules)) for prefix, stuck in failing
+        ],
     )
+
+
+def _is_observed(history: Columns, model: Model, objects: Sequence[ObjectHistory]) -> bool:
+    """Whether the model could have refused any operation."""
+    if isinstance(model, KeyValue):  # keys that zones decide are not among the objects
+        reads = [code for code, function in enumerate(history.functions) if function in READS]
+        if ((history.outcome == OK) & np.isin(history.function, reads)).any():
+            return True
+    return not all(model.is_blind(operation) for one in objects for operation in one.definite)
+
+
+def _failed(history: Columns, key: str, model: Model) -> Iterator[Placed]:
+    """The failed operations on a key, as far as the model understands their values."""
+    rows = np.flatnonzero((history.outcome == FAIL) & (history.key == history.keys.index(key)))
+    for place, operation in zip(history.places(rows), history.take(rows), strict=True):
+        with suppress(BadOperation):
+            yield placed(operation, place, model)
 
 
 def check_functions(model: Model, history: Columns, named: str) -> None:
@@ -149,14 +184,21 @@ def searched(history: Columns, model: Model, by_zones: Zones, bound_ns: int) -> 
     return found
 
 
-def anomaly_of(prefix: ObjectHistory, stuck: Placed, model: Model, naming: Naming) -> Anomaly:
-    shown = [facts_of(operation, naming) for operation in window(prefix, stuck)]
+def anomaly_of(
+    prefix: ObjectHistory, stuck: Placed, model: Model, naming: Naming, failed: Iterable[Placed] = ()
+) -> Anomaly:
+    """Why `stuck` can't be ordered. `failed` are the key's failed operations, one of which may be the cause."""
+    writer = failed_writer(prefix, stuck, failed, model) if isinstance(model, KeyValue) else None
+    operations = window(prefix, stuck)
+    if writer is not None and all(one.place != writer.place for one in operations):
+        operations = sorted([*operations, writer], key=lambda one: one.invoke_ns)
+    shown = [facts_of(operation, naming) for operation in operations]
     facts = {
         "key": prefix.key,
-        "explanation": explain(prefix, stuck, naming, model),
+        "explanation": explain(prefix, stuck, naming, model, writer),
         "operation": facts_of(stuck, naming),
         "window": shown,
-        "picture": text_picture(shown, stuck.place),
+        "picture": text_picture(shown, naming.number(stuck)),
     }
     return Anomaly(prefix.key, return_ns(stuck), facts)
 

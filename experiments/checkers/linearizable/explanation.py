@@ -1,6 +1,6 @@
 """Why an operation can't be ordered, in words: the operation, and the few that conflict with it."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
@@ -21,15 +21,21 @@ class Naming(NamedTuple):
 
     name: Callable[[NodeId], str] | None = None
     timed: bool = True  # whether times are ns; else they count events
+    numbers: Sequence[int] | None = None  # by place, the number of the transaction that a step is part of
+
+    def number(self, operation: Placed) -> int:
+        """The number by which the user knows an operation."""
+        return operation.place if self.numbers is None else self.numbers[operation.place]
 
     def short(self, operation: Placed) -> str:
         """The `name` in evidence for programs: "c2's read 17"."""
         owner = "" if self.name is None else f"{self.name(operation.node)}'s "
-        return f"{owner}{operation.asked} {operation.place}"
+        return f"{owner}{operation.asked} {self.number(operation)}"
 
     def long(self, operation: Placed, value: str = "") -> str:
         """In a sentence: "operation 17 (read by c2/4, 301.0-345.0 ms)". `value` follows the function: " of 7"."""
-        return named(operation, operation.place, self.name, what=f"{operation.asked}{value}", when=self.when(operation))
+        what = f"{operation.asked}{value}"
+        return named(operation, self.number(operation), self.name, what=what, when=self.when(operation))
 
     def when(self, operation: Operation) -> str:
         """The interval in ms, or in events where the history has no times."""
@@ -46,7 +52,7 @@ class Naming(NamedTuple):
 def facts_of(operation: Placed, naming: Naming) -> dict[str, Any]:
     """An operation as plain values, for programs."""
     return {
-        "operation": operation.place,
+        "operation": naming.number(operation),
         "name": naming.short(operation),
         "process": operation.process,
         "function": operation.asked,
@@ -95,12 +101,37 @@ def window(history: ObjectHistory, stuck: Placed) -> list[Placed]:
     return sorted(kept, key=lambda one: one.invoke_ns)
 
 
-def explain(history: ObjectHistory, stuck: Placed, naming: Naming, model: Model) -> str:
-    """One sentence that names the operations which can't be ordered; `history` is the shortest failing prefix."""
+def failed_writer(history: ObjectHistory, stuck: Placed, failed: Iterable[Placed], model: KeyValue) -> Placed | None:
+    """The last of the failed operations that would have written what `stuck` found, if nothing else wrote that."""
+    found = found_by(stuck)
+    wanted = {found, *found} if isinstance(found, tuple) else {found}
+    done = (one for one in (*history.definite, *history.unknown) if one.outcome != "fail" and one is not stuck)
+    wanted -= {*map(_written_by, done), model.reads_at_first, Absent.ABSENT}
+    begun = [one for one in failed if _written_by(one) in wanted and not precedes(stuck, one, history)]
+    return begun[-1] if begun else None
+
+
+def _written_by(operation: Placed) -> Any:
+    """The value or item that an operation writes if it succeeds; Absent.ABSENT for a read."""
+    if operation.function == "cas":
+        return change_of(operation)[1]
+    return Absent.ABSENT if operation.function == "read" else operation.value
+
+
+def explain(history: ObjectHistory, stuck: Placed, naming: Naming, model: Model, failed: Placed | None = None) -> str:
+    """One sentence that names the operations which can't be ordered.
+
+    Args:
+        history: the shortest failing prefix.
+        failed: see `failed_writer`.
+    """
     opening = f"{one_line(history.key)}: " if history.key else ""
     opening += f"{naming.long(stuck)} {answered(stuck)}"
     found, why = found_by(stuck), None
-    if isinstance(model, KeyValue) and found is not Absent.ABSENT and found is not UNSEEN:
+    if failed is not None:
+        value = "" if failed.function == "cas" else f" of {show(failed.value)}"
+        why = f"but {naming.long(failed, value)}, which would have written it, failed"
+    elif isinstance(model, KeyValue) and found is not Absent.ABSENT and found is not UNSEEN:
         why = _lost_append(history, stuck, found, naming)
         why = why or _never_or_stale(history, stuck, naming, model.reads_at_first)
     if why is None:
@@ -156,9 +187,6 @@ def _never_or_stale(history: ObjectHistory, stuck: Placed, naming: Naming, start
     changes = [one for one in everything if one.function in ("write", "cas", "delete") and one.outcome != "fail"]
     writers = [one for one in changes if left_by(one) == found and one is not stuck]
     if not writers and found != start:
-        for one in everything:
-            if one.function == "cas" and one.outcome == "fail" and change_of(one)[1] == found:
-                return f"but {naming.long(one)}, which would have written it, failed"
         return f"but no operation that had begun by then wrote {show(found)}"
     for other in sorted(history.definite, key=lambda one: -(one.return_ns or 0)):
         left = left_by(other)

@@ -98,6 +98,10 @@ class LargeKey:
         """Whether anything is ever appended to it."""
         return any(self.piece.history.placed("list_contains(?, key) AND function = 'append'", list(self.piece.keys)))
 
+    def is_observed(self) -> bool:
+        """Whether any operation has an answer that depends on the state."""
+        return not all(map(self.rules.is_blind, self.definite()))
+
     def definite(self, from_place: int = 0) -> Iterator[Placed]:
         """The operations of known outcome that show the state, from a place on, in order of invocation."""
         for place, operation in self.piece.where(f"place >= ? AND NOT {OPEN}", from_place):
@@ -107,6 +111,10 @@ class LargeKey:
     def unknown(self) -> list[Placed]:
         """Those of unknown outcome."""
         return [placed(operation, place, self.rules) for place, operation in self.piece.where(OPEN)]
+
+    def failed(self) -> Iterator[Placed]:
+        """Those that certainly changed nothing."""
+        return (placed(operation, place, self.rules) for place, operation in self.piece.where("outcome = 'fail'"))
 
     def until(self, place: int, most: int) -> list[tuple[int, Operation]]:
         """The operations up to a place, at most so many."""
@@ -119,7 +127,7 @@ def _judge_in_windows(key: LargeKey, rules: KeyValue, limits: Limits, naming: Na
     found = search.judge(limits)
     part = Part(
         checked=key.piece.count,
-        tested=True,
+        tested=found.condemned is not None or key.is_observed(),
         zoned=0,
         searched=1,
         configurations=found.finding.configurations,
@@ -147,7 +155,7 @@ def _explained(key: LargeKey, rules: KeyValue, cut: Cut, place: int, *, naming: 
     prefix, stuck = shortest_failing_prefix(history, began, limits)
     writers = [one for one in _until(key.definite(), stuck.place) if left_by(one) == found_by(stuck)]
     earlier = [one for one in writers if one not in prefix.definite]
-    return [anomaly_of(prefix._replace(definite=[*earlier, *prefix.definite]), stuck, began, naming)]
+    return [anomaly_of(prefix._replace(definite=[*earlier, *prefix.definite]), stuck, began, naming, key.failed())]
 
 
 def _until(operations: Iterable[Placed], place: int) -> Iterator[Placed]:

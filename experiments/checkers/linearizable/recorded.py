@@ -9,7 +9,7 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.linearizable.checker import linearizable
 from splitbrain.experiments.checkers.linearizable.long import linearizable_long
 from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, UnusableModel
-from splitbrain.experiments.checkers.linearizable.single import APART, taken_apart
+from splitbrain.experiments.checkers.linearizable.single import APART, numbered_steps
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.workloads import WORKLOADS
@@ -59,17 +59,19 @@ def _of_held(
     for one in history:
         parts[known[one.workload]].append(one)
     verdicts = {
-        model: linearizable(
-            taken_apart(part) if model in APART else part,
-            model=APART.get(model, model),
-            clock_bound_ns=clock_bound_ns,
-            name=name,
-        )
-        for model, part in parts.items()
+        model: _of_model(part, model, clock_bound_ns=clock_bound_ns, name=name) for model, part in parts.items()
     }
     if not verdicts:
         return linearizable(history)
     return _together(verdicts) if len(verdicts) > 1 else next(iter(verdicts.values()))
+
+
+def _of_model(
+    history: Sequence[Operation], model: str, *, clock_bound_ns: int, name: Callable[[NodeId], str] | None
+) -> Verdict:
+    numbers, operations = numbered_steps(history) if model in APART else (None, history)
+    model = APART.get(model, model)
+    return linearizable(operations, model=model, clock_bound_ns=clock_bound_ns, name=name, numbers=numbers)
 
 
 def _of_long(

@@ -111,8 +111,8 @@ def elements_of(history: list[Operation]) -> dict[str, int]:
     """Jepsen's set-full, element by element."""
     reads = sorted(ok(history, "read"), key=lambda one: (one.invoke_ns, history.index(one)))
     kinds = Counter[str]()
-    attempted = {one.value for one in history if one.function == "add"}
-    for add in [one for one in history if one.function == "add"]:
+    adds = [one for one in history if one.function == "add" and one.outcome != "fail"]
+    for add in adds:
         has = [read for read in reads if add.value in read.result]  # type: ignore[operator]
         answers = [one.return_ns for one in has] + ([add.return_ns] if add.outcome == "ok" else [])
         if not answers:
@@ -124,7 +124,10 @@ def elements_of(history: list[Operation]) -> dict[str, int]:
         kinds["never-read"] += not later
         kinds["lost"] += bool(absent) and absent[-1] is later[-1]
         kinds["stale"] += bool(absent) and absent[-1] is not later[-1]
-    kinds["unexpected"] = sum(len(set(read.result) - attempted) for read in reads)  # type: ignore[arg-type]
+    kinds["unexpected"] = sum(
+        len(set(read.result) - {add.value for add in adds if not ended(read, add)})  # type: ignore[arg-type]
+        for read in reads
+    )
     kinds["duplicated"] = sum(len(read.result) != len(set(read.result)) for read in reads)  # type: ignore[arg-type]
     return {kind: kinds[kind] for kind in ("lost", "stale", "recovered", "unexpected", "duplicated")}
 

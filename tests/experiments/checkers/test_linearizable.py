@@ -174,7 +174,7 @@ def test_one_stale_read_among_many_operations_is_found(seed: int) -> None:
 def test_a_long_history_needs_no_deep_stack() -> None:
     """One key, one process, 30,000 operations in a row."""
     history = [write(turn, 10 * turn, 10 * turn + 5, process=1) for turn in range(30_000)]
-    assert linearizable(history).valid is True
+    assert linearizable([*history, read(29_999, 300_000, 300_005)]).valid is True
 
 
 def test_a_run_that_a_model_does_not_understand_is_unknown_and_says_why() -> None:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from support.histories.small import MACHINES, comes_first, drawn, has_an_order, intervals, operation
+from support.histories.small import MACHINES, comes_first, drawn, has_an_order, intervals, is_observed, operation
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.linearizable import linearizable
@@ -39,7 +39,7 @@ def compare(model: str, examples: int) -> None:
     def agrees(seed: int) -> None:
         history = drawn(machine, seed)
         verdict = linearizable(history, model=rules)
-        if not any(one.outcome == "ok" for one in history):
+        if not is_observed(history):
             assert verdict.valid == "unknown"
             return
         seen[verdict.valid] += 1
@@ -59,7 +59,7 @@ def test_every_model_has_its_brute_force() -> None:
 def test_a_lease_is_judged_as_by_trying_every_moment(seed: int) -> None:
     """Each operation at each of its moments, in each order: nobody acquires what another still holds."""
     history = _leases(seed)
-    if not any(one.outcome == "ok" for one in history):
+    if not is_observed(history):
         return
     assert linearizable(history, model="lease").valid is _lease_has_moments(history, None, 0, 0)
 

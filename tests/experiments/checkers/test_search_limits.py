@@ -4,7 +4,7 @@ import sys
 
 import msgspec
 import pytest
-from support.histories.small import MACHINES, drawn, has_an_order
+from support.histories.small import MACHINES, drawn, has_an_order, is_observed
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.linearizable import judging, linearizable, memory
@@ -22,7 +22,7 @@ def test_windows_that_are_let_go_change_no_verdict(model: str, monkeypatch: pyte
     monkeypatch.setattr(memory, "KEPT_WINDOWS", 1)
     for seed in range(300):
         history = drawn(MACHINES[model], seed, 7)
-        if any(one.outcome == "ok" for one in history):
+        if is_observed(history):
             assert linearizable(history, model=model).valid is has_an_order(history, MACHINES[model])
 
 

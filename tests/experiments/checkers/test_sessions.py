@@ -55,8 +55,15 @@ def histories(seed: int, *, longest: int, keys: int = 2, open_: bool = True) -> 
 
 def views(history: list[Operation], mine: Edges, writers: Sequence[Edges]) -> bool:
     """Whether every process has an order of each key's versions in which what it met, and is wanted, goes forward."""
-    sessions = by_session(accesses(history).steps)
-    base = [edge for session in sessions for wanted in writers for edge in wanted(session)]
+    steps = accesses(history).steps
+    sessions = by_session(steps)
+    # A write without an answer follows the earlier steps of its process, but nothing follows it.
+    forks = [
+        [*(step for step in steps[:at] if step.process == write.process and step.return_ns is not None), write]
+        for at, write in enumerate(steps)
+        if write.return_ns is None
+    ]
+    base = [edge for session in (*sessions, *forks) for wanted in writers for edge in wanted(session)]
     return all(_orderable([*base, *mine(session)]) for session in sessions)
 
 
@@ -93,11 +100,11 @@ def test_a_guarantee_holds_iff_every_process_has_a_view_in_which_it_does(
 def test_what_only_readers_can_tell_is_held_against_readers_who_do_not_go_back(
     checker: Callable[..., Verdict], writers: list[Edges]
 ) -> None:
-    """Judged where no process contradicts itself by its reads alone."""
+    """Judged where no process contradicts itself by its reads alone, nor, for writes follow reads, another's writes."""
     compare(
         checker,
         lambda history: views(history, successive_reads, [successive_writes, *writers]),
-        given=lambda history: views(history, successive_reads, []),
+        given=lambda history: views(history, successive_reads, [successive_writes] if writers else []),
     )
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from support.histories.small import MACHINES, drawn, has_an_order, intervals, operation
+from support.histories.small import MACHINES, drawn, has_an_order, intervals, is_observed, operation
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.columns import columns_of
@@ -151,5 +151,5 @@ def test_drawn_registers_agree_too() -> None:
     """Repeated values: zones leave those keys to the search."""
     for seed in range(500):
         history = drawn(MACHINES["register"], seed)
-        if any(one.outcome == "ok" for one in history):
+        if is_observed(history):
             assert linearizable(history, model="register").valid is has_an_order(history, MACHINES["register"])

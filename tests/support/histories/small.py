@@ -189,6 +189,16 @@ def _places(left: list[Operation], state: Any, machine: Machine) -> bool:
 WRITERS = ("write", "put", "append", "delete", "add", "decrement", "remove", "enqueue", "push", "cas", "release")
 
 
+def is_observed(history: list[Operation]) -> bool:
+    """Whether some operation succeeded that an object could have refused, or answered otherwise."""
+    blind = {*WRITERS, "txn"} - {"cas", "release"}
+    return any(
+        one.function not in blind or (one.function == "txn" and any(step[0] == "r" for step in one.value))  # type: ignore[union-attr,index]
+        for one in history
+        if one.outcome == "ok"
+    )
+
+
 def intervals(rng: random.Random, longest: int, processes: int = 3) -> Iterator[tuple[int, int, int, int, Outcome]]:
     """(number, process, start, end, outcome) of operations with ties in time; now and then one is never answered."""
     clock = dict.fromkeys(range(processes), 0)
@@ -215,18 +225,20 @@ def operation(number: int, process: int, start: int, end: int, outcome: Outcome,
     )
 
 
-def drawn(machine: Machine, seed: int, longest: int = 6) -> list[Operation]:
-    """A history that a real machine made, each operation taking effect within its interval; some then told wrongly."""
-    rng = random.Random(seed)
+def made_by(machine: Machine, rng: random.Random, longest: int) -> list[Operation]:
+    """The operations of a real machine, in the order in which they took effect, each within its interval."""
     asked = []
     for number, process, start, end, outcome in intervals(rng, longest):
         function = rng.choice(machine.functions)
         value = machine.values(rng, function)
         asked.append(operation(number, process, start, end, outcome, function=function, value=value))
     state, done = machine.start, []
-    for one in sorted(
-        asked, key=lambda one: (rng.uniform(one.invoke_ns, one.return_ns or one.invoke_ns + 6), one.intended_ns)
-    ):
+
+    def moment(one: Operation) -> tuple[float, int]:
+        end_ns = one.invoke_ns + 6 if one.return_ns is None else one.return_ns
+        return rng.uniform(one.invoke_ns, end_ns), one.intended_ns
+
+    for one in sorted(asked, key=moment):
         options = machine.go(state, one.function, one.value)
         if not options:
             done.append(msgspec.structs.replace(one, outcome="fail", return_ns=one.return_ns or one.invoke_ns))
@@ -235,6 +247,13 @@ def drawn(machine: Machine, seed: int, longest: int = 6) -> list[Operation]:
         acts = one.outcome == "ok" or (one.outcome == "info" and rng.random() < 0.5)
         state = after if acts else state
         done.append(msgspec.structs.replace(one, result=result if one.outcome == "ok" else None))
+    return done
+
+
+def drawn(machine: Machine, seed: int, longest: int = 6) -> list[Operation]:
+    """A history that a real machine made; some of its operations are then recorded wrongly."""
+    rng = random.Random(seed)
+    done = made_by(machine, rng, longest)
     lie, definite = rng.random(), [place for place, one in enumerate(done) if one.outcome == "ok"]
     if lie < 0.4 and machine.results and definite:
         place = rng.choice(definite)

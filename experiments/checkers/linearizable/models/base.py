@@ -71,6 +71,7 @@ class Model:
 
     functions: ClassVar[tuple[str, ...]] = ()  # what it understands
     aliases: ClassVar[Mapping[str, str]] = {}  # other names of functions
+    blind: ClassVar[tuple[str, ...]] = ()  # functions that succeed in any state
     initial: State = None
     together: ClassVar[bool] = False  # whether all keys make one object
 
@@ -99,6 +100,10 @@ class Model:
     def problem(self, operation: Operation) -> str | None:
         """What is wrong with the values of an operation whose function is known; None if nothing is."""
         return None
+
+    def is_blind(self, operation: Operation) -> bool:
+        """Whether a prepared operation of known outcome fits any state. A history of such operations tests nothing."""
+        return operation.outcome == "ok" and operation.function in self.blind
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
         """Whether such an operation leaves every state as it is. The search takes these as early as it can."""

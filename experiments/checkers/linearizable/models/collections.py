@@ -24,6 +24,7 @@ class Counter(Model):
         **dict.fromkeys(("inc", "incr"), "increment"),
         **dict.fromkeys(("dec", "decr", "subtract", "sub"), "decrement"),
     }
+    blind: ClassVar[tuple[str, ...]] = ("add", "increment", "decrement")
     initial: State = 0
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
@@ -63,6 +64,7 @@ class Set(Model):
 
     functions: ClassVar[tuple[str, ...]] = ("add", "remove", "read")
     aliases: ClassVar[Mapping[str, str]] = {"get": "read", "insert": "add", "broadcast": "add", "delete": "remove"}
+    blind: ClassVar[tuple[str, ...]] = ("add", "remove")
     initial: State = frozenset()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
@@ -106,6 +108,7 @@ class FifoQueue(Model):
         **dict.fromkeys(("push", "put", "send", "publish", "produce", "offer", "insert", "add"), "enqueue"),
         **dict.fromkeys(("pop", "take", "poll", "consume", "receive", "recv", "get"), "dequeue"),
     }
+    blind: ClassVar[tuple[str, ...]] = ("enqueue",)
     initial: State = ()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
@@ -129,6 +132,7 @@ class Stack(Model):
 
     functions: ClassVar[tuple[str, ...]] = ("push", "pop")
     aliases: ClassVar[Mapping[str, str]] = {}
+    blind: ClassVar[tuple[str, ...]] = ("push",)
     initial: State = ()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
@@ -152,6 +156,7 @@ class UnorderedQueue(Model):
 
     functions: ClassVar[tuple[str, ...]] = ("enqueue", "dequeue")
     aliases: ClassVar[Mapping[str, str]] = FifoQueue.aliases
+    blind: ClassVar[tuple[str, ...]] = FifoQueue.blind
     initial: State = frozenset()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:

@@ -39,6 +39,7 @@ class KeyValue(Model):
 
     functions: ClassVar[tuple[str, ...]] = ("read", "write", "cas", "append", "delete")
     aliases: ClassVar[Mapping[str, str]] = {**OF_REGISTERS, **OF_COMPARES, "del": "delete", "remove": "delete"}
+    blind: ClassVar[tuple[str, ...]] = ("write", "append", "delete")
     initial: State = Absent.ABSENT
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:

@@ -45,6 +45,10 @@ class MultiRegister(Model):
                 return REFUSED
         return frozenset((name, item) for name, item in registers.items() if self.first.get(name, self.rest) != item)
 
+    def is_blind(self, operation: Operation) -> bool:
+        """See `Model.is_blind`: it only writes."""
+        return all(step[0] in WRITE for step in operation.value)  # type: ignore[union-attr,index,operator]
+
     def only_looks(self, function: str, outcome: Outcome) -> bool:
         """See `Model.only_looks`."""
         return function == "read" or outcome == "fail"
