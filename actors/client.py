@@ -85,6 +85,7 @@ class Client(Caller):
         self.fresh = settings.first_fresh + settings.pool
         self.seen: dict[str, Value] = {}
         self.idle = list(range(len(self.slots)))  # a heap of free processes' slots, in an open loop
+        self.takes_turns = settings.workload.takes_turns
         self.backlog: list[int] = []  # intended times of arrivals that no process was free for
         self.rests: list[Due] = []
         self.load = Load()
@@ -161,11 +162,19 @@ class Client(Caller):
             arrived_ns = min(self.arrival_ns, now)
             self.plan_arrival(arrived_ns, now)
             if self.idle:
-                self.begin(heappop(self.idle), arrived_ns)
+                self.begin(self.take_idle(), arrived_ns)
             else:
                 self.wait_for_process(arrived_ns)
             if self.arrival_ns > now:
                 return
+
+    def take_idle(self) -> int:
+        """Take an idle process's slot: the first, or if they take turns, the one that has made the fewest calls."""
+        if not self.takes_turns:
+            return heappop(self.idle)
+        number = min(self.idle, key=lambda number: (self.slots[number].serial, number))
+        self.idle.remove(number)
+        return number
 
     def wait_for_process(self, arrived_ns: int) -> None:
         """Note an arrival that finds no process free."""

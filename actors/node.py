@@ -258,8 +258,13 @@ def hook_of(actor: Actor, name: str) -> Callable[[], Any]:
     The author of a service may use these names by accident, so an attribute that hides one is skipped, and so is a
     method that takes arguments.
     """
-    for kind in type(actor).__mro__:
-        own = vars(kind).get(name)
+    return partial(hook_in(type(actor), name), actor)
+
+
+def hook_in(kind: type[Actor], name: str) -> Callable[..., Any]:
+    """The function of a class that `hook_of` calls."""
+    for base in kind.__mro__:
+        own = vars(base).get(name)
         if isinstance(own, FunctionType) and own.__code__.co_argcount - len(own.__defaults__ or ()) == 1:
-            return partial(own, actor)
+            return own
     raise AttributeError(name)

@@ -33,7 +33,7 @@ cdef class Desk:
     cdef Route route
     cdef long long timeout_ns, pause_ns, pool, pools
     cdef bint is_open  # operations arrive at a rate
-    cdef bint any_server, near_reads, asks_again
+    cdef bint any_server, near_reads, asks_again, takes_turns
     cdef bint saves  # retries have a budget
 
     def __init__(self, object client) -> None:
@@ -49,7 +49,7 @@ cdef class Desk:
         self.timeout_ns, self.pool, self.pools = workload.timeout_ns, settings.pool, settings.pools
         self.is_open, self.any_server = workload.is_open, settings.any_server
         self.near_reads, self.asks_again = workload.read_at == "near", workload.retry.attempts > 1
-        self.saves = workload.retry.budget is not None
+        self.saves, self.takes_turns = workload.retry.budget is not None, client.takes_turns
         self.choices, self.waits_ns, self.jitter = client.choices.getrandbits, client.waits_ns, workload.retry.jitter
 
     cdef bint is_near(self, object function) except -1:
@@ -226,7 +226,7 @@ cdef class Arrive(Quick):
         cdef Desk desk = desk_of(actor)
         cdef long long now_ns = turn.monotonic_ns(), phase_end_ns = actor.phase_end_ns, arrival_ns
         cdef double rate
-        if now_ns != <long long>actor.arrival_ns or now_ns >= phase_end_ns:
+        if now_ns != <long long>actor.arrival_ns or now_ns >= phase_end_ns or desk.takes_turns:
             return False
         if now_ns >= <long long>actor.stop_ns or not is_plain(actor.load):
             return False
@@ -363,7 +363,7 @@ BEGINS = ("begin", "next_call", "value_for", "reads_near", "near_server", "launc
 GIVES_UP = ("due", "slot_of")
 
 QUICK = {
-    "arrival": Arrive("on_arrival", "plan_arrival", "wait_for_process", *BEGINS),
+    "arrival": Arrive("on_arrival", "plan_arrival", "take_idle", "wait_for_process", *BEGINS),
     Reply: Hear("on_reply", "slot_of", "told", "end", "budget_of", "go_on", "abandon", *BEGINS),
     "deadline": PassBy("on_deadline", *GIVES_UP),
     "retry": AskAgain("on_retry", "budget_of", "asked_again", "ask_next", "ask", *BEGINS, *GIVES_UP),

@@ -8,6 +8,7 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Rate, Settings, Share
 
 MAX_CLIENTS = 100_000  # processes; an open loop needs its rate times its time-out
+LOCKING = frozenset(("acquire", "lock"))  # the functions that take a lock
 
 
 class Call(NamedTuple):
@@ -96,6 +97,14 @@ class Workload(Settings, frozen=True):
     def is_open(self) -> bool:
         """Whether operations arrive at a rate, even if no process is free."""
         return self.rate is not None or bool(self.phases)
+
+    @property
+    def takes_turns(self) -> bool:
+        """Whether an open loop spreads its operations evenly over its processes, and does not reuse the first idle one.
+
+        The holder of a lock is a process, so only calls of different processes test it.
+        """
+        return not LOCKING.isdisjoint((*self.functions, *(getattr(self, "mix", None) or ())))
 
     def rate_at(self, since_ns: int) -> tuple[float, int | None]:
         """The rate at a time after the start, and when the next phase begins (None: never)."""

@@ -15,9 +15,12 @@ import msgspec
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RoleInGroup
+from splitbrain.actors.events.logs import MembersChanged, QuorumForced
+from splitbrain.actors.events.members import PlaceChanged
+from splitbrain.actors.events.replicas import Configured
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.actors.operator import CommandDone, CommandRefused
+from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 
 FORMAT = 1
 NOBODY: NodeId = -1  # the "node" of what the controller and the fabric record
@@ -258,13 +261,14 @@ WITNESSED: tuple[type[Event], ...] = (MessageSent, ToldItself, Handled, DiskSync
 """The events of the journal of messages."""
 
 RecordLevel = Literal["history", "events", "messages", "inputs"]
-""""history": operations, faults and roles; "events": all that nodes emit too; "messages": these too; "inputs": on Ray
-also what each node was given, so that `replay` can repeat a real run."""
+""""history": operations, faults, roles and members; "events": all that nodes emit too; "messages": these too; "inputs":
+on Ray also what each node was given, so that `replay` can repeat a real run."""
+
+OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, QuorumForced, PlaceChanged, Configured)
+"""The events that show whether an operator's commands were carried out. They are rare, so every level keeps them."""
 
 KEPT: dict[str, frozenset[type[Event]] | None] = {
-    "history": frozenset(
-        (Invoke, Return, Abandoned, Retried, RoleChanged, RoleInGroup, CommandDone, CommandRefused, *FABRIC_EVENTS)
-    ),
+    "history": frozenset((Invoke, Return, Abandoned, Retried, RoleChanged, RoleInGroup, *OF_COMMANDS, *FABRIC_EVENTS)),
     "events": None,
     "messages": None,  # and a journal of messages beside it
     "inputs": None,  # these too, and on Ray the flight recorder's; the simulator repeats a run from its plan

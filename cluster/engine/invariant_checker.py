@@ -6,12 +6,13 @@ checks change nothing: a simulated run has the same digest with and without them
 
 import traceback
 from collections.abc import Callable, Mapping
+from inspect import iscoroutinefunction
 from typing import Any, TypeAlias
 
 from msgspec.structs import fields as fields_of
 
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.actors.node import Actor, Growing, hook_of
+from splitbrain.actors.node import Actor, Growing, hook_in, hook_of
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.named import named
@@ -42,7 +43,7 @@ class InvariantChecker:
             peers: the running actors of its service, kept up to date by the caller; None: they are out of reach.
         """
         kind = type(node.actor)
-        if _promises(kind):
+        if has_invariants(kind):
             has_parts = kind.changed_parts is not Actor.changed_parts
             look = self._looking_inside(node) if has_parts else self._looking(node, node.actor, peers=peers)
             look()
@@ -109,9 +110,10 @@ class InvariantChecker:
         return f"{type(message).__name__}({content}) from {name(sender) if sender >= 0 else 'the operator'}"
 
 
-def _promises(kind: type[Actor]) -> bool:
-    """Whether a class of actors has any invariants."""
-    return any(getattr(kind, hook) is not getattr(Actor, hook) for hook in ("check", "check_with_peers", "grows"))
+def has_invariants(kind: type[Actor]) -> bool:
+    """Whether a class of actors has any invariants that can be checked. An `async def` would never run."""
+    hooks = {name: hook_in(kind, name) for name in ("check", "grows")} | {"check_with_peers": kind.check_with_peers}
+    return any(hook is not getattr(Actor, name) and not iscoroutinefunction(hook) for name, hook in hooks.items())
 
 
 def _invariant(error: Exception) -> str:

@@ -1,4 +1,4 @@
-"""The simulator's fast loop, with a check of each actor's invariants after each handler.
+"""The simulator's loops, with a check of each actor's invariants after each handler.
 
 The handler's effects are carried out after the check.
 """
@@ -18,6 +18,7 @@ class WithInvariants(SimLoop):
 
     def __init__(self, setup: Setup, journal: Journal, director: Director, *, watched: bool = True) -> None:
         super().__init__(setup, journal, director, watched=watched)
+        self.checks_invariants = True
         quick = isinstance(self, FastLoop) and self.quick_steps is not None
         self._inspector = InvariantChecker(setup.topology, self.publish, quick=quick)
         self._peers: dict[NodeId, dict[NodeId, Actor]] = {}  # server -> the running actors of its service
@@ -29,7 +30,7 @@ class WithInvariants(SimLoop):
         """See `Loop.start`."""
         super().start(node_id, image, incarnation)
         node = self.nodes.get(node_id)
-        if node is not None:
+        if node is not None and self.checks_invariants:
             peers = self._peers.get(node_id, {})
             peers[node_id] = node.actor
             self._inspector.attend(node, peers)
@@ -38,6 +39,14 @@ class WithInvariants(SimLoop):
         """See `Loop.crash`."""
         super().crash(node_id)
         self._peers.get(node_id, {}).pop(node_id, None)
+
+
+class PlainLoop(WithInvariants):
+    """The readable loop for any setup: it checks invariants if the setup requires that."""
+
+    def __init__(self, setup: Setup, journal: Journal, director: Director) -> None:
+        super().__init__(setup, journal, director)
+        self.checks_invariants = setup.checked
 
 
 class CheckedLoop(WithInvariants, FastLoop):

@@ -14,7 +14,7 @@ from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.fabric import FabricResult, NodeFailed, Progress, Setup, unwatched
 from splitbrain.cluster.journal import WITH_MESSAGES, Journal, Written
 from splitbrain.cluster.models.node_impairments import NodeImpairments
-from splitbrain.cluster.sim.checked_loop import CheckedLoop
+from splitbrain.cluster.sim.checked_loop import CheckedLoop, PlainLoop
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.sim.trace import Trace, TracedLoop
@@ -86,15 +86,18 @@ def run(
     with ExitStack() as files:
         path = folder / "journal" / "sim.msgpack"
         journal = files.enter_context(Journal(path, host="sim", origin_ns=0, record=setup.record))
-        loop = loop_of(setup, journal, director, watched=watch is not unwatched)
-        if setup.record not in WITH_MESSAGES:
-            journal.follow = follow
-        else:
-            loop = SimLoop(setup, journal, director)
-            path = folder / "journal" / "sim-messages.msgpack"
-            loop.recorder = MessageRecorder(files.enter_context(Journal(path, host="sim", origin_ns=0)))
+        loop: SimLoop
         if trace is not None:
             loop = TracedLoop(setup, journal, director, trace=files.enter_context(Trace(trace)))
+        elif setup.record in WITH_MESSAGES:
+            loop = PlainLoop(setup, journal, director)
+        else:
+            loop = loop_of(setup, journal, director, watched=watch is not unwatched)
+        if setup.record in WITH_MESSAGES:
+            path = folder / "journal" / "sim-messages.msgpack"
+            loop.recorder = MessageRecorder(files.enter_context(Journal(path, host="sim", origin_ns=0)))
+        else:
+            journal.follow = follow
         try:
             interrupted = run_loop(loop, director, watch)
         except Exception as error:

@@ -24,7 +24,7 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NOBODY, Journal
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.named import Names, named, who_is
-from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.cluster.sim.checked_loop import PlainLoop
 
 CLUSTER = str(Path(__file__).parents[1])
 CALLS = ("send", "send_unsaved", "emit", "save", "append", "cut", "snapshot", "set_timer", "cancel_timer")
@@ -117,7 +117,7 @@ class TracedNode:
         return traced
 
 
-class TracedLoop(SimLoop):
+class TracedLoop(PlainLoop):
     """A simulator that writes a trace."""
 
     def __init__(self, setup: Setup, journal: Journal, director: Director, *, trace: Lines) -> None:

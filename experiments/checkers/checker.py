@@ -47,6 +47,7 @@ class Checker(NamedTuple):
     follower: Callable[[Topology], Follower] | None = None  # judges the run of one system without its recording
     properties: tuple[str, ...] = ()  # those whose violation it detects, named as in `breaks` of `chaos/zoo`
     fits_bound: bool = False  # whether it chooses its bound by the run, if the file gives none
+    applies: Callable[[Recording], bool] | None = None  # whether it can judge a service; None: if that emits `events`
 
     def __call__(self, run: Recording) -> Verdict:
         """The verdict on a run."""
@@ -68,6 +69,10 @@ class Checker(NamedTuple):
     def is_told(self, events: Collection[type[Event]]) -> bool:
         """Whether it can judge a system that emits these events."""
         return not self.events or not set(self.events).isdisjoint(events)
+
+    def applies_to(self, service: Recording) -> bool:
+        """Whether it can judge this one of several services."""
+        return self.is_told(service.system_events or ()) if self.applies is None else self.applies(service)
 
     @property
     def judges_files(self) -> bool:

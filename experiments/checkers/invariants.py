@@ -19,7 +19,8 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
     Args:
         looked: whether invariants were checked during the run; only the simulator can.
 
-    Returns: invalid with each node and the invariant that it violated; unknown if they were not checked.
+    Returns: invalid with each node and the invariant that it violated; unknown if there are none, or they were not
+        checked.
     """
     if not looked:
         return Verdict(
@@ -35,7 +36,7 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
     ]
     return Verdict(
         valid=not sentences,
-        checked=len(events),
+        checked=len(topology.servers),
         method="assertions after each handler",
         reason=sentences[0] if sentences else "",
         evidence={"broken": sentences[:10]},
@@ -56,10 +57,25 @@ def _while_promised(run: Recording) -> Sequence[Observed]:
     return run.events if back_ns is None else [one for one in run.events if one.time_ns < back_ns]
 
 
+def _of_run(run: Recording) -> Verdict:
+    """The verdict on a run, or on one of its services; unknown if there was no invariant to check."""
+    if not has_invariants(run):
+        how = "assert them in a method `def check(self)` of the class"
+        return Verdict(valid="unknown", checked=0, reason=f"the system states no invariants; {how}")
+    return invariants(_while_promised(run), run.topology, looked=run.looked)
+
+
+def has_invariants(run: Recording) -> bool:
+    """Whether the class of a run's servers states invariants; true if it is not known."""
+    known = [known for name, known in run.known_of.items() if run.topology.focus in (None, name)]
+    return not known or any(one.has_invariants for one in known)
+
+
 INVARIANTS = Checker(
     "invariants",
     invariants,
-    lambda run: invariants(_while_promised(run), run.topology, looked=run.looked),
+    _of_run,
+    applies=has_invariants,
     properties=(
         "election safety",
         "leader completeness",

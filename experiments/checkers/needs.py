@@ -1,4 +1,4 @@
-"""The memory that a checker needs for a history that is too long to hold.
+"""What a checker needs of a run: its events, several clients, and memory. Without them the verdict is unknown.
 
 Most checkers read the operations of a long run as a stream. For one that needs them all in memory, the size is
 estimated first; if the machine has too little, the verdict is unknown.
@@ -6,23 +6,40 @@ estimated first; if the machine has too little, the verdict is unknown.
 
 import msgspec
 
+from splitbrain.actors.history import CallBegan
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.available_memory import may_take_mb
 from splitbrain.experiments.checkers.linearizable.models import UnknownFunction
+from splitbrain.experiments.checkers.one_client import LOCKS, OF_SEVERAL, is_of_one_client, without_contention
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.long_history import LongHistory
+from splitbrain.experiments.recording.partial import NotRecorded, guarded, require
 
 HELD_BYTES = 600
 """The size of an operation in memory; `Checker.bytes_an_operation` is what the checker needs besides."""
 
 
 def verdict_of(name: str, run: Recording) -> Verdict:
-    """A checker's verdict on a run; unknown if it needs too much memory, or does not know all functions."""
+    """A checker's verdict on a run; unknown if the run lacks what it needs, or it does not know all functions."""
+    checker = CHECKERS[name]
     try:
-        return _verdict_of(name, run)
-    except UnknownFunction as error:
+        require(checker.events, run.unrecorded)
+        if checker.models and _needs_calls(run):
+            require([CallBegan], run.unrecorded)
+        verdict = _verdict_of(name, guarded(run))
+    except (UnknownFunction, NotRecorded) as error:
         return Verdict(valid="unknown", checked=0, reason=str(error))
+    locks = sorted(LOCKS.intersection(run.models.values())) if name == "linearizable" else []
+    if (locks or name in OF_SEVERAL) and verdict.valid is True and is_of_one_client(run.history):
+        return without_contention(verdict, "mutual exclusion" if locks else name)
+    return verdict
+
+
+def _needs_calls(run: Recording) -> bool:
+    """Whether the history depends on calls between services: they belong to it, or show who shares its keys."""
+    topology = (run.whole or run).topology
+    return len(topology.services) > 1 and (run.whole is not None or len(set(topology.asked)) > 1)
 
 
 def _verdict_of(name: str, run: Recording) -> Verdict:

@@ -14,7 +14,7 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers import CHECKERS, foreign
+from splitbrain.experiments.checkers import CHECKERS, foreign, one_client
 from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.columns import Columns, Ints, columns_of
 from splitbrain.experiments.checkers.foreign import UNSAID, Options
@@ -138,6 +138,8 @@ def _judge_history(target: str, source: _File | _Run, svg: Path | None, asked: d
     document = foreign.document(verdict, model, operations=len(read.history), wall_s=wall_s)
     document |= {"read_s": wall_s if read_s is None else round(read_s, 3)} | notes_of(read.skipped)
     notes = [*read.notes, *foreign.assumed(read.history, verdict, model, read.options)]
+    if one_client.is_of_one_process(read.history):
+        notes.append(one_client.NOTE)
     if notes:
         document["notes"] = notes
     code = OK if verdict.valid is True else NOT_OK
@@ -162,6 +164,8 @@ def _judged(read: Read, model: str, target: str) -> Verdict:
         if ".py:" not in model:
             raise
         raise BadRequest(f"{model}: it fails on this history with {type(error).__name__}: {error}") from error
+    if model in one_client.LOCKS and one_client.is_of_one_process(read.history):
+        verdict = one_client.without_contention(verdict, "mutual exclusion", "record the calls of several processes")
     if read.lines is not None:
         _name_lines(verdict, read.lines)
     return verdict
@@ -367,9 +371,13 @@ def _judge_run(run: str, store: Path, within_ns: int | None) -> Answer:
         out.print(f"{stored.plan.experiment}  run {stored.origin.run}{state}", soft_wrap=True)
         out.print()
         out.print(verdicts_table(judged.verdicts, judged.expect, judged.metrics))
+        for note in judged.notes:
+            out.print(f"note: {note}", soft_wrap=True)
         out.print()
         if not print_broken(out, stored.path, judged, fabric=stored.plan.fabric):
             out.print("ok" if judged.ok else "NOT OK")
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}
+    if judged.notes:
+        document["notes"] = list(judged.notes)
     return Answer(document, view, OK if judged.ok else NOT_OK)

@@ -27,6 +27,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     metrics: dict[str, float]  # those that the run has
     expect: tuple[Expected, ...]
     ok: bool
+    notes: tuple[str, ...] = ()  # what limits the meaning of the verdicts
 
 
 def judge_run(
@@ -47,6 +48,7 @@ def judge_run(
         known: verdicts of checkers that have judged already.
         with_metrics: False: measure only if an expectation names a metric. Measuring takes longer than a short run.
     """
+    from splitbrain.experiments.checkers import one_client
     from splitbrain.experiments.judge.verdicts import verdicts_of  # here: showing results needs no checker
 
     named = named_checkers(plan)
@@ -66,6 +68,7 @@ def judge_run(
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
         ok=all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed),
+        notes=(one_client.NOTE,) if one_client.is_of_one_client(recording.history) else (),
     )
 
 

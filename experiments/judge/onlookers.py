@@ -8,7 +8,7 @@ from splitbrain.cluster.journal import Written
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge.judge import named_checkers
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import event_types, topology_of
+from splitbrain.experiments.plan.actors import event_types, topology_of, unrecorded_events
 from splitbrain.experiments.recording.services import named_services
 
 if TYPE_CHECKING:
@@ -23,7 +23,7 @@ class Onlookers:
 
         topology = topology_of(plan)
         many = named_services(topology) or InGroup in event_types(plan)
-        names = () if many else dict.fromkeys((*plan.check, *named_checkers(plan)))
+        names = () if many or unrecorded_events(plan) else dict.fromkeys((*plan.check, *named_checkers(plan)))
         makers = {name: CHECKERS[name].follower for name in names if name in CHECKERS}
         self._followers: dict[str, Follower] = {name: make(topology) for name, make in makers.items() if make}
 

@@ -89,7 +89,7 @@ def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
 
     A part that had nothing to judge yet leaves the verdict to the others: see `_is_idle`.
     """
-    judgeable = {name: view for name, view in views.items() if CHECKERS[checker].is_told(view.system_events or ())}
+    judgeable = {name: view for name, view in views.items() if CHECKERS[checker].applies_to(view)}
     verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}
     verdicts = {name: one for name, one in verdicts.items() if not _is_idle(one, views[name])} or verdicts
     wrong = worst_of(verdicts.values())

@@ -17,7 +17,9 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.checked_values import with_checked_values
+from splitbrain.cluster.engine.invariant_checker import has_invariants
 from splitbrain.cluster.fabric import ActorSpec
+from splitbrain.cluster.journal import KEPT
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
 from splitbrain.experiments.plan.plan import PartPlan, Plan, WorkloadPlan
@@ -52,6 +54,15 @@ def event_types(plan: Plan) -> tuple[type[Event], ...]:
     kinds = [class_of(part.system) for part in plan.parts]
     servers = [event for kind in kinds for event in kind.events]
     return tuple(dict.fromkeys((*servers, *(event for kind in kinds for event in client_of(kind).events), *PARTS_TELL)))
+
+
+def unrecorded_events(plan: Plan) -> frozenset[type[Event]]:
+    """The events that a run of this plan may emit, and that its level of recording leaves out."""
+    kept = KEPT[plan.record]
+    if kept is None:
+        return frozenset()
+    types = event_types(plan)
+    return frozenset(types).difference(kept, () if CallBegan in types else PARTS_TELL)
 
 
 def servers_of(plan: Plan) -> tuple[ActorSpec, ...]:
@@ -89,6 +100,7 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
         recording,
         models=models_of(plan),
         within_ns=within_ns,
+        unrecorded=unrecorded_events(plan),
         looked=looked,
         deciders=tuple(node for known in known_of.values() for node in known.deciders),
         system_events=events,
@@ -116,6 +128,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             only_coordinates=kind.only_coordinates,
             has_voters=getattr_static(kind, "deciders") is not getattr_static(Actor, "deciders"),
             longest_timeout_ns=max(_timeouts_ns(msgspec.to_builtins(settings)), default=0),
+            has_invariants=has_invariants(kind),
         )
         first += part.servers
     return found
@@ -147,7 +160,8 @@ def _workloads_of(service: str, plan: Plan) -> dict[str, Workload | None]:
 
 def looks_at_invariants(plan: Plan) -> bool:
     """Whether a checker of this run needs the actors' invariants checked."""
-    return "invariants" in (*plan.check, *expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant))
+    names = (*plan.check, *expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant))
+    return any(name.partition(" of ")[0] == "invariants" for name in names)
 
 
 def topology_of(plan: Plan) -> Topology:

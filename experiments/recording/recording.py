@@ -83,6 +83,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     only_coordinates: bool = False  # whether it keeps none of its callers' keys
     has_voters: bool = False  # whether it declares servers of which a majority is enough to answer
     longest_timeout_ns: int = 0  # of its settings that say how long it waits for a server or a client
+    has_invariants: bool = True  # whether its class states any
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):
@@ -104,6 +105,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     within_ns: dict[str, int] = {}  # checker -> the bound that the file gives it, in place of its own
     deciders: tuple[NodeId, ...] | None = None  # the servers that vote at first; None: all servers
     system_events: tuple[type[Event], ...] | None = None  # of its servers, as far as recorded; None: any
+    unrecorded: frozenset[type[Event]] = frozenset()  # kinds that its nodes may emit, and its level leaves out
     looked: bool = False  # whether the invariants of actors were checked during the run
     copies_may_differ: bool = False  # whether its services could refuse one copy of a request and carry out another
     known_of: dict[str, "KnownOf"] = {}  # of each of several services
@@ -146,7 +148,15 @@ MANY_OF_A_KIND = 20_000
 """Then it still holds the events of kinds with no more than this."""
 
 
-class Reread(Sequence[Observed]):
+class IndexedEvents:
+    """A base class of collections of events that can select kinds faster than by reading all events."""
+
+    def of_kinds(self, kinds: tuple[type[Event], ...]) -> Iterator[Observed]:
+        """The events of some kinds, in order."""
+        raise NotImplementedError
+
+
+class Reread(Sequence[Observed], IndexedEvents):
     """Events that are too many to hold: each iteration reads the journal again.
 
     Events of rare kinds are in memory all the same; `of_kinds` returns them quickly.
@@ -215,7 +225,7 @@ class Reread(Sequence[Observed]):
         return next(islice(self, place % len(self), None))
 
 
-class HeldEvents(list[Observed]):
+class HeldEvents(list[Observed], IndexedEvents):
     """Events in memory, with an index by kind."""
 
     @cached_property
@@ -233,7 +243,7 @@ class HeldEvents(list[Observed]):
 
 def of_kinds(events: Iterable[Observed], *kinds: type[Event]) -> Iterator[Observed]:
     """The events of some kinds, in order; for a recording's events this is cheap for rare kinds."""
-    if isinstance(events, Reread | HeldEvents):
+    if isinstance(events, IndexedEvents):
         return events.of_kinds(kinds)
     return (observed for observed in events if isinstance(observed.event, kinds))
 

@@ -184,7 +184,7 @@ def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judg
         wall_s=result.wall_s,
         virtual_s=result.virtual_s,
         ok=judged.ok,
-        notes=(*result.notes, *_left_out(plan)),
+        notes=(*result.notes, *_left_out(plan), *judged.notes),
         too_small=result.too_small,
         start_s=result.start_s,
         memory_mb=result.memory_mb,

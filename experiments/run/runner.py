@@ -9,6 +9,7 @@ from splitbrain.cluster.fabric import DiskModel, FabricResult, Progress, Setup, 
 from splitbrain.cluster.models.capacity import MachineModel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.nic import NicModel
+from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import (
     client_pools,
@@ -58,7 +59,9 @@ def controller_of(plan: Plan) -> Controller:
 
 
 def setup_of(plan: Plan, *, name: str) -> Setup:
-    """The fabric's setup for a plan."""
+    """The fabric's setup for a plan. Raises BadRequest if its invariants can't be checked by this interpreter."""
+    if not __debug__ and looks_at_invariants(plan):
+        raise BadRequest("invariants are assertions, which python -O removes; unset PYTHONOPTIMIZE, or leave -O out")
     workloads = [workload_of(part) for part in plan.workloads]
     topology = topology_of(plan)
     return Setup(

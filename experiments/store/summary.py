@@ -90,6 +90,6 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     effects: Effects | None = None  # None: nothing readable was recorded, or an earlier release ran it
 
     def contract(self) -> dict[str, Any]:
-        """The JSON object of one run that `--json` prints."""
+        """The JSON object of one run that `--json` prints; it has `notes` if there are any."""
         plain = msgspec.to_builtins(self)
-        return {name: plain[name] for name in CONTRACT}
+        return {name: plain[name] for name in (*CONTRACT, *(["notes"] if self.notes else []))}

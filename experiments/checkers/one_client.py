@@ -1,0 +1,56 @@
+"""A history in which one client made every call cannot show a property that is about several clients.
+
+That happens by accident: an open loop starts each operation on its first idle process, so at a low rate the others
+never get a turn.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.verdict import Verdict
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.checkers.columns import Columns
+
+LOCKS = frozenset(("mutex", "fencing-lock", "lease"))
+"""The models of linearizability whose property is mutual exclusion."""
+
+OF_SEVERAL = frozenset(
+    (
+        *("read-committed", "cursor-stability", "repeatable-read", "snapshot-isolation"),
+        *("serializable", "strict-serializable", "list-append", "rw-register", "predicate"),
+        *("bank", "transfers-whole", "long-fork", "causal", "pram", "writes-follow-reads"),
+    )
+)
+"""The checkers of isolation between clients, and of the order in which one client sees the writes of another."""
+
+NOTE = "one client made every call, so no two calls were concurrent"
+REMEDY = "use more clients and a higher rate, or leave the rate out"
+
+
+def is_of_one_client(history: Iterable[Operation]) -> bool:
+    """Whether there are operations, all by one client. After an unknown outcome a client takes a new process number."""
+    last = None
+    for one in history:
+        if last is not None and (one.node != last.node or (one.process != last.process and last.outcome != "info")):
+            return False
+        last = one
+    return last is not None
+
+
+def is_of_one_process(history: Columns) -> bool:
+    """Whether a file has operations, all by one process. It does not show which processes belong to one client."""
+    return bool(len(history)) and bool((history.process == history.process[0]).all())
+
+
+def without_contention(verdict: Verdict, name: str, remedy: str = REMEDY) -> Verdict:
+    """The verdict of a checker of several clients on the history of one: a violation stands, a pass does not."""
+    if verdict.valid is not True:
+        return verdict
+    reason = f"one client made every call, and {name} is a property of several; {remedy}"
+    return msgspec.structs.replace(verdict, valid="unknown", reason=reason)

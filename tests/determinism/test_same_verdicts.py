@@ -1,0 +1,159 @@
+"""However a run is recorded, simulated or judged, its verdicts are the same; where a level can't show one, unknown."""
+
+import tempfile
+from functools import cache
+from pathlib import Path
+from random import Random
+from unittest.mock import patch
+
+import pytest
+from msgspec.structs import replace
+from support.command import ROOT, splitbrain, write
+
+from splitbrain.chaos.zoo import MUTANTS
+from splitbrain.cluster.sim.fast_loop import FastLoop
+from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
+from splitbrain.experiments.hunt.trial import plan_of_drawn, try_plan
+from splitbrain.experiments.judge import judge_run
+from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.run import recorder, second_process
+from splitbrain.experiments.run.execute import execute
+from splitbrain.experiments.run.runner import run_plan
+from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.store import load_recording
+
+CATALOG = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
+swarm = cache(swarm_of)
+HUNTS = [path for path in CATALOG if path.stem.startswith("hunt-")]
+OTHERS = [path for path in CATALOG if path not in HUNTS]
+
+NEVER = '''
+from splitbrain.actors.service import Service
+
+
+class Silent(Service):
+    """States no invariant."""
+
+    def on_ping(self, key):
+        self.called = True
+
+
+class Never(Silent):
+    def check(self):
+        assert not hasattr(self, "called"), "nobody calls"
+
+
+class Awaits(Silent):
+    async def check(self):
+        assert False
+
+
+class TakesAKey(Silent):
+    def check(self, key):
+        assert False
+'''
+PINGS = """
+name: pings
+services: {{{services}}}
+workload: {{calls: {{clients: 2, rate: 20/s, mix: {{ping: 100%}}}}}}
+duration: 1s
+check: [{check}]
+"""
+
+
+def outcomes(verdicts):
+    return {name: verdict.valid for name, verdict in verdicts.items()}
+
+
+def run(plan, store, *, record, two_processes=False):
+    """The digest and the verdicts of a run, once they are seen to be the same from its folder."""
+    plan = replace(plan, record=record)
+    with (
+        patch.object(recorder, "FORK_AFTER", 1),
+        patch.object(second_process, "cores", lambda: 2),
+        patch("threading.active_count", lambda: 1),
+    ):
+        done = execute(plan, store, group="g", watch=lambda _: None, second_core=two_processes)
+    again = judge_run(plan, load_recording(done.path), with_metrics=False)
+    assert outcomes(again.verdicts) == outcomes(done.summary.verdicts)
+    return done.summary.digest, outcomes(done.summary.verdicts)
+
+
+def assert_alike(plan):
+    plan = replace(plan, crash_points=None)
+    with tempfile.TemporaryDirectory() as folder:
+        store = Path(folder)
+        digest, verdicts = run(plan, store, record="events", two_processes=True)
+        with patch.object(FastLoop, "quick_steps", None):
+            assert run(plan, store, record="events") == (digest, verdicts)
+        assert run(plan, store, record="messages") == (digest, verdicts)  # on the plain loop
+        same_digest, fewer = run(plan, store, record="history")
+    assert (same_digest, fewer.keys()) == (digest, verdicts.keys())
+    assert {name: valid for name, valid in fewer.items() if valid not in (verdicts[name], "unknown")} == {}
+
+
+def hunted_plan(path, number, most_steps):
+    """A random run of a hunt, mostly with a mutant, so that some verdicts are invalid."""
+    rng = Random(f"{path.stem} {number}")
+    while True:
+        plan = plan_of_drawn(draw_document(swarm(path), rng.getrandbits(32)))
+        part = rng.choice(plan.parts)
+        if mutant := rng.choice([None, *MUTANTS.get(part.system.name, ())]):
+            part.system.settings["mutant"] = mutant
+        trial = try_plan(plan, with_digest=False)
+        if trial.error is None and trial.entries < most_steps:
+            return plan
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("path", HUNTS, ids=lambda path: path.stem)
+def test_a_run_of_a_hunt(path):
+    assert_alike(hunted_plan(path, 0, 30_000))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("number", range(1, 25))
+@pytest.mark.parametrize("path", HUNTS, ids=lambda path: path.stem)
+def test_many_runs_of_a_hunt(path, number):
+    assert_alike(hunted_plan(path, number, 200_000))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("path", OTHERS, ids=lambda path: path.stem)
+def test_a_run_of_the_catalogue(path):
+    assert_alike(unfold(load_spec(path), fabric="sim")[0])
+
+
+def pings(folder, services, check="invariants"):
+    write(folder, NEVER, "never.py")
+    named = ", ".join(f"{name}: {{use: never.py:{kind}}}" for name, kind in services.items())
+    return write(folder, PINGS.format(services=named, check=check))
+
+
+def verdict_of(file, *options):
+    (one,) = splitbrain("run", file, "--json", *options, store=file.parent / "runs").document["runs"]
+    (verdict,) = one["verdicts"].values()
+    return verdict["valid"], one["digest"]
+
+
+def test_a_broken_invariant_is_found_at_every_level_and_with_a_trace(tmp_path):
+    file = pings(tmp_path, {"front": "Never"})
+    found = {verdict_of(file, "--set", f"record={level}") for level in ("history", "events", "messages", "inputs")}
+    (plan,) = unfold(load_spec(file), fabric="sim")
+    traced = run_plan(plan, tmp_path / "traced", watch=lambda _: None, trace=tmp_path / "trace")
+    assert found == {(False, traced.digest)}
+
+
+@pytest.mark.parametrize(
+    ("services", "check", "valid"),
+    [
+        ({"front": "Silent"}, "invariants", "unknown"),
+        ({"front": "Awaits"}, "invariants", "unknown"),
+        ({"front": "TakesAKey"}, "invariants", "unknown"),
+        ({"front": "Silent", "back": "Never"}, "invariants", True),
+        ({"front": "Silent", "back": "Never"}, "invariants of front", "unknown"),
+        ({"front": "Never", "back": "Silent"}, "invariants of front", False),
+    ],
+)
+def test_invariants_are_valid_only_if_some_were_checked(tmp_path, services, check, valid):
+    assert verdict_of(pings(tmp_path, services, check))[0] == valid
