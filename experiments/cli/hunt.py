@@ -71,8 +71,8 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     splitbrain hunt experiments/catalog/hunt-raft.yaml --mutant local-read --until-found
 
     Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
-    under `hunt: vary`. Each finding is saved as a file that reproduces it. Exits 1 if something was found,
-    3 if nothing was found and runs were lost.
+    under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file that reproduces
+    it. Exits 1 if something was found, 2 if no run could be judged, 3 if nothing was found and runs were lost.
     """
     sets = overrides(Changes(sets=options["sets"]))
     target = quarry_of(file, sets=sets, mutant=options["mutant"])
@@ -102,6 +102,9 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     )
     if outcome.lost and len(outcome.lost) >= outcome.runs:
         raise BadRequest(f"no run could be made of this file: {outcome.lost[0].lost}")
+    if not (outcome.judged or outcome.found or outcome.accused or outcome.interrupted):
+        why = "; ".join(f"{name}: {reason}" for name, reason in outcome.never_judged.items())
+        raise BadRequest(f"no run of this file could be judged: {why or 'each took too many steps; lower the load'}")
     code = NOT_OK if outcome.found or outcome.accused else FABRIC_FAILED if outcome.lost else OK
     return Answer(_document(outcome), lambda out: _view(out, outcome), INTERRUPTED if outcome.interrupted else code)
 
@@ -159,6 +162,8 @@ def _view(out: Console, outcome: Outcome) -> None:
         before, tried = counted(one.faults_before, "fault"), counted(one.shrink_runs, "run")
         shrunk = f"shrunk from {before} to {one.faults_after} in {tried}"
         out.print(f"  {shrunk}" if one.shrink_runs else f"  {before}, not shrunk")
+        if one.note:
+            out.print(f"  {one.note}", soft_wrap=True)
         out.print(f"  explained at the top of {near(Path(one.file))}", soft_wrap=True)
         out.print(f"  replay: splitbrain replay {near(Path(one.file))}", soft_wrap=True)
     if len(outcome.found) > SHOWN:
@@ -174,5 +179,9 @@ def _view(out: Console, outcome: Outcome) -> None:
         out.print(f"not judged: {cut_off} took too many steps (seeds {seeds})", soft_wrap=True)
     for lost in outcome.lost[:SHOWN]:
         out.print(f"lost: seed {lost.seed}: {lost.lost}", soft_wrap=True)
+    for name, reason in outcome.never_judged.items():
+        out.print(f"never judged: {name} was unknown in every run; in the first: {reason}", soft_wrap=True)
+    for note in outcome.notes:
+        out.print(f"note: {note}", soft_wrap=True)
     for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found
         out.print(f"never seen: {line}", soft_wrap=True)

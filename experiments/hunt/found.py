@@ -2,8 +2,10 @@
 
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from splitbrain.experiments.hunt import counterexample
 from splitbrain.experiments.hunt.adversaries import OF_ANSWERS
@@ -11,6 +13,7 @@ from splitbrain.experiments.hunt.resolve import resolve_document
 from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for
 from splitbrain.experiments.hunt.shrink import NotCondemned, Progress
 from splitbrain.experiments.hunt.shrink.condemned import OutOfBudget
+from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.folder import write_atomically
 
@@ -40,7 +43,9 @@ def keep(
     shrink_runs: int,
     told: Callable[[Progress], None] | None = None,
 ) -> Found:
-    """Write the document of a found run, its faults as explicit steps, shrunk.
+    """Write the document of a found run as it was drawn; then with its faults as explicit steps; then shrunk.
+
+    Each version replaces the one before, so a failure or an interrupt on the way leaves a file that replays the run.
 
     Args:
         runs: the number of runs that the hunt had made.
@@ -50,41 +55,46 @@ def keep(
     """
     broken = [name for name in attempt.violated if name not in attempt.right_violated]
     violation = min(broken, key=lambda name: name in OF_ANSWERS)  # a wrong answer needs clients, too
-    drawn = drawn_for(target, attempt.seed)
-    resolved = resolve_document(drawn, violation=violation)
-    document = {**resolved.document, "name": name_of(target, attempt.seed)}
+    document = {**drawn_for(target, attempt.seed), "name": name_of(target, attempt.seed)}
     path = store / FOLDER / f"{document['name']}.yaml"
     origin = f"Found in run {runs:,} of a hunt with {target.swarm.name}, with seed {attempt.seed}."
-    note, before = resolved.note, len(document["chaos"])
     found = Found(
         file=str(path),
         seed=attempt.seed,
         violation=violation,
         reason=attempt.violated[violation],
         runs=runs,
-        faults_before=before,
-        faults_after=before,
-        note=note,
+        faults_before=0,
+        faults_after=0,
     )
     try:
-        if shrink_runs:
-            try:
-                shrunk = counterexample.keep(
-                    document, path, violation=violation, found=origin, budget_runs=shrink_runs, on_progress=told
-                )
-                return msgspec.structs.replace(
-                    found, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs
-                )
-            except OutOfBudget:
-                found = msgspec.structs.replace(found, note=f"{note} Not shrunk: --shrink allows too few runs.".strip())
-            except NotCondemned as reason:
-                found = msgspec.structs.replace(found, note=f"{note} {reason}".strip())
-        path.parent.mkdir(parents=True, exist_ok=True)
-        head = f"# {origin}\n# {violation} is violated: {found.reason}\n"
-        write_atomically(path, (head + counterexample.yaml_of(document)).encode())
+        found = _write(found, document, origin)
+        resolved = resolve_document(document, violation=violation)
+        found = _write(replace(found, note=resolved.note), resolved.document, origin)
+        if not shrink_runs:
+            return found
+        shrunk = counterexample.keep(
+            resolved.document, path, violation=violation, found=origin, budget_runs=shrink_runs, on_progress=told
+        )
+        return replace(found, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs)
     except OSError as error:
         raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
-    return found
+    except OutOfBudget:
+        why = "Not shrunk: --shrink allows too few runs."
+    except NotCondemned as reason:
+        why = str(reason)
+    except Exception as error:  # the finding matters more than its size
+        why = f"Not shrunk, because shrinking failed with {type(error).__name__}: {one_line(str(error))}"
+    return replace(found, note=f"{found.note} {why}".strip())
+
+
+def _write(found: Found, document: dict[str, Any], origin: str) -> Found:
+    """Write a document that is not shrunk, and return the finding with its number of faults. Raises OSError."""
+    path, faults = Path(found.file), len(document["chaos"])
+    path.parent.mkdir(parents=True, exist_ok=True)
+    head = f"# {origin}\n# {found.violation} is violated: {one_line(found.reason)}\n"
+    write_atomically(path, (head + counterexample.yaml_of(document)).encode())
+    return replace(found, faults_before=faults, faults_after=faults)
 
 
 def name_of(target: HuntTarget, seed: int) -> str:

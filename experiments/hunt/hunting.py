@@ -25,6 +25,7 @@ from splitbrain.experiments.spec.parts import WrongSettings, systems_of
 from splitbrain.experiments.spec.systems import short_name
 
 REMEMBER_EVERY_S = 2.0
+NO_FAULT = "no fault was injected in any run"
 LOOKED_AT = 40  # drawn documents, before a mutant is said to do nothing in any
 
 
@@ -40,6 +41,9 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     lost: list[Attempt]  # seeds that could not be tried
     cut_off: list[int]  # seeds of runs that took too many steps and were not checked
     interrupted: bool = False
+    never_judged: dict[str, str] = {}  # checker -> why; its verdict was unknown in every run
+    judged: bool = True  # False: every checker's verdict was unknown in every run, or every run was cut off
+    notes: tuple[str, ...] = ()  # on the faults that were drawn
 
 
 def quarry_of(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str | None = None) -> HuntTarget:
@@ -188,4 +192,7 @@ def hunt(
         lost=progress.lost,
         cut_off=progress.cut_off,
         interrupted=interrupted,
+        never_judged=progress.never_judged,
+        judged=bool(progress.decided) or not (progress.never_judged or 0 < progress.done == len(progress.cut_off)),
+        notes=(*target.swarm.notes, *([NO_FAULT] if progress.done and not progress.faults else [])),
     )

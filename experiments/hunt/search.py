@@ -43,6 +43,8 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
     wall_s: float = 0.0
     lost: str = ""  # why it could not be tried
     is_cut_off: bool = False  # it took too many steps to be judged
+    unknown: dict[str, str] = {}  # checker -> why it could not judge the run
+    decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
 
     @property
     def is_found(self) -> bool:
@@ -137,6 +139,8 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
         met=trial.met,
         wall_s=trial.wall_s,
         is_cut_off=trial.is_cut_off,
+        unknown=trial.unknown,
+        decided=trial.decided,
     )
 
 
@@ -151,9 +155,14 @@ class Progress(msgspec.Struct, kw_only=True):
     cut_off: list[int] = []  # seeds of runs that took too many steps to be judged
     seen: list[str] = []  # lines of `sometimes`
     faults: int = 0
+    decided: list[str] = []  # the checkers that have judged some run
+    never_judged: dict[str, str] = {}  # the other checkers -> why the first run could not be judged
 
     def take(self, attempt: Attempt) -> None:
         """Count one more seed."""
+        self.decided += [name for name in attempt.decided if name not in self.decided]
+        unknown = attempt.unknown | self.never_judged
+        self.never_judged = {name: why for name, why in unknown.items() if name not in self.decided}
         self.done += 1
         self.faults += attempt.faults
         self.seen += [line for line in attempt.met if line not in self.seen]

@@ -9,7 +9,7 @@ All draws come from named streams of the seed, so the same seed gives the same d
 """
 
 import copy
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -29,14 +29,15 @@ from splitbrain.experiments.hunt.shrink.paths import at, replaced
 from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of
-from splitbrain.experiments.spec.fitted import bearing, fit
+from splitbrain.experiments.spec.fitted import bearing, fit, missing_target, schedule_of, why_left_out
 from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, validate
 from splitbrain.experiments.spec.models import checks_of
 from splitbrain.experiments.spec.overrides import assigned, merged, without
-from splitbrain.experiments.spec.parts import system_of, systems_of
+from splitbrain.experiments.spec.parts import system_of, systems_of, topology_of
 from splitbrain.experiments.spec.points import places, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile
 from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.written import duration_text
 
 OF_THE_HUNT = ("hunt", "variants", "matrix", "repeat", "extends", "claim")
@@ -62,6 +63,9 @@ ONCE = "10s"
 LOOKED_AT = 20
 """Seeds that are drawn before an adversary is said to do nothing in a file."""
 
+DEFAULT_MIX = "standard"
+"""The mix for a file without `chaos:`."""
+
 OUTSIDE = 0.8
 """Probability that a fault affects a minority during the calm; half of these faults begin before it."""
 
@@ -71,6 +75,7 @@ class Swarm(NamedTuple):
 
     name: str
     spaces: tuple[SearchSpace, ...]
+    notes: tuple[str, ...] = ()  # where the faults that are drawn differ from those of the file
 
     @property
     def sometimes(self) -> tuple[str, ...]:
@@ -124,9 +129,12 @@ def judged_by(swarm: Swarm, judges: Collection[str]) -> Swarm:
 def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
     for where, text in sets.items():
         tree = merged(tree, assigned(where, text))
-    spaces = []
+    spaces, notes = [], []
     for written in places(tree):
         place = set_again(written, sets)
+        if "chaos" not in place.tree.plain():
+            place = place._replace(tree=merged(place.tree, assigned("chaos", DEFAULT_MIX)))
+            notes.append(f"the file has no chaos, so faults are drawn from the mix {DEFAULT_MIX}; chaos: [] means none")
         file, problems = validate(place.tree, variant_names(tree))
         if file is None:
             raise InvalidFile(problems)
@@ -134,7 +142,18 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
         spaces.append(space._replace(vary={path: values for path, values in space.vary.items() if path not in sets}))
         _check_values(place.tree, spaces[-1])
         _check_themes(place.tree, spaces[-1])
-    return Swarm(spaces[0].base["name"], tuple(spaces))
+        notes += _not_drawn(place.tree, file)
+    return Swarm(spaces[0].base["name"], tuple(spaces), tuple(dict.fromkeys(notes)))
+
+
+def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:
+    """Lines on the faults of a file and of its mixes that a hunt never injects."""
+    names = " and ".join(dict.fromkeys(short_name(system.name) for system in bearing(file)))
+    yield from why_left_out(schedule_of(file).left_out, names)
+    steps = enumerate(_chaos(tree).get("steps", []), 1)
+    if numbers := [str(number) for number, step in steps if not any(_kind(step)) and not _is_own(step)]:
+        why = "since a hunt draws single faults at times of its own, not blocks or steps with when or after"
+        yield f"left out, {why}: step {', '.join(numbers)} of chaos"
 
 
 def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
@@ -208,14 +227,14 @@ def _check_themes(tree: Tree, space: SearchSpace) -> None:
 
 
 def _kinds(tree: Tree, file: Any) -> Iterator[Kind]:
-    """The file's own steps and those of its mixes, except mix steps that the system does not claim to survive."""
+    """The file's own steps and those of its mixes, except mix steps that do not fit the system or the cluster."""
     chaos = _chaos(tree)
     for step in chaos.get("steps", []):
         yield from _kind(step)
-    systems = () if chaos.get("beyond_fault_model") else bearing(file)
+    systems, beyond, topology = bearing(file), bool(chaos.get("beyond_fault_model")), topology_of(file)
     for name in chaos.get("mixes", []):
         for step, model in zip(mixes.plain_steps(name), mixes.load(name), strict=True):
-            if fit(model, systems).step is not None:
+            if fit(model, systems, beyond=beyond).step is not None and missing_target(model, topology) is None:
                 yield from _kind(step)
 
 
@@ -227,10 +246,13 @@ def _chaos(tree: Tree) -> dict[str, Any]:
 
 def _own_steps(tree: Tree) -> Iterator[dict[str, Any]]:
     """The file's steps with faults of the user's own."""
-    for step in _chaos(tree).get("steps", []):
-        answers = step.get("when") or step.get("after") or isinstance(step.get("until"), str)
-        if "fault" in step and not answers:
-            yield {key: value for key, value in step.items() if key not in (*TIMES[:-1], "name", "until")}
+    for step in filter(_is_own, _chaos(tree).get("steps", [])):
+        yield {key: value for key, value in step.items() if key not in (*TIMES[:-1], "name", "until")}
+
+
+def _is_own(step: dict[str, Any]) -> bool:
+    """Whether a step has a fault of the user's own, and waits for no event."""
+    return "fault" in step and not (step.get("when") or step.get("after") or isinstance(step.get("until"), str))
 
 
 def _kind(step: dict[str, Any]) -> Iterator[Kind]:
@@ -263,11 +285,22 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     if not calm and space.calm_ns:
         space = space._replace(duration_ns=space.duration_ns - space.calm_ns, calm_ns=0)
         document["duration"] = duration_text(space.duration_ns)
-    steps = draw_chaos(space, seed, servers=server_names(document))
+    steps: Iterable[dict[str, Any]] = draw_chaos(space, seed, servers=server_names(document))
+    if all(party.servers < 3 for party in parties(document)):
+        steps = map(_without_minority, steps)
     systems = [party.system for party in parties(document)] if space.is_bounded else []
     bounds = [bound for system in systems for bound in bounds_of(system)]
     document["chaos"] = [borne(step, bounds) for step in steps] if bounds else list(steps)
     return document
+
+
+def _without_minority(value: Any) -> Any:
+    """A drawn step for services that are too small to have a minority: it hits one server in place of that."""
+    if isinstance(value, dict):
+        return {key: _without_minority(inner) for key, inner in value.items()}
+    if isinstance(value, list):
+        return [_without_minority(inner) for inner in value]
+    return "random" if value == "random minority" else value
 
 
 def _varied(space: SearchSpace, seed: int) -> dict[str, Any]:

@@ -63,6 +63,8 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
     met: tuple[str, ...] = ()  # the lines of `sometimes` that hold
     error: str | None = None  # the traceback, if some code failed
     is_cut_off: bool = False  # it took too many steps and was not checked
+    unknown: dict[str, str] = {}  # checker -> why it could not judge the run
+    decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
 
 
 class Ran(msgspec.Struct, frozen=True, kw_only=True):
@@ -126,7 +128,8 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
     """
     began_s = time.perf_counter()
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=with_digest)
-    broken, error = {} if ran.is_cut_off else violations(plan, ran.recording), None
+    verdicts = {} if ran.is_cut_off else _verdicts(plan, ran.recording)
+    broken, error = {} if ran.is_cut_off else _violations(plan, ran.recording, verdicts), None
     if ran.failure is not None:
         broken[CRASHED] = ran.failed
         error = "".join(traceback.format_exception(ran.failure))
@@ -141,6 +144,8 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
         operations=len(ran.recording.history),
         met=tuple(text for text, (holds, _) in judged_lines(sometimes, ran.recording, {}).items() if holds is True),
         error=error,
+        unknown={name: verdict.reason for name, verdict in verdicts.items() if verdict.valid == "unknown"},
+        decided=tuple(name for name, verdict in verdicts.items() if verdict.valid != "unknown"),
         is_cut_off=ran.is_cut_off,
     )
 
@@ -202,8 +207,15 @@ def _limit(loop: SimLoop) -> None:
 
 def violations(plan: Plan, recording: Recording) -> dict[str, str]:
     """A run's violations: checker or line of `expect:` -> reason. An unknown verdict is not a violation."""
+    return _violations(plan, recording, _verdicts(plan, recording))
+
+
+def _verdicts(plan: Plan, recording: Recording) -> dict[str, Verdict]:
+    return verdicts_of(dict.fromkeys((*plan.check, *named_checkers(plan))), recording)
+
+
+def _violations(plan: Plan, recording: Recording, verdicts: Mapping[str, Verdict]) -> dict[str, str]:
     named = named_checkers(plan)
-    verdicts = verdicts_of(dict.fromkeys((*plan.check, *named)), recording)
     found = {name: verdict.reason for name, verdict in verdicts.items() if verdict.valid is False and name not in named}
     unmet = judged_lines(plan.expect, recording, verdicts).items()
     return found | {text: f"{text}: it was {value}" for text, (holds, value) in unmet if holds is False}

@@ -14,6 +14,7 @@ from splitbrain.chaos.targets import LEADER_WORDS, TELLER, how_many
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.plan import Plan, Step
 from splitbrain.experiments.plan.parameters import system_names
+from splitbrain.experiments.spec.fitted import why_left_out
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.written import duration_text, value_text
 
@@ -65,9 +66,7 @@ def conditional(step: Step) -> str:
 
 def limits(plan: Plan) -> Iterator[str]:
     """Faults that were left out or clipped, since the system does not claim to survive them, and what ends the run."""
-    if plan.left_out:
-        why = f"since {system_names(plan)} can't do it or does not claim to survive it"
-        yield f"left out, {why}: {', '.join(plan.left_out)}"
+    yield from why_left_out(plan.left_out, system_names(plan))
     for text in plan.clipped:
         yield f"clipped for {system_names(plan)}: {text}"
     for text in plan.stop_when:

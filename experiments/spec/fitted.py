@@ -1,20 +1,25 @@
-"""The chaos of a file, with its mixes fitted to the faults that its system claims to survive.
+"""The chaos of a file, with its mixes fitted to its cluster and to the faults that its system claims to survive.
 
-A step of a mix that exceeds the system's fault model is left out, or its numbers are clipped. The file's own steps are
-never changed.
+A step of a mix that exceeds the system's fault model is left out, or its numbers are clipped. So is a step whose target
+the cluster lacks, such as the minority of two servers. The file's own steps are never changed.
 """
 
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
+from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.targets import is_known
+from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.file_model import FileModel
 from splitbrain.experiments.spec.models import ExperimentFile
-from splitbrain.experiments.spec.parts import ChosenSystem, chosen, settings_of, systems_of
+from splitbrain.experiments.spec.parts import ChosenSystem, chosen, model_of, settings_of, systems_of, topology_of
 from splitbrain.experiments.spec.problem import Path
 
 ALL = ("all", "majority", "random majority")  # targets that always mean more than a minority
+ON = " on "
+NO_TARGET = "since the cluster has no such servers (a minority needs a service of 3 or more)"
 
 
 class Fitted(NamedTuple):
@@ -68,13 +73,22 @@ def _fit(step: Any, name: str, system: ChosenSystem, *, beyond: bool) -> Fitted:
     return Fitted(step, tuple(clipped))
 
 
+def missing_target(step: Any, topology: Topology | None) -> str | None:
+    """A step of a mix as "FAULT on TARGET", if no server of this cluster can be that target; else None."""
+    for name in chosen(step, FAULTS):
+        for _, word in targets_in(settings_of(FAULTS[name], model_of(step, name))):
+            if topology is not None and not is_known(word, topology):
+                return f"{name}{ON}{word}"
+    return None
+
+
 class Schedule(NamedTuple):
     """The chaos of a file, however it is written."""
 
     steps: list[tuple[Path, Any]]  # (its path in the file, the step)
     steady: Any  # a SteadyFile, or None
     stop_when: list[str]
-    left_out: list[str]  # faults of mixes that the system can't do or does not claim to survive
+    left_out: list[str]  # faults of mixes that don't fit the system, and those that `missing_target` names
     clipped: list[str]  # descriptions of the values that were reduced to fit the system
 
 
@@ -85,16 +99,28 @@ def schedule_of(file: ExperimentFile) -> Schedule:
     steps: list[tuple[Path, Any]] = [(("chaos", "steps", place), step) for place, step in enumerate(file.chaos.steps)]
     systems, beyond = bearing(file), file.chaos.beyond_fault_model
     found = Schedule(steps, file.chaos.steady_state, file.chaos.stop_when, [], [])
+    topology = topology_of(file) if file.chaos.mixes else None
     for name in file.chaos.mixes:
         for place, step in enumerate(mixes.load(name)):
             fitted = fit(step, systems, beyond=beyond)
             if fitted.step is None:
                 found.left_out.extend(chosen(step, FAULTS))
+            elif (missing := missing_target(step, topology)) is not None:
+                found.left_out.append(missing)
             else:
-                # A mix is for any cluster: its targets may not exist in this one, such as another region.
+                # A target may still be nobody at the moment, such as the leader during an election.
                 steps.append((("chaos", name, place), fitted.step.model_copy(update={"allow_empty": True})))
                 found.clipped.extend(fitted.clipped)
     return found
+
+
+def why_left_out(left_out: Iterable[str], systems: str) -> Iterator[str]:
+    """Up to two lines on `Schedule.left_out`, for systems with these names."""
+    faults = list(dict.fromkeys(left_out))
+    if beyond := [fault for fault in faults if ON not in fault]:
+        yield f"left out, since {systems} can't do it or does not claim to survive it: {', '.join(beyond)}"
+    if missing := [fault for fault in faults if ON in fault]:
+        yield f"left out, {NO_TARGET}: {', '.join(missing)}"
 
 
 def every_step(schedule: Schedule) -> Iterator[tuple[Path, Any]]:

@@ -13,7 +13,7 @@ from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.held_up import SETTLE_NS
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.spec.fitted import every_step, schedule_of
+from splitbrain.experiments.spec.fitted import ON, every_step, schedule_of, why_left_out
 from splitbrain.experiments.spec.latency import INSIDE_REGION_RTT_MS, WRITTEN
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.parts import (
@@ -45,6 +45,8 @@ def oddities(file: ExperimentFile) -> Iterator[Oddity]:
             yield (*path, "for"), "the run ends first; the fault is healed then"
         elif step.every is not None and step.for_ is not None and step.for_ >= step.every:
             yield (*path, "for"), "the fault is injected again before it has healed"
+    for line in why_left_out((fault for fault in schedule_of(file).left_out if ON in fault), ""):
+        yield ("chaos",), line
     yield from _inner_trips(file)
     yield from _nowhere(file)
     yield from _unknown_labels(file)

@@ -255,7 +255,8 @@ def targets(path: Path, settings: Settings, topology: Topology) -> Iterator[Find
 def _instead(word: str, topology: Topology) -> str:
     """Why a word means no server, or what may have been meant."""
     if word in TARGET_WORDS:
-        return f": a cluster of {topology.server_count} has no minority"
+        whole = f"a cluster of {topology.server_count}" if len(topology.services) == 1 else "a service of 1 or 2"
+        return f": {whole} has no minority; use 3 servers or more, or the target random"
     several = word.replace(",", " ").split()
     if len(several) > 1 and all(is_known(one, topology) for one in several):
         return f"; write several as a list: [{', '.join(several)}]"

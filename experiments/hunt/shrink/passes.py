@@ -25,6 +25,8 @@ FEW: dict[str, tuple[int | str, ...]] = {
     "rate": ("5/s", "10/s", "20/s", "50/s", "100/s", "200/s"),
 }
 """Workload sizes to try, smallest first. Without a rate, a workload's operations are unlimited."""
+BESIDE = ("name", "service", "use")
+"""Keys of a workload that are not its settings."""
 
 
 def drop_ornaments(best: Best) -> None:
@@ -112,7 +114,7 @@ def plain_workload(best: Best) -> None:
         mix = at(best.document, (*path, "mix"))
         if isinstance(mix, dict):
             _fewer_functions(best, (*path, "mix"))
-        _drop_keys(best, path, kept=tuple(FEW))
+        _drop_keys(best, path, kept=(*FEW, *BESIDE))
 
 
 def few_operations(best: Best) -> None:
@@ -207,18 +209,14 @@ def _even(names: list[str]) -> dict[str, str]:
 
 
 def _workload_paths(document: Document) -> list[Path]:
-    """The paths of the workloads' settings."""
+    """The paths of the workloads' settings. Those of a user's class stand beside `use`."""
     workload = document.get("workload")
-    if isinstance(workload, dict):
-        return [("workload", name) for name in workload if name != "service"]
-    if isinstance(workload, list):
-        return [
-            ("workload", place, name)
-            for place, one in enumerate(workload)
-            for name in (one if isinstance(one, dict) else ())
-            if name not in ("name", "service")
-        ]
-    return []
+    listed = range(len(workload)) if isinstance(workload, list) else ()
+    paths: list[Path] = []
+    for path in [("workload", index) for index in listed] or [("workload",)]:
+        if isinstance(one := at(document, path), dict):
+            paths += [path] if "use" in one else [(*path, name) for name in one if name not in BESIDE]
+    return paths
 
 
 def _number(value: object) -> Fraction:

@@ -1,0 +1,103 @@
+"""A hunt works on a file that was not written for it, and says what it did not do."""
+
+import pytest
+from support.command import refused, splitbrain, write
+
+from splitbrain.experiments.hunt import counterexample, found
+from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
+from splitbrain.experiments.hunt.trial import plan_of, try_plan
+from splitbrain.experiments.spec import mixes
+
+OWN = '''
+from splitbrain.actors.service import Service
+from splitbrain.actors.workload import Call, Workload
+
+
+class Forgetful(Service):
+    """Keeps its value in memory."""
+
+    value = None
+
+    def on_read(self, key):
+        return self.value
+
+    def on_write(self, key, value):
+        self.value = value
+
+
+class OneKey(Workload, frozen=True):
+    functions = ("read", "write")
+
+    key: str = "k1"
+
+    def call(self, rng, unique, seen):
+        return Call("write", self.key, unique) if rng.random() < 0.2 else Call("read", self.key, None)
+'''
+FILE = """
+name: own
+services: {store: {use: own.py:Forgetful}}
+workload: {use: own.py:OneKey, key: k7, clients: 2, rate: 50/s, timeout: 100ms}
+duration: 1s
+check: [linearizable]
+"""
+
+
+def hunt(folder, *options, text=FILE):
+    write(folder, OWN, "own.py")
+    return splitbrain("hunt", write(folder, text), "--jobs", 1, "--json", *options, store=folder / "runs")
+
+
+def test_a_file_without_chaos_gets_the_standard_mix_and_its_workload_is_shrunk(tmp_path):
+    outcome = hunt(tmp_path, "--until-found", "--shrink", 150).document
+    (one,) = outcome["found"]
+    assert "the mix standard" in outcome["notes"][0]
+    assert (one["note"], one["faults_after"]) == ("", 1)
+    assert "key: k7" not in (tmp_path / one["file"]).read_text()
+
+
+def test_an_empty_chaos_is_respected_and_noted(tmp_path):
+    said = hunt(tmp_path, "--runs", 2, text=FILE + "chaos: []")
+    assert (said.code, said.document["notes"]) == (0, ["no fault was injected in any run"])
+
+
+def test_steps_that_are_not_drawn_are_named(tmp_path):
+    chaos = "chaos: [{at: 0s, loss: {nodes: all, share: 1%}}, {at: 0s, sequence: [{restart: {nodes: random}}]}]"
+    assert hunt(tmp_path, "--runs", 1, text=FILE + chaos).document["notes"][0].endswith("step 2 of chaos")
+
+
+def test_a_checker_that_judged_no_run_is_named(tmp_path):
+    both = FILE.replace("[linearizable]", "[linearizable, invariants]") + "chaos: []"
+    assert list(hunt(tmp_path, "--runs", 2, text=both).document["never_judged"]) == ["invariants"]
+    alone = FILE.replace("[linearizable]", "[invariants]")
+    assert "no run of this file could be judged: invariants:" in refused(hunt(tmp_path, "--runs", 2, text=alone))
+
+
+@pytest.mark.parametrize(
+    ("module", "name"), [(found, "resolve_document"), (counterexample, "shrink"), (counterexample, "text_of")]
+)
+def test_a_failure_while_shrinking_keeps_a_file_that_fails(tmp_path, monkeypatch, module, name):
+    monkeypatch.setattr(module, name, lambda *_, **__: 1 / 0)
+    (one,) = hunt(tmp_path, "--until-found", "--shrink", 5).document["found"]
+    assert "shrinking failed with ZeroDivisionError" in one["note"]
+    (again,) = splitbrain("run", one["file"], "--json", store=tmp_path / "runs").document["runs"]
+    assert again["verdicts"]["linearizable"]["valid"] is False
+
+
+SMALL_CLUSTERS = {
+    "one": {"cluster": {"nodes": 1}, "system": "raft"},
+    "two": {"cluster": {"nodes": 2}, "system": "raft"},
+    "services": {"services": {"web": {"nodes": 2, "web": {}}, "cache": {"cache": {}}, "db": {"database": {}}}},
+}
+
+
+@pytest.mark.parametrize("mix", mixes.names())
+@pytest.mark.parametrize("servers", SMALL_CLUSTERS)
+def test_every_mix_fits_a_small_cluster(servers, mix):
+    workload = {"register": {"clients": 2, "rate": "5/s", "mix": {"read": "50%", "write": "50%"}}}
+    document = {"name": "small", **SMALL_CLUSTERS[servers], "workload": workload, "duration": "3s", "chaos": mix}
+    plan, swarm = plan_of(document), swarm_of_mapping(document)
+    uses_minority = "minority" in str(mixes.plain_steps(mix))
+    assert any("on random minority" in fault for fault in plan.left_out) == uses_minority
+    assert any("on random minority" in note for note in swarm.notes) == uses_minority
+    for drawn in (plan, *(plan_of(draw_document(swarm, seed)) for seed in range(3))):
+        assert try_plan(drawn, with_digest=False).error is None
