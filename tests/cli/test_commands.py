@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 from support.command import SMALL, ended, splitbrain, start, write
+from support.waiting import PATIENCE_S
 
 from splitbrain.experiments.cli import COMMANDS
 
@@ -42,7 +43,7 @@ class TestTheCommandItself:
         process.stdout.close()
         err = process.stderr.read()
         process.stderr.close()
-        process.wait(60)
+        process.wait(PATIENCE_S)
         assert "Traceback" not in err
 
     def test_bugs_keep_their_traceback(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

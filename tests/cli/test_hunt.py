@@ -3,11 +3,11 @@
 import json
 import re
 import signal
-import time
 from pathlib import Path
 
 import pytest
 from support.command import splitbrain, start, write
+from support.waiting import PATIENCE_S, until
 
 OWN_DOCUMENT = Path(__file__).parents[2] / "docs" / "own.md"
 HUNTED = """\
@@ -111,11 +111,9 @@ def test_bad_input_exits_with_2_and_the_remedy(tmp_path: Path, text: str, option
 def test_an_interrupt_exits_with_130_and_the_hunt_can_go_on(tmp_path: Path) -> None:
     file, store = write(tmp_path, HUNTED), tmp_path / "s"
     process = start("hunt", file, "--runs", 100_000, "--jobs", 2, "--json", store=store)
-    deadline_s = time.monotonic() + 60
-    while not list(store.glob("hunts/*.json")) and time.monotonic() < deadline_s:
-        time.sleep(0.1)
+    until(lambda: list(store.glob("hunts/*.json")), "the hunt's progress")
     process.send_signal(signal.SIGINT)
-    out, _ = process.communicate(timeout=60)
+    out, _ = process.communicate(timeout=PATIENCE_S)
     assert process.returncode == 130
     done = json.loads(out)["runs"]
     assert done > 0

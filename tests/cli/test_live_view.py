@@ -15,6 +15,7 @@ import pytest
 from rich.console import Console
 from support.command import LONG, ROOT, splitbrain, write
 from support.fabrics.scenario import RAFT, raft_setup
+from support.waiting import PATIENCE_S
 
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.chaos.controller import Controller
@@ -188,7 +189,7 @@ def test_an_interrupt_ends_the_screen_in_order(tmp_path: Path) -> None:
     seen = _read_until(ours, b"role", process)
     process.send_signal(signal.SIGINT)
     seen += _read_until(ours, b"\x1b[?25h", process)
-    assert process.wait(60) == 130
+    assert process.wait(PATIENCE_S) == 130
     process.stdout.close()  # type: ignore[union-attr]
     os.close(ours)
     assert b"\x1b[?25l" in seen, "the cursor was hidden"
@@ -196,7 +197,7 @@ def test_an_interrupt_ends_the_screen_in_order(tmp_path: Path) -> None:
     assert b"Traceback" not in seen
 
 
-def _read_until(terminal: int, text: bytes, process: "subprocess.Popen[bytes]", timeout_s: float = 90) -> bytes:
+def _read_until(terminal: int, text: bytes, process: "subprocess.Popen[bytes]", timeout_s: float = PATIENCE_S) -> bytes:
     seen, deadline_s = b"", time.monotonic() + timeout_s
     while text not in seen:
         assert time.monotonic() < deadline_s, seen[-2000:]

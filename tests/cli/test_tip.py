@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from support.command import refused, splitbrain, start, write
-from support.waiting import until
+from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.run import batch as batches
@@ -50,7 +50,7 @@ def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
     process = start("tip", file, store=store)
     until(lambda: (store / "tips/queue.jsonl").exists() and kept_runs(store) >= 3)
     os.killpg(process.pid, signal.SIGINT)
-    _, err = process.communicate(timeout=60)
+    _, err = process.communicate(timeout=PATIENCE_S)
     assert process.returncode == 130
     assert "continues from here" in err
     before = (store / "tips/queue.jsonl").read_text()

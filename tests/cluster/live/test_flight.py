@@ -100,8 +100,11 @@ class Hosts:
             threading.Thread(target=loop.run, args=(origin_ns,), daemon=True).start()
 
     def tell(self, after_s: float, call: Callable[[RecordedLoop], None]) -> None:
-        """Have the servers' host do something, and wait."""
+        """Have the servers' host do something; once it has, let the run go on for at least this long."""
+        done = threading.Event()
         self.loops[0].command(partial(call, self.loops[0]))
+        self.loops[0].command(done.set)
+        assert done.wait(PATIENCE_S)
         time.sleep(after_s)
 
     def stop(self) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from support.waiting import until
+from support.waiting import PATIENCE_S, until
 
 LIVE = """
 import sys
@@ -61,5 +61,5 @@ def test_the_next_process_of_a_host_ends_the_one_before(start: Start) -> None:
     """That was killed on a machine that was cut off, and had not heard of it."""
     before, other = start("n1"), start("n2")
     start("n1")
-    assert before.wait(60) == -9
+    assert before.wait(PATIENCE_S) == -9
     assert other.poll() is None

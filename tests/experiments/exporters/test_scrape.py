@@ -26,7 +26,7 @@ ABOUT = {"run": "abc", "experiment": 'quotes " and \\ and\nlines', "fabric": "si
 
 
 def fetch(url: str) -> str:
-    with urllib.request.urlopen(url, timeout=5) as answer:
+    with urllib.request.urlopen(url, timeout=PATIENCE_S) as answer:
         text: str = answer.read().decode()
         return text
 

@@ -113,7 +113,7 @@ def test_the_documents_command_sends_each_line_whole_however_long_it_is(tmp_path
     assert command is not None
     with taking() as (url, taken):
         shell = command[0].replace("http://localhost:4318", url)
-        done = subprocess.run(["sh", "-c", shell], cwd=tmp_path, capture_output=True, text=True, timeout=60)
+        done = subprocess.run(["sh", "-c", shell], cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE_S)
     assert (done.returncode, done.stderr) == (0, "")
     assert [body.decode() for body in taken] == lines
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
+from support.waiting import PATIENCE_S
 
 ARGUMENTS = [
     "--no-sandbox",  # root may not have one
@@ -36,6 +37,10 @@ class Seen(NamedTuple):
         """The text of the first such element."""
         return str(self.page.locator(selector).first.inner_text())
 
+    def wait_until_drawn(self) -> None:
+        """Wait for the next frame. The page draws changes in callbacks of that frame, which run in order."""
+        self.page.evaluate("new Promise(done => requestAnimationFrame(done))")
+
 
 class Browser:
     """Opens pages from disk, each in a fresh profile."""
@@ -53,6 +58,7 @@ class Browser:
         """
         context = self.chromium.new_context(viewport={"width": width, "height": 900}, color_scheme=scheme, **options)
         self.contexts.append(context)
+        context.set_default_timeout(PATIENCE_S * 1000)
         page, said, asked = context.new_page(), [], []
         page.on("console", lambda message: said.append(f"{message.type}: {message.text}"))
         page.on("pageerror", lambda error: said.append(f"error: {error}"))
@@ -82,7 +88,7 @@ def chromium() -> Iterator[Any]:
     from playwright.sync_api import sync_playwright
 
     with sync_playwright() as playwright:
-        started = playwright.chromium.launch(executable_path=place, args=ARGUMENTS)
+        started = playwright.chromium.launch(executable_path=place, args=ARGUMENTS, timeout=PATIENCE_S * 1000)
         yield started
         started.close()
 

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from support.command import SMALL, splitbrain, write
 from support.stores.made_runs import made_run
+from support.waiting import until
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.history import Invoke, Return
@@ -126,15 +127,15 @@ def test_messages_are_filtered_by_kind_node_text_and_loss(split, browser):
     seen = browser.open(page)
     shown = lambda: int(seen.text("[data-part=said]").split(" message")[0].replace(",", ""))  # noqa: E731
     seen.page.locator("#spacetime").get_by_label("Show the whole run").click()
-    seen.page.wait_for_timeout(100)
+    seen.wait_until_drawn()
     assert shown() == sum(max(1, len(event.due_ns)) for event in events)
     kinds = sorted({event.kind for event in events})
     seen.page.get_by_label("Show messages whose kind").fill(kinds[0].lower())
-    seen.page.wait_for_timeout(100)
+    seen.wait_until_drawn()
     assert shown() == sum(max(1, len(one.due_ns)) for one in events if kinds[0].lower() in one.kind.lower())
     seen.page.get_by_label("Show messages whose kind").fill("")
     seen.page.get_by_label("lost ones only").check()
-    seen.page.wait_for_timeout(100)
+    seen.wait_until_drawn()
     lost = sum(not event.due_ns for event in events)
     assert lost
     assert shown() == lost
@@ -170,14 +171,14 @@ def test_keys_zoom_and_move_and_show_all(quiet, browser):
     whole = domain(seen)
     for key in ("ArrowUp", "ArrowUp", "ArrowUp"):
         seen.page.keyboard.press(key)
-    seen.page.wait_for_timeout(60)
+    seen.wait_until_drawn()
     closer = domain(seen)
     assert closer[1] - closer[0] < whole[1] - whole[0]
     seen.page.keyboard.press("ArrowRight")
-    seen.page.wait_for_timeout(60)
+    seen.wait_until_drawn()
     assert domain(seen)[0] > closer[0]
     seen.page.keyboard.press("0")
-    seen.page.wait_for_timeout(60)
+    seen.wait_until_drawn()
     assert domain(seen) == whole
 
 
@@ -193,7 +194,7 @@ def test_a_moment_that_is_asked_for_stands_in_all_drawings(split, browser):
     seen = browser.open(split[1])
     seen.page.get_by_label("Go to a moment, in seconds").fill("3.5")
     seen.page.keyboard.press("Enter")
-    seen.page.wait_for_timeout(60)
+    seen.wait_until_drawn()
     read = seen.text("[data-part=reading]")
     assert read.startswith("At 3.5")
     assert "partition" in read
@@ -348,9 +349,5 @@ def first_paint_ms(seen) -> float:
 
     Asked from here: the page's own policy forbids a predicate that the browser would evaluate again by itself.
     """
-    for _ in range(200):
-        painted = seen.page.evaluate("performance.getEntriesByName('first-contentful-paint').map(e => e.startTime)")
-        if painted:
-            return painted[0]
-        seen.page.wait_for_timeout(50)
-    pytest.fail("the page has not painted within 10 s")
+    query = "performance.getEntriesByName('first-contentful-paint').map(e => e.startTime)"
+    return until(lambda: seen.page.evaluate(query), "the first paint")[0]

@@ -13,6 +13,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.made_store import make_run
+from support.waiting import PATIENCE_S
 
 from splitbrain.experiments.store import StoreError, index, marks
 from splitbrain.experiments.store.index import INDEX, LOCK, PLAN, SUMMARY, Entry, entries
@@ -181,7 +182,7 @@ def test_processes_that_list_and_tag_one_store_at_once_lose_nothing(tmp_path: Pa
         subprocess.Popen([sys.executable, "-c", LOOKS, str(tmp_path), f"t{number}"], cwd=ROOT, stdout=subprocess.PIPE)
         for number in range(3)
     ]
-    assert [child.communicate(timeout=120)[0] for child in children] == [b"done\n"] * 3
+    assert [child.communicate(timeout=PATIENCE_S)[0] for child in children] == [b"done\n"] * 3
     assert [entry.tags for entry in entries(tmp_path)] == [("t0", "t1", "t2")] * 4 + [()] * 36
     assert [path.name for path in tmp_path.iterdir() if path.name.startswith(".")] == [INDEX]
 
@@ -194,7 +195,7 @@ def test_a_store_brought_from_another_machine_works(store: Path, tmp_path: Path)
     assert [entry.run for entry in entries(there)] == ["00000000", "00000001", "00000002"]
     said = subprocess.run(
         [sys.executable, "-m", "splitbrain", "show", "@last", "--json", "--store", str(there)],
-        capture_output=True, text=True, check=True, timeout=120,
+        capture_output=True, text=True, check=True, timeout=PATIENCE_S,
     )  # fmt: skip
     assert json.loads(said.stdout)["dir"] == str(there / "20231114-000002-made-up-00000002")
 

@@ -13,6 +13,8 @@ import subprocess
 from pathlib import Path
 from types import TracebackType
 
+from support.waiting import PATIENCE_S
+
 CHECKOUT = Path(__file__).parents[3]
 INIT = Path(__file__).with_name("init.sh")
 SWITCH = "ip link add switch type bridge && ip link set switch up && echo $$ && read -r"
@@ -124,4 +126,4 @@ def _end(process: "subprocess.Popen[str]") -> None:
 
 
 def _done(command: list[str], text: str = "") -> None:
-    subprocess.run(command, input=text, text=True, check=True, timeout=30)
+    subprocess.run(command, input=text, text=True, check=True, timeout=PATIENCE_S)

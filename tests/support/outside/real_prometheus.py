@@ -18,8 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-
-START_TIMEOUT_S = 30.0
+from support.waiting import PATIENCE_S
 
 
 def tool(name: str) -> str:
@@ -42,7 +41,7 @@ def check_metrics(text: str) -> str:
 def backfill(file: Path, data: Path) -> str:
     """Make blocks of an OpenMetrics file. Gives what promtool printed; it must accept the file."""
     command = [tool("promtool"), "tsdb", "create-blocks-from", "openmetrics", str(file), str(data)]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -57,7 +56,7 @@ class Prometheus:
         """The `data` of an API's answer, which must be a success."""
         query = urllib.parse.urlencode(parameters, doseq=True)
         try:
-            with urllib.request.urlopen(f"{self.url}/api/v1/{path}?{query}", timeout=10) as answer:
+            with urllib.request.urlopen(f"{self.url}/api/v1/{path}?{query}", timeout=PATIENCE_S) as answer:
                 document = json.load(answer)
         except urllib.error.HTTPError as error:
             raise AssertionError(f"{path} {parameters}: {error.read().decode()}") from error
@@ -101,12 +100,12 @@ def prometheus(data: Path, *, config: str = "") -> Iterator[Prometheus]:
         yield server
     finally:
         process.terminate()
-        process.wait(20)
+        process.wait(PATIENCE_S)
         log.close()
 
 
 def _await(server: Prometheus, process: "subprocess.Popen[bytes]", log: Path) -> None:
-    deadline_s = time.monotonic() + START_TIMEOUT_S
+    deadline_s = time.monotonic() + PATIENCE_S
     while time.monotonic() < deadline_s:
         assert process.poll() is None, log.read_text()
         try:
@@ -114,7 +113,7 @@ def _await(server: Prometheus, process: "subprocess.Popen[bytes]", log: Path) ->
                 return
         except OSError:
             time.sleep(0.1)
-    raise AssertionError(f"Prometheus is not ready after {START_TIMEOUT_S:.0f} s: {log.read_text()}")
+    raise AssertionError(f"Prometheus is not ready after {PATIENCE_S:.0f} s: {log.read_text()}")
 
 
 def free_port() -> int:
