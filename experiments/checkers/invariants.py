@@ -26,7 +26,7 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
         return Verdict(
             valid="unknown",
             checked=0,
-            reason="invariants were not checked: only the simulator can do that, during the run",
+            reason="invariants were not checked: only the simulator can do that, during a run that names this check",
         )
     sentences = [
         f'{topology.name(one.node)} violated the invariant "{one.event.invariant}" '

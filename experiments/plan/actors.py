@@ -158,10 +158,14 @@ def _workloads_of(service: str, plan: Plan) -> dict[str, Workload | None]:
     return asking or {"": None}
 
 
+def checkers_of(plan: Plan) -> tuple[str, ...]:
+    """The checkers that judge a run: those under `check`, and those that its expectations name."""
+    return (*plan.check, *expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant))
+
+
 def looks_at_invariants(plan: Plan) -> bool:
     """Whether a checker of this run needs the actors' invariants checked."""
-    names = (*plan.check, *expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant))
-    return any(name.partition(" of ")[0] == "invariants" for name in names)
+    return any(name.partition(" of ")[0] == "invariants" for name in checkers_of(plan))
 
 
 def topology_of(plan: Plan) -> Topology:

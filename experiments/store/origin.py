@@ -12,7 +12,9 @@ import msgspec
 LIBRARIES = ("splitbrain", "msgspec", "msgpack", "numpy", "duckdb", "pyzmq", "ray")
 GIT_TIMEOUT_S = 5
 INSTALLED = ".dist-info"
-ENGINE = 2  # under version 1, two copies of a request could get contradicting answers
+# Under version 1, two copies of a request could get contradicting answers. Invariants were not checked if messages
+# were recorded, or if the file named only those of one service.
+ENGINE = 2
 HEAD = "# branch.oid "  # prefix of the commit in the output of `git status`
 
 
@@ -26,7 +28,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     versions: dict[str, str] = {}
     machine: dict[str, str | int] = {}
     commit: str | None = None  # of the code; ends in "-dirty" if the tree was changed
-    engine: int = 1  # the version of the service engine: see ENGINE
+    engine: int = 1  # the version of the engine that ran it: see ENGINE
 
     def environment(self) -> dict[str, str | int]:
         """The versions and the machine, by dotted path."""

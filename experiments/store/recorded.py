@@ -12,10 +12,10 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Written
+from splitbrain.cluster.journal import FABRIC_EVENTS, WITH_MESSAGES, Entry, Written
 from splitbrain.cluster.journal_reader import read_flushes, read_journal
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import event_types, topology_of, with_plan
+from splitbrain.experiments.plan.actors import checkers_of, event_types, topology_of, with_plan
 from splitbrain.experiments.recording import Common, Recorder, Recording, Reread, record
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.store import tables
@@ -50,7 +50,10 @@ def load_recording(folder: Path) -> Recording:
             recording = msgspec.structs.replace(recording, history=tables.read_history(folder))
         else:
             recording = _recording(plan, _merged(folder, plan), again=Entries(folder, plan))
-    return msgspec.structs.replace(recording, copies_may_differ=stored.origin.engine == 1)
+    if stored.origin.engine > 1:
+        return recording
+    looked = recording.looked and plan.record not in WITH_MESSAGES and "invariants" in checkers_of(plan)
+    return msgspec.structs.replace(recording, copies_may_differ=True, looked=looked)
 
 
 def lacking(run: StoredRun, file: str) -> StoreError:

@@ -62,6 +62,8 @@ def test_a_run_is_judged_again(folder, expected):
     """By today's checkers, from what was recorded then."""
     run = splitbrain.load_run(folder)
     verdicts = judge_run(run.stored.plan, run.recording()).verdicts
+    if run.stored.plan.record == "messages" and "invariants" in verdicts:  # the releases did not check them then
+        expected = {"verdicts": expected["verdicts"] | {"invariants": "unknown"}}
     assert {name: verdict.valid for name, verdict in verdicts.items() if name in expected["verdicts"]} == expected[
         "verdicts"
     ]
