@@ -66,15 +66,15 @@ class InvariantChecker:
     ) -> Look:
         """The check of one incarnation of an actor. It keeps the values that must only grow, and returns them."""
         check = hook_of(actor, "check")
+        check_with_peers: Callable[..., Any] = actor.check_with_peers
         grows: Callable[[], Mapping[Growing, int]] = hook_of(actor, "grows")
         before: Mapping[Growing, int] = {}
 
         def look(*given: Any) -> Mapping[Growing, int] | None:
             nonlocal before
             try:
-                check()
-                if peers is not None:
-                    actor.check_with_peers(peers)
+                assert check() is not False, "check does not return False"
+                assert peers is None or check_with_peers(peers) is not False, "check_with_peers does not return False"
                 now = grows()
             except Exception as error:  # a wrong state may break the checks themselves
                 self._report(node.id, _invariant(error), given)

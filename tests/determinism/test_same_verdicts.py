@@ -43,6 +43,11 @@ class Never(Silent):
         assert not hasattr(self, "called"), "nobody calls"
 
 
+class Returns(Silent):
+    def check(self):
+        return not hasattr(self, "called")
+
+
 class Awaits(Silent):
     async def check(self):
         assert False
@@ -148,6 +153,7 @@ def test_a_broken_invariant_is_found_at_every_level_and_with_a_trace(tmp_path):
     ("services", "check", "valid"),
     [
         ({"front": "Silent"}, "invariants", "unknown"),
+        ({"front": "Returns"}, "invariants", False),
         ({"front": "Awaits"}, "invariants", "unknown"),
         ({"front": "TakesAKey"}, "invariants", "unknown"),
         ({"front": "Silent", "back": "Never"}, "invariants", True),
