@@ -7,6 +7,7 @@ are recorded and carried out once it has returned. Nothing here depends on where
 import random
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
+from inspect import iscoroutinefunction
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias
 
@@ -258,13 +259,19 @@ def hook_of(actor: Actor, name: str) -> Callable[[], Any]:
     The author of a service may use these names by accident, so an attribute that hides one is skipped, and so is a
     method that takes arguments.
     """
-    return partial(hook_in(type(actor), name), actor)
+    return partial(_hook_in(type(actor), name), actor)
 
 
-def hook_in(kind: type[Actor], name: str) -> Callable[..., Any]:
+def _hook_in(kind: type[Actor], name: str) -> Callable[..., Any]:
     """The function of a class that `hook_of` calls."""
     for base in kind.__mro__:
         own = vars(base).get(name)
         if isinstance(own, FunctionType) and own.__code__.co_argcount - len(own.__defaults__ or ()) == 1:
             return own
     raise AttributeError(name)
+
+
+def has_invariants(kind: type[Actor]) -> bool:
+    """Whether a class of actors has any invariants that can be checked. An `async def` would never run."""
+    hooks = {name: _hook_in(kind, name) for name in ("check", "grows")} | {"check_with_peers": kind.check_with_peers}
+    return any(hook is not getattr(Actor, name) and not iscoroutinefunction(hook) for name, hook in hooks.items())

@@ -20,7 +20,7 @@ import msgspec
 from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.inner_node import InnerNode
 from splitbrain.actors.message import Event, Message, NodeId
-from splitbrain.actors.node import Actor, Growing, Node, Stored, hook_of
+from splitbrain.actors.node import Actor, Growing, Node, Stored, has_invariants, hook_of
 from splitbrain.actors.operator import CommandRefused
 from splitbrain.actors.protocols.raft.messages import OperatorsCommand
 from splitbrain.actors.protocols.raft.raft import Raft
@@ -295,17 +295,21 @@ class Replica(Actor):
     # for checks and inspection
 
     def check(self) -> None:
-        """See `Actor.check`."""
+        """See `Actor.check`: Raft's, and the service's while it runs here."""
         self.raft.check()
+        if self.service is not None:
+            assert hook_of(self.service, "check")() is not False, "check does not return False"
 
     def grows(self) -> Mapping[Growing, int]:
-        """See `Actor.grows`."""
-        return self.raft.grows()
+        """See `Actor.grows`. A leader starts the service anew, so its numbers grow within a term."""
+        own = {} if self.service is None else hook_of(self.service, "grows")()
+        return {**self.raft.grows(), **{(f"{name} in term", self.raft.term): value for name, value in own.items()}}
 
     def quick_check(self, _: object, look: Callable[..., Any]) -> Any:
-        """See `Actor.quick_check`: Raft's, unless a subclass has further invariants."""
+        """See `Actor.quick_check`: Raft's, unless a subclass or the service has further invariants."""
         hooks = ("check", "check_with_peers", "grows")
-        if Raft.quick_check is None or any(getattr(type(self), hook) is not getattr(Replica, hook) for hook in hooks):
+        is_extended = any(getattr(type(self), hook) is not getattr(Replica, hook) for hook in hooks)
+        if Raft.quick_check is None or is_extended or has_invariants(self.kind):
             return look
         return Raft.quick_check(self.raft, None, look)
 

@@ -6,13 +6,12 @@ checks change nothing: a simulated run has the same digest with and without them
 
 import traceback
 from collections.abc import Callable, Mapping
-from inspect import iscoroutinefunction
 from typing import Any, TypeAlias
 
 from msgspec.structs import fields as fields_of
 
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.actors.node import Actor, Growing, hook_in, hook_of
+from splitbrain.actors.node import Actor, Growing, has_invariants, hook_of
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.named import named
@@ -108,12 +107,6 @@ class InvariantChecker:
         )
         content = ", ".join(f"{field}={value if len(value) <= SHOWN else '...'}" for field, value in fields)
         return f"{type(message).__name__}({content}) from {name(sender) if sender >= 0 else 'the operator'}"
-
-
-def has_invariants(kind: type[Actor]) -> bool:
-    """Whether a class of actors has any invariants that can be checked. An `async def` would never run."""
-    hooks = {name: hook_in(kind, name) for name in ("check", "grows")} | {"check_with_peers": kind.check_with_peers}
-    return any(hook is not getattr(Actor, name) and not iscoroutinefunction(hook) for name, hook in hooks.items())
 
 
 def _invariant(error: Exception) -> str:

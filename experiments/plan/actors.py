@@ -13,11 +13,10 @@ from splitbrain.actors.events.event_stores import EventsShown, ModelReplaced, Re
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import Event
-from splitbrain.actors.node import Actor
+from splitbrain.actors.node import Actor, has_invariants
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.checked_values import with_checked_values
-from splitbrain.cluster.engine.invariant_checker import has_invariants
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import KEPT
 from splitbrain.cluster.topology import Topology
@@ -126,9 +125,9 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             quorums={name: one for name, one in quorums.items() if one is not None},
             shows_calls=part.system.name in SYSTEMS and (CallBegan in events or CallBegan not in kind.events),
             only_coordinates=kind.only_coordinates,
-            has_voters=getattr_static(kind, "deciders") is not getattr_static(Actor, "deciders"),
+            has_voters=_overrides(kind, "deciders"),
             longest_timeout_ns=max(_timeouts_ns(msgspec.to_builtins(settings)), default=0),
-            has_invariants=has_invariants(kind),
+            has_invariants=has_invariants(kind) or (part.servers > 1 and _overrides(kind, "made_for")),
         )
         first += part.servers
     return found
@@ -141,6 +140,10 @@ def _timeouts_ns(settings: dict[str, Any]) -> Iterator[int]:
             yield from _timeouts_ns(value)
         elif str(name).endswith("_ns") and any(word in name.split("_") for word in TIMEOUT_WORDS):
             yield from (one for one in (value if isinstance(value, list | tuple) else [value]) if isinstance(one, int))
+
+
+def _overrides(kind: type[Actor], method: str) -> bool:
+    return getattr_static(kind, method) is not getattr_static(Actor, method)
 
 
 def _asked_services(plan: Plan) -> list[str]:

@@ -83,7 +83,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     only_coordinates: bool = False  # whether it keeps none of its callers' keys
     has_voters: bool = False  # whether it declares servers of which a majority is enough to answer
     longest_timeout_ns: int = 0  # of its settings that say how long it waits for a server or a client
-    has_invariants: bool = True  # whether its class states any
+    has_invariants: bool = True  # whether its class states any, or runs inside a replica, which has those of Raft
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):

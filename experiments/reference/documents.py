@@ -242,8 +242,8 @@ _HUNT = "Settings for `splitbrain hunt`; see [hunt.md](hunt.md). A plain run ign
 
 _CHAOS = """\
 A list of steps, the name of a mix (`chaos: cloud-weather`), or a mapping with both and with settings for all steps. A
-mix is limited to what the system claims to survive, unless `beyond_fault_model: true`. It leaves out steps whose target the
-cluster lacks, such as the minority of two servers, with a warning. `splitbrain list conditions`,
+mix is limited to what the system claims to survive, unless `beyond_fault_model: true`. It leaves out steps whose target
+the cluster lacks, such as the minority of two servers, with a warning. `splitbrain list conditions`,
 `list targets` and `list mixes` print the words below; besides these targets there are a server's name (`n1`), a region,
 `random 3`, `not X`, and lists."""
 

@@ -29,6 +29,7 @@ OTHERS = [path for path in CATALOG if path not in HUNTS]
 
 NEVER = '''
 from splitbrain.actors.service import Service
+from splitbrain.actors.services.distributed.accounts import Accounts
 
 
 class Silent(Service):
@@ -46,6 +47,14 @@ class Never(Silent):
 class Returns(Silent):
     def check(self):
         return not hasattr(self, "called")
+
+
+class Replicated(Accounts):
+    def on_ping(self, key):
+        self.called = True
+
+    def check(self):
+        assert not hasattr(self, "called"), "nobody calls"
 
 
 class Awaits(Silent):
@@ -163,3 +172,9 @@ def test_a_broken_invariant_is_found_at_every_level_and_with_a_trace(tmp_path):
 )
 def test_invariants_are_valid_only_if_some_were_checked(tmp_path, services, check, valid):
     assert verdict_of(pings(tmp_path, services, check))[0] == valid
+
+
+@pytest.mark.parametrize("servers", [1, 3])
+def test_the_invariants_of_a_replicated_service_are_checked(tmp_path, servers):
+    file = pings(tmp_path, {"front": "Replicated"})
+    assert verdict_of(file, "--set", f"services.front.nodes={servers}", "--duration", "3s")[0] is False

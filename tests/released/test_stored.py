@@ -22,6 +22,13 @@ EXPECTED = [
     for name, run in json.loads(store.with_suffix(".json").read_text()).items()
 ]
 """Each stored run, and what the release itself read out of it."""
+CORRECTED = {
+    "dae22fa5": {"invariants": "unknown"},  # with record: messages they were not checked
+    "aed0c038": {"invariants": "unknown"},  # its services state none
+}
+"""Run id -> the verdicts that its release gave wrongly, as they are today."""
+UNCHANGED = ("released-bully", "released-raft", "released-groups", "released-rush", "released-shop")
+"""Runs of systems whose behaviour has not been corrected since."""
 
 
 @pytest.fixture(params=STORES, ids=lambda path: path.parent.name)
@@ -62,8 +69,7 @@ def test_a_run_is_judged_again(folder, expected):
     """By today's checkers, from what was recorded then."""
     run = splitbrain.load_run(folder)
     verdicts = judge_run(run.stored.plan, run.recording()).verdicts
-    if run.stored.plan.record == "messages" and "invariants" in verdicts:  # the releases did not check them then
-        expected = {"verdicts": expected["verdicts"] | {"invariants": "unknown"}}
+    expected = {"verdicts": expected["verdicts"] | CORRECTED.get(folder.name.rpartition("-")[2], {})}
     assert {name: verdict.valid for name, verdict in verdicts.items() if name in expected["verdicts"]} == expected[
         "verdicts"
     ]
@@ -122,8 +128,7 @@ def test_programs_of_a_release_run(script, tmp_path):
 
 def test_a_run_and_its_repetition_by_today_have_the_same_figures(store):
     """What a metric means may have changed since; the same operations give the same values all the same."""
-    simulated = [path for path in sorted(store.glob("2*")) if "ray" not in path.name]
-    run = next((path for path in simulated if "released-bully" in path.name), simulated[0])  # not corrected since
+    run = next(path for path in sorted(store.glob("2*")) if any(name in path.name for name in UNCHANGED))
     again = json.loads(command("run", str(run / "plan.json"), "--json", store=store).out)
     told = json.loads(command("compare", run.name, again["runs"][0]["run"], "--all", "--json", store=store).out)
     assert told["identical"]

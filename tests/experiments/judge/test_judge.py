@@ -10,7 +10,7 @@ from support.plans.small import plans_of
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers import needs
+from splitbrain.experiments.checkers import Checker, needs
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge import judge_group, judge_run, named_checkers
 from splitbrain.experiments.plan import Plan
@@ -24,7 +24,8 @@ WORDS: dict[str, Any] = {"right": True, "wrong": False, "nobody-knows": "unknown
 @pytest.fixture(autouse=True)
 def _checkers(monkeypatch: pytest.MonkeyPatch) -> None:
     """A checker for each verdict."""
-    table = {name: lambda _, word=word: Verdict(valid=word, checked=1) for name, word in WORDS.items()}
+    judges = {name: lambda _, word=word: Verdict(valid=word, checked=1) for name, word in WORDS.items()}
+    table = {name: Checker(name, judge, judge) for name, judge in judges.items()}
     monkeypatch.setattr(needs, "CHECKERS", table)
 
 
