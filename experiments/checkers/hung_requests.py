@@ -66,6 +66,7 @@ class Streaks:
         self._long: list[Streak] = []
         self._answered = Counter[str]()  # by function, of the late requests
         self._failed = Counter[str]()
+        self._some_recover = False  # whether a key was answered after a late request of it had failed
 
     def take(self, one: Operation) -> None:
         """Add one operation."""
@@ -80,6 +81,7 @@ class Streaks:
             for subject in subjects if self._open else ():
                 if (streak := self._open.pop(subject, None)) is not None:
                     streak.until_ns, streak.is_over = min(streak.until_ns, ended_ns), True
+                    self._some_recover |= subject[0] is not None and streak.late > 0
                     self._long += [streak] if self._is_long(streak) else []
         elif not in_time or one.ended_ns is not None:  # else the end of the run cut it off
             self._failed[one.function] += is_late
@@ -98,7 +100,15 @@ class Streaks:
             if streak.subject.key is not None and streak.subject.function is not None:
                 others[streak.subject.function] -= streak.late
         hung = [one for one in long if one.longest_ns >= self._within_ns or self._is_unlikely(one, others)]
-        return sorted(hung, key=lambda streak: streak.since_ns - streak.until_ns)
+        return sorted(hung or self._together(long), key=lambda streak: streak.since_ns - streak.until_ns)
+
+    def _together(self, long: list[Streak]) -> list[Streak]:
+        """Streaks of keys that are seldom asked for, if no key that failed was ever answered, against all odds."""
+        again = [one for one in long if one.subject.function is None and one.late > 1]
+        if self._some_recover or len(again) < FEWEST:
+            return []
+        chance = self._failed.total() / (self._failed.total() + self._answered.total())
+        return again if chance ** sum(one.late - 1 for one in again) < BY_CHANCE**2 else []
 
     def _is_long(self, streak: Streak) -> bool:
         return streak.until_ns - streak.since_ns >= self._within_ns

@@ -54,7 +54,8 @@ def liveness(
 
     - requests are pending, but for pauses half as long, and none is answered; or
     - no request of one key, or of one function, is answered. One of them must have waited for the whole bound, or
-      at least 3 must have failed in a row, more than the failures of other requests explain.
+      more must have failed in a row than the failures of other requests explain. So a key that is asked for only
+      once shows no hang. A transaction of several keys is judged by its function, and its abort is an answer.
 
     An answer is `ok`, or a definite no such as `refused: ...` or a failed compare. Time-outs, `no-leader`, `failed` and
     `busy` are none. But where a service sheds the requests of some keys and answers others, or a rate limit refuses
@@ -92,7 +93,7 @@ def liveness(
     valid: bool | Literal["unknown"] = True if answers else "unknown"
     reason = "" if answers else "no request was answered, nor pending for as long as the bound"
     evidence: dict[str, Any] = {"calm_ms": (calm.end_ns - calm.start_ns) / 1e6, "longest_ms": longest_ns / 1e6}
-    evidence |= {"answers": answers, "pending": asked, "within_ms": within_ns / 1e6}
+    evidence |= {"answers": answers, "within_ms": within_ns / 1e6}
     if longest_ns >= within_ns:
         errors = _errors_in(history, since_ns, since_ns + longest_ns)
         valid, reason = False, _stuck(since_ns, longest_ns, asked, calm, topology)
@@ -105,7 +106,7 @@ def liveness(
     elif hung := streaks.hung():
         valid, reason = _of_keys(hung, calm, topology)
         evidence["keys"] = sorted(keys_of(hung))
-    elif not answers and not asked:
+    elif not answers and not any(_meets(one, calm) for one in history):
         reason = "no requests"
     method = "the longest wait for an answer in the calm"
     return Verdict(valid=valid, checked=answers, method=method, reason=reason, evidence=evidence)
@@ -119,6 +120,10 @@ def _not_lost(history: Iterable[Operation], faults: Iterable[FaultRecord], until
     for one in history:
         if one.invoke_ns > lost_until_ns or (one.ended_ns is not None and one.ended_ns <= until_ns):
             yield one
+
+
+def _meets(operation: Operation, calm: Calm) -> bool:
+    return operation.invoke_ns < calm.end_ns and (operation.ended_ns is None or operation.ended_ns > calm.start_ns)
 
 
 def _is_momentary(fault: FaultRecord) -> bool:

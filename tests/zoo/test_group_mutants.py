@@ -232,11 +232,9 @@ def test_reads_that_wait_at_a_removed_server_go_to_others(kind: type[Actor], fai
 def test_a_closed_group_appends_nothing_for_its_closed_neighbour(kind: type[Actor], fails: bool) -> None:
     """It offers its own data only while all of its log is committed."""
     replica = replica_of(kind)
-    replica.become_candidate()
-    replica.on_vote(1, Vote(replica.term, True))
+    lead(replica)
     replica.machine.first, replica.machine.end, replica.machine.is_closed = 1, PLACES // 2, True
     part = msgspec.json.encode(Part(Range(9, PLACES // 2, PLACES, (0, 1, 2)), ())).decode()
     before = replica.log.last_index
     replica.on_absorb(1, Absorb(1, PLACES // 2, part))
-    assert replica.role == "leader"
     assert (replica.log.last_index > before) is fails

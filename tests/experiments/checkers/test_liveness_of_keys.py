@@ -54,6 +54,14 @@ def test_keys_that_hang_are_named_also_where_others_fail_at_random(error, share)
     assert "'k7'" in verdict.reason
 
 
+def test_a_share_of_many_keys_that_hangs_is_found_though_each_is_seldom_asked_for():
+    history = history_of(lambda _, key, __: "timed-out" if key.endswith(("1", "2")) else None, keys=1000)
+    twice = [one for one in history if sum(other.key == one.key for other in history) <= 2]
+    verdict = liveness(twice, [], **BOUNDS)
+    assert verdict.valid is False
+    assert all(key.endswith(("1", "2")) for key in verdict.evidence["keys"])
+
+
 def test_writes_that_hang_are_found_though_reads_are_answered_and_no_key_comes_twice():
     history = history_of(lambda _, __, function: "timed-out" if function == "write" else None, keys=10**9)
     verdict = liveness(history, [], **BOUNDS)
@@ -79,6 +87,12 @@ def test_a_client_that_waits_for_a_lost_request_shows_no_hang(kind, valid):
     fault = FaultRecord(number=0, fault=kind, planned_ns=0, injected_ns=0, healed_ns=SECOND, nodes=(0,), detail="")
     history = [request(0, "rare", "timed-out", takes_ns=15 * SECOND), *history_of(lambda *_: None)]
     assert liveness(history, [fault], **BOUNDS).valid is valid
+
+
+def test_clients_that_all_wait_for_lost_requests_show_no_progress():
+    fault = FaultRecord(number=0, fault="loss", planned_ns=0, injected_ns=0, healed_ns=SECOND, nodes=(0,), detail="")
+    verdict = liveness([request(0, "k", "timed-out", takes_ns=30 * SECOND)], [fault], **BOUNDS)
+    assert (verdict.valid, verdict.reason[:23]) == ("unknown", "no request was answered")
 
 
 def verdict_of(store, **file):
