@@ -179,14 +179,14 @@ class Replica(Service):
             number = self.changes.known(self.node.id)
             mine = self.node.id, number
             waiting = {other: self.call(self.service, "taken", "", mine, to=other) for other in self.others}
-            for _ in range(count):
-                del waiting[await self.first(list(waiting.values()))]
+            for _ in range(count):  # the others may be waiting for this server's worker in the same way
+                del waiting[await self._engine.without_worker(self.first(list(waiting.values())))]
 
     async def on_taken(self, _: str, wanted: Any) -> NodeId:
         """Answer with this server's id once it has the given number of an origin's changes."""
         origin, number = wanted
         while self.changes.known(origin) < number:
-            await self.news
+            await self._engine.without_worker(self.news)  # which may have to come by a request
         return self.node.id
 
     def send_news(self, other: NodeId, changes: tuple[Change, ...]) -> None:
