@@ -1,10 +1,11 @@
-# What `splitbrain hunt` searches for a wrong outbox or inbox: crashes between any two steps, and messages that come late or twice.
+# What `splitbrain hunt` searches for a wrong outbox or inbox: crashes between any two steps, messages that come late or twice,
+# full queues, and round trips of up to 200 ms. In the end each order's event has arrived, and requests are answered again.
 name: hunt-events
 description: Orders whose events must reach another service once each, by both relays, under every fault of the model.
 cluster: {latency: lan}
 services:
-  outbox: {outbox: {timeout: 200ms, retry_pause: 20ms, poll: 20ms}}
-  inbox: {inbox: {}}
+  outbox: {outbox: {timeout: 200ms, retry_pause: 20ms, poll: 20ms, workers: 100}}
+  inbox: {inbox: {workers: 100}}
 workload:
   orders:
     clients: 8
@@ -25,29 +26,34 @@ check: [events-told, {liveness: {within: 2s}}]
 variants:
   polling: {}
   log: {services.outbox.outbox.publish: log}
-  wide-area: # all times grow with the round trip; the outbox has few workers, and restarts between the copies of a request
-    cluster.inside_region: 200ms
-    services.outbox.outbox: {timeout: 1s, poll: 100ms, workers: 1, queue: 0, raft: {election_timeout: 1s..2s, heartbeat: 200ms}}
-    workload.orders.phases: [{for: 12s, rate: 20/s}, {for: 14s, rate: 2/s}]
-    workload.orders.timeout: 3s
-    workload.orders.settle: 6s
-    workload.orders.retry.after: 1s
-    duration: 26s
+  wide-area: # timeouts and faults are longer in proportion
+    services.outbox.outbox: {timeout: 1s, retry_pause: 100ms, poll: 100ms, raft: {election_timeout: 1s..2s}}
+    services.inbox.inbox: {raft: {election_timeout: 1s..2s}}
+    workload.orders:
+      phases: [{for: 12s, rate: 10/s}, {for: 18s, rate: 2/s}]
+      timeout: 3s
+      settle: 8s
+      retry: {attempts: 3, after: 400ms, backoff: 1}
+    duration: 30s
     chaos:
-      - {at: 0s, duplicate: {nodes: all, share: 50%}, for: 12s}
-      - {random: {between: 1s}, restart: {nodes: random, down: 10ms}}
-      - {random: {between: 4s, heal: 2s}, partition: {isolate: random}}
-      - {random: {between: 4s, heal: 3s}, loss: {nodes: all, share: 20%}}
-    check: [events-told, {liveness: {within: 10s}}]
+      - {at: 0s, duplicate: {nodes: all, share: 20%}, for: 12s}
+      - {at: 0s, reorder: {nodes: all, share: 20%, time: 300ms}, for: 12s}
+      - {random: {between: 1s}, restart: {nodes: random, down: 50ms}}
+      - {random: {between: 3s, heal: 2s}, crash: {nodes: random}}
+      - {random: {between: 5s, heal: 3s}, partition: {isolate: random}}
+      - {random: {between: 5s, heal: 4s}, loss: {nodes: all, share: 20%}}
+    check: [events-told, {liveness: {within: 12s}}]
     hunt:
-      calm: 14s
-      vary:
-        cluster.inside_region: [80ms, 200ms]
-        services.outbox.nodes: [1, 3]
-        services.outbox.outbox.publish: [polling, log]
-        workload.orders.retry.attempts: [1, 3]
+      calm: 18s
+      vary: {cluster.inside_region: [60ms, 120ms, 200ms], services.outbox.outbox.publish: [polling, log]}
 hunt:
   calm: 2500ms
   vary:
     cluster.inside_region: [0.3ms, 5ms, 20ms]
     cluster.fsync: [0.2ms, 1ms, 10ms]
+    services.outbox.nodes: [1, 3]
+    services.inbox.nodes: [1, 3]
+    services.outbox.outbox.workers: [100, 100, 1]
+    services.outbox.outbox.queue: [0, 2] # without a bound, retries would overload one worker for good
+    services.inbox.inbox.workers: [100, 1]
+    services.inbox.inbox.queue: [null, 0, 2]
