@@ -83,14 +83,14 @@ def _missing(
     operations: list[tuple[int, Operation]], came: Counter[Any], cleared_ns: float
 ) -> Iterator[tuple[str, dict[str, Any]]]:
     """Acknowledged elements that never came out, as `lost` or `left`. Of equal elements the earliest came out."""
-    unmatched = came.copy()
+    unmatched = dict(came)
     doubts = [one for _, one in operations if one.function not in ENQUEUES and one.outcome == "info"]
     perhaps_taken = inf if any(one.function in DRAINS for one in doubts) else len(doubts)
     note = f"; more are missing than {len(doubts)} dequeues of unknown outcome can have taken" if doubts else ""
     put = [(place, one) for place, one in operations if one.function in ENQUEUES and one.outcome == "ok"]
     for place, one in sorted(put, key=lambda pair: pair[1].return_ns or 0):
-        unmatched[one.value] -= 1
-        if unmatched[one.value] < 0:
+        unmatched[one.value] = left = unmatched.get(one.value, 0) - 1
+        if left < 0:
             origin = "an initial element" if place == INITIAL else f"enqueued in {named(one, place)}"
             what = f"{one.value!r}, {origin}, never left the queue"
             perhaps_taken -= 1

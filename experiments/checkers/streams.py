@@ -34,16 +34,17 @@ def streams(history: Sequence[Operation]) -> Verdict:
     refuse_unknown(history, (APPENDS, *READS), "streams")
     appends = [(place, one) for place, one in enumerate(history) if one.function in APPENDS]
     reads = [(place, one) for place, one in enumerate(history) if one.function not in APPENDS and one.outcome == "ok"]
-    wanted = _wanted(appends)
+    requests = {place: request_of(place, one) for place, one in appends}
+    wanted = _wanted(appends, requests)
     seen: dict[Any, Any] = {}  # (stream, version) or a position -> (time, the event there)
     cases = [(place, one, case) for place, one in reads for case in page(seen, wanted, one)]
     read = len(seen)
     led_to: dict[Any, set[Any]] = defaultdict(set)  # request -> the versions that it expected to lead to
     for place, one in appends:
-        led_to[request_of(place, one)].add(hoped_for(one))
+        led_to[requests[place]].add(hoped_for(one))
     for place, one in appends:
         if one.outcome == "ok":
-            cases += [(place, one, case) for case in acknowledged(seen, led_to[request_of(place, one)], one)]
+            cases += [(place, one, case) for case in acknowledged(seen, led_to[requests[place]], one)]
     cases += [
         (place, one, ("two-events", "its version belongs to another append"))
         for place, one in taken_for_copies(history)
@@ -57,20 +58,18 @@ def streams(history: Sequence[Operation]) -> Verdict:
     return verdict_of(found, checked=read, method="the event at each version", unknown=unknown)
 
 
-def _wanted(appends: Indexed) -> Counter[tuple[Any, ...]]:
+def _wanted(appends: Indexed, requests: dict[int, Any]) -> Counter[tuple[Any, ...]]:
     """How often each (stream, kind, data) may be stored. Of the copies of a request, one is carried out."""
-    by_request = defaultdict[Any, Counter[tuple[Any, ...]]](Counter)
+    by_request = dict[Any, list[tuple[Any, ...]]]()
     for place, one in appends:
-        if one.outcome != "fail" and not _is_answered_as_refused(one):
-            by_request[request_of(place, one)] |= Counter((one.key, *event) for event in told(one))
-    return Counter(event for events in by_request.values() for event in events.elements())
-
-
-def _is_answered_as_refused(append: Operation) -> bool:
-    """Whether an append got the refusal of an earlier copy of its request."""
-    result: Any = append.result
-    asked = append_in(append.value)
-    return append.outcome == "ok" and asked is not None and result[2] != asked.refused
+        asked = append_in(one.value)
+        result: Any = one.result
+        if asked is None or one.outcome == "fail" or (one.outcome == "ok" and result[2] != asked.refused):
+            continue  # the last: it got the refusal of an earlier copy
+        events = [(one.key, *event) for event in zip(asked.kinds, asked.data, strict=True)]
+        if (known := by_request.setdefault(requests[place], events)) != events:
+            known += (Counter(events) - Counter(known)).elements()
+    return Counter(chain.from_iterable(by_request.values()))
 
 
 def _doubled(seen: dict[Any, Any], wanted: Counter[tuple[Any, ...]]) -> Iterator[tuple[str, str]]:
@@ -140,10 +139,11 @@ def acknowledged(seen: dict[Any, Any], led_to: set[Any], append: Operation) -> I
     """What is wrong with the version that an append returned, as (anomaly, description)."""
     result: Any = append.result
     version, at_ns, refused = result[:3]
-    if refused or not told(append):
+    events = told(append)
+    if refused or not events:
         return
     if result[3:] == (False,):  # else an earlier copy was carried out, which may have had other events
-        for own, event in enumerate(told(append), version - len(told(append)) + 1):
+        for own, event in enumerate(events, version - len(events) + 1):
             yield from at(seen, (append.key, own), at_ns, list(event))
     else:
         yield from at(seen, (append.key, version), at_ns, None)

@@ -145,11 +145,17 @@ def uncommitted(writes: Sequence[Written], reads: Sequence[Read], traffic: Traff
 
 def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[Any]:
     """Values that were read or acknowledged at more offsets than they were written."""
-    records = {*seen.items(), *(record for write in writes if write.is_kept for record in placed(write))}
-    if len({value for _, value in records}) == len(records):
+    unread = {
+        (offset, value)
+        for write in writes
+        if write.is_kept and write.first is not None
+        for offset, value in enumerate(write.values, write.first)
+        if offset not in seen or seen[offset] != value
+    }
+    if len({*seen.values(), *(value for _, value in unread)}) == len(seen) + len(unread):
         return
     places: dict[Value, list[int]] = defaultdict(list)
-    for offset, value in records:
+    for offset, value in (*seen.items(), *unread):
         places[value].append(offset)
     written: dict[Value, dict[Name, int]] = defaultdict(dict)  # how often each batch holds a value
     for write in writes:

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import inf
+from operator import attrgetter
 from typing import Any
 
 from splitbrain.actors.message import Value
@@ -40,13 +41,15 @@ def stored(writes: Sequence[Written], seen: Mapping[int, Value]) -> list[Written
 def reordered(writes: Iterable[Written]) -> Iterator[Any]:
     """Records that precede others which were acknowledged before they were written."""
     done = sorted((one for one in writes if one.first is not None), key=_acknowledged_ns)
+    acknowledged_ns = list(map(_acknowledged_ns, done))
     latest: Written | None = None
-    index = 0
-    for write in sorted(done, key=lambda one: one.begun_ns):
-        while _acknowledged_ns(done[index]) < write.begun_ns:
-            latest = _later(latest, done[index])
+    highest, index = -1, 0
+    for write in sorted(done, key=attrgetter("begun_ns")):
+        while acknowledged_ns[index] < write.begun_ns:
+            if (offset := done[index].first or 0) > highest:
+                highest, latest = offset, done[index]
             index += 1
-        if latest is not None and _offset(write) < _offset(latest):
+        if latest is not None and (write.first or 0) < highest:
             yield _case(write, latest, "acknowledged before that write began")
 
 

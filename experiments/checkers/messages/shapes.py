@@ -32,7 +32,7 @@ def refuse_misshapen(history: Sequence[Operation]) -> None:
         elif one.function in (ASSIGN, SUBSCRIBE, *LISTS) and not _fits(one.value, tuple[Any, ...] | None):
             raise BadOperation(f"{one.function}: {_shown(one.value)} is not a list of partitions", place=place)
         offsets = one.value if one.function in COMMITS else one.result if one.function in LISTS else None
-        if not _fits(offsets, OFFSETS | None):
+        if offsets is not None and not _fits(offsets, OFFSETS):
             raise BadOperation(f"{one.function}: {_shown(offsets)} is not a map of partitions to offsets", place=place)
 
 
@@ -40,8 +40,12 @@ def _is_step(step: Any, one: Operation) -> bool:
     if not isinstance(step, tuple) or not step:
         return False
     if step[0] == "send":
-        return len(step) == 3 and (not has_offset(step, one) or _fits(step[2], tuple[int | None, Any]))
+        return len(step) == 3 and (_is_record(step[2]) or not has_offset(step, one))
     return step[0] == "poll" and len(step) in POLLS and _fits(step, POLLS[len(step)])
+
+
+def _is_record(value: Any) -> bool:
+    return isinstance(value, tuple) and len(value) == 2 and (value[0] is None or type(value[0]) is int)
 
 
 def _fits(value: Any, shape: Any) -> bool:
