@@ -2,6 +2,8 @@
 # nothing works in the background replicas need not agree, so that quorums alone must overlap; a sloppy quorum may read
 # old values, and so may who hears late of a change of the ring; a store in memory forgets what it had until others tell
 # it again. Where hints and read repair are off, what a write missed is for the trees alone to find.
+# All variants check progress in the calm. Where it is no longer than `settle`, clients only read in it, so that no later
+# write hides a loss.
 name: hunt-dynamo
 description: A store with siblings under all faults that it claims to survive; its background work is quick.
 cluster: {nodes: 5, latency: lan}
@@ -28,7 +30,7 @@ chaos:
     - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
     - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
     - {random: {between: 8s, heal: 10s}, loss: {nodes: random, share: 30%}}
-check: [values-written, writes-kept, deletes-final, deletes-visible, no-false-siblings, writes-visible, {replicas-agree: {within: 2500ms}}]
+check: [values-written, writes-kept, deletes-final, deletes-visible, no-false-siblings, writes-visible, {replicas-agree: {within: 2500ms}}, {liveness: {within: 2s}}]
 variants:
   strict: {}
   trees-only:
@@ -36,22 +38,22 @@ variants:
   no-background:
     system.dynamo.anti_entropy: none
     hunt: {vary: {system.dynamo.hinted_handoff: [false], system.dynamo.read_repair: [none]}}
-    check: [values-written, writes-kept, deletes-final, deletes-visible, no-false-siblings, writes-visible]
+    check: [values-written, writes-kept, deletes-final, deletes-visible, no-false-siblings, writes-visible, {liveness: {within: 2s}}]
   sloppy:
     system.dynamo.quorum: sloppy
     system.dynamo.hint_lifetime: 5s # two stand-ins may be all that have a write, until its owners are back
     system.dynamo.tombstone_grace: 6s
     system.dynamo.ring_delay: 400ms
     hunt: {vary: {system.dynamo.tombstone_grace: [6s]}}
-    check: [values-written, writes-kept, deletes-final, no-false-siblings, {replicas-agree: {within: 2500ms}}]
+    check: [values-written, writes-kept, deletes-final, no-false-siblings, {replicas-agree: {within: 2500ms}}, {liveness: {within: 2s}}]
   memory:
     system.dynamo.storage: memory
-    check: [values-written, writes-kept, deletes-final, no-false-siblings, {replicas-agree: {within: 2500ms}}]
+    check: [values-written, writes-kept, deletes-final, no-false-siblings, {replicas-agree: {within: 2500ms}}, {liveness: {within: 2s}}]
   ring: # an operator who never rests, and waits for nobody
     system.dynamo.ring_delay: 100ms
     system.dynamo.spares: 1
     chaos: [{random: {between: 1s}, remove_node: {nodes: random}}]
-    check: [{commands: {within: 2s}}]
+    check: [{commands: {within: 2s}}, {liveness: {within: 2s}}]
     hunt: {vary: {cluster.nodes: [5, 6, 7], cluster.inside_region: [0.3ms, 5ms], system.dynamo.n: [2, 3]}}
   ring-with-dead: # a change waits for a dead member, is taken back, or its server dies
     system.dynamo.ring_delay: 100ms
@@ -60,7 +62,7 @@ variants:
       - {random: {between: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 200ms}, partition: {isolate: random}}
-    check: [{commands: {within: 5s}}]
+    check: [{commands: {within: 5s}}, {liveness: {within: 3s}}]
     duration: 8s
     hunt:
       calm: 6s
@@ -76,7 +78,7 @@ variants:
       - {random: {between: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
-    check: [{commands: {within: 5s}}]
+    check: [{commands: {within: 5s}}, {liveness: {within: 3s}}]
     duration: 8s
     hunt:
       calm: 6s
@@ -87,7 +89,7 @@ variants:
     chaos:
       - {random: {between: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
-    check: [{commands: {within: 4s}}]
+    check: [{commands: {within: 4s}}, {liveness: {within: 3s}}]
     duration: 9s
     hunt:
       calm: 5s
@@ -98,7 +100,7 @@ variants:
     chaos:
       - {random: {between: 4s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
-    check: [{commands: {within: 2s}}]
+    check: [{commands: {within: 2s}}, {liveness: {within: 3s}}]
     duration: 20s
     hunt:
       calm: 5s
@@ -109,7 +111,7 @@ variants:
     chaos:
       - {random: {between: 4s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
-    check: [{commands: {within: 2s}}, writes-kept]
+    check: [{commands: {within: 2s}}, writes-kept, {liveness: {within: 2s}}]
     duration: 13s
     hunt:
       themes: [remove_all, leave_to_absent, die_replaced]
@@ -125,7 +127,7 @@ variants:
     chaos:
       - {random: {between: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
-    check: [{commands: {within: 5s}}]
+    check: [{commands: {within: 5s}}, {liveness: {within: 3s}}]
     duration: 10s
     hunt:
       calm: 6s
@@ -145,7 +147,7 @@ variants:
         - {random: {between: 1s, heal: 1s}, remove_node: {nodes: random}}
         - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
         - {random: {between: 4s, heal: 200ms}, partition: {isolate: random}}
-    check: [writes-kept, writes-visible]
+    check: [writes-kept, writes-visible, {liveness: {within: 2s}}]
     hunt:
       themes: [take_back_unheard, take_back_unheard, leave_together, leave_together, leave_together, follow_at_once]
       answers: [each PlaceChanged]
@@ -164,7 +166,7 @@ variants:
       - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, partition: {isolate: random}}
-    check: [writes-kept]
+    check: [writes-kept, {liveness: {within: 8s}}]
     hunt:
       calm: 9s
       themes: [change_in_absence]
@@ -185,7 +187,7 @@ variants:
     workload.siblings.settle: 4s
     duration: 9s
     chaos: *short-outages
-    check: [writes-kept]
+    check: [writes-kept, {liveness: {within: 3s}}]
     hunt:
       calm: 4s
       themes: [fail_after_join]
@@ -209,7 +211,7 @@ variants:
     workload.siblings.settle: 6s
     duration: 11s
     chaos: *short-outages
-    check: [writes-kept]
+    check: [writes-kept, {liveness: {within: 5s}}]
     hunt:
       calm: 6s
       themes: [replace_removed, change_behind_substitute]
@@ -232,7 +234,7 @@ variants:
     chaos:
       - {random: {between: 4s, heal: 1s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 1s}, crash: {nodes: random}}
-    check: [writes-kept, writes-visible]
+    check: [writes-kept, writes-visible, {liveness: {within: 2s}}]
     hunt:
       themes: [change_in_absence, add_at_return, add_to_stale]
       vary:
@@ -247,7 +249,7 @@ variants:
     system.dynamo: {ring_delay: 600ms, spares: 1, leavers: 1, anti_entropy: none, probe_every: 50ms, probe_timeout: 20ms}
     duration: 8s
     chaos: [{random: {between: 1s, heal: 1s}, remove_node: {nodes: random}}]
-    check: [writes-kept, writes-visible]
+    check: [writes-kept, writes-visible, {liveness: {within: 2s}}]
     hunt:
       themes: [resettle]
       vary:
@@ -268,7 +270,7 @@ variants:
         - {at: 1s, add_node: {nodes: n2}, for: 5s}
         - {at: 1s, delay: {nodes: n2, time: 50ms}, for: 1s}
         - {every: 1100ms, count: 1, restart: {nodes: n2, down: 1ms}, max_affected: all}
-    check: [writes-visible]
+    check: [writes-visible, {liveness: {within: 2s}}]
     hunt:
       themes: [restart_newcomer]
       answers: [each Background]
@@ -286,7 +288,7 @@ variants:
   hints-only: # each key is written so often that its last hint is young when the owner is back
     system.dynamo: {anti_entropy: none, hint_lifetime: 2s}
     chaos: [{at: 1s, crash: {nodes: random}, for: 2s}]
-    check: [{replicas-agree: {within: 2500ms}}]
+    check: [{replicas-agree: {within: 2500ms}}, {liveness: {within: 2s}}]
     hunt:
       themes: [keep_away]
       vary:
@@ -305,7 +307,7 @@ variants:
     system.dynamo: {quorum: sloppy, ring_delay: 300ms}
     duration: 9s
     chaos: [{at: 1s, pause: {nodes: random}, for: 1s}]
-    check: [deletes-final]
+    check: [deletes-final, {liveness: {within: 2s}}]
     hunt:
       themes: [overlap_outages]
       vary:
@@ -322,10 +324,10 @@ variants:
       - {at: 1s, crash: {nodes: random}, for: 1s}
       - {at: 3s, pause: {nodes: random}, for: 1s}
       - {at: 5s, partition: {between: [n1, n2]}, for: 1s}
-    check: [{failure-detector: {within: 2s}}] # 20 periods: SWIM needs up to 15 among five servers, phi about 10
-    duration: 9s
+    check: [{failure-detector: {within: 2s}}, {liveness: {within: 2s}}] # 20 periods: SWIM needs up to 15 among five servers, phi about 10
+    duration: 11s
     hunt:
-      calm: 1s
+      calm: 3s
       themes: [repeat_fault]
       vary:
         cluster.nodes: [3, 3, 4, 5]
@@ -341,7 +343,7 @@ variants:
       - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, pause: {nodes: random}}
       - {random: {between: 8s, heal: 300ms}, loss: {nodes: random, share: 30%}}
-    check: [deletes-final]
+    check: [deletes-final, {liveness: {within: 2s}}]
     hunt:
       themes: [retire, retire, retire, retire, recall_removed]
       vary:
@@ -362,7 +364,7 @@ variants:
       - {random: {between: 8s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
-    check: [deletes-final]
+    check: [deletes-final, {liveness: {within: 2s}}]
     hunt:
       calm: 2500ms
       themes: [undo_join]
@@ -382,7 +384,7 @@ variants:
     workload.siblings.settle: 2500ms
     duration: 11s
     chaos: *long-outages
-    check: [deletes-final]
+    check: [deletes-final, {liveness: {within: 2s}}]
     hunt:
       calm: 2500ms
       themes: [change_plans]
@@ -407,7 +409,7 @@ variants:
       - {random: {between: 4s, heal: 10s}, crash: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
       - {random: {between: 8s, heal: 300ms}, delay: {nodes: random, time: 100ms}}
-    check: [deletes-final]
+    check: [deletes-final, {liveness: {within: 2s}}]
     hunt:
       calm: 2500ms
       themes: [restart_at_return]
@@ -430,7 +432,7 @@ variants:
     chaos:
       - {random: {between: 8s}, remove_node: {nodes: random}}
       - {random: {between: 4s, heal: 10s}, partition: {isolate: random}}
-    check: [writes-visible]
+    check: [writes-visible, {liveness: {within: 1500ms}}]
     hunt:
       calm: 2s
       themes: [change_in_absence, undo_join, undo_join]
@@ -452,7 +454,7 @@ variants:
     chaos:
       - {every: 160ms, count: 18, restart: {nodes: n1, down: 5ms}}
       - {at: 0s, duplicate: {nodes: all, share: 100%}, for: 3s}
-    check: [values-written, writes-kept, deletes-final, no-false-siblings]
+    check: [values-written, writes-kept, deletes-final, no-false-siblings, {liveness: {within: 2500ms}}] # above the time-out
     hunt:
       vary:
         cluster.nodes: [3]
@@ -463,6 +465,61 @@ variants:
         workload.siblings.keys: [8, 8, 40]
         workload.siblings.mix: [{get: 20%, put: 50%, delete: 30%}, {get: 60%, put: 30%, delete: 10%}]
         workload.siblings.rate: [120/s]
+  far: # wide-area round trips; clients write in the calm too
+    system.dynamo: &far {timeout: 1s, probe_every: 500ms, probe_timeout: 250ms, handoff_every: 300ms, hint_lifetime: 1h, tombstone_grace: 240h}
+    workload.siblings: {timeout: 2s, settle: 3s}
+    duration: 15s
+    check: &far-checks [values-written, writes-kept, deletes-final, deletes-visible, no-false-siblings, writes-visible, {liveness: {within: 5s}}]
+    hunt:
+      calm: 10s
+      vary:
+        cluster.inside_region: &far-trips [40ms, 100ms, 200ms]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [6, 24]
+        workload.siblings.rate: [20/s]
+  far-restarts: # a server restarts again and again while messages come twice, and inboxes overflow when it is back
+    cluster: {regions: {us-east-1: 2, eu-west-1: 2, ap-northeast-1: 1}, latency: aws-2025}
+    system.dynamo: *far
+    workload.siblings: {timeout: 2s, settle: 3s}
+    duration: 14s
+    chaos:
+      - {random: {between: 20s}, restart: {nodes: random}}
+      - {at: 0s, duplicate: {nodes: all, share: 50%}}
+      - {random: {between: 1s, heal: 1s}, bounded_inbox: {nodes: random, messages: 2, time: 5ms}}
+      - {random: {between: 1s, heal: 1s}, bounded_inbox: {nodes: all, messages: 8, time: 10ms}}
+    check: *far-checks
+    hunt:
+      calm: 10s
+      themes: [outrun + react]
+      vary:
+        cluster.nodes: [null]
+        system.dynamo.spread: [racks, regions]
+        system.dynamo.relay: [false, true]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [6, 24]
+        workload.siblings.rate: [20/s]
+  far-ring: # the same faults while an operator changes the members
+    system.dynamo:
+      {timeout: 1s, probe_every: 500ms, probe_timeout: 250ms, hint_lifetime: 1h, tombstone_grace: 240h, ring_delay: 1500ms, spares: 1, partitions: 4}
+    workload.siblings: {timeout: 2s, settle: 3s}
+    duration: 30s
+    chaos:
+      - {random: {between: 20s}, restart: {nodes: random}}
+      - {at: 0s, duplicate: {nodes: all, share: 50%}}
+      - {random: {between: 1s, heal: 1s}, bounded_inbox: {nodes: random, messages: 2, time: 5ms}}
+      - {random: {between: 1000s, heal: 1s}, remove_node: {nodes: random}}
+    check: [values-written, writes-kept, deletes-final, {commands: {within: 24s}}, {liveness: {within: 5s}}]
+    hunt:
+      calm: 26s
+      themes: [outrun + react + resettle]
+      vary:
+        cluster.nodes: [5]
+        cluster.inside_region: *far-trips
+        system.dynamo.n: [2, 3]
+        system.dynamo.batch: [64]
+        system.dynamo.tombstone_grace: [240h]
+        workload.siblings.clients: [6]
+        workload.siblings.rate: [5/s]
 hunt:
   calm: 3s
   vary:
