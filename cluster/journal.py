@@ -16,8 +16,8 @@ import msgspec
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.events.logs import MembersChanged, QuorumForced
-from splitbrain.actors.events.members import PlaceChanged
-from splitbrain.actors.events.replicas import Configured
+from splitbrain.actors.events.members import PlaceChanged, RefusalWithdrawn, RemovalAccepted
+from splitbrain.actors.events.replicas import Configured, Owned
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
@@ -264,7 +264,8 @@ RecordLevel = Literal["history", "events", "messages", "inputs"]
 """"history": operations, faults, roles and members; "events": all that nodes emit too; "messages": these too; "inputs":
 on Ray also what each node was given, so that `replay` can repeat a real run."""
 
-OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, QuorumForced, PlaceChanged, Configured)
+OF_RINGS = (PlaceChanged, Configured, Owned, RemovalAccepted, RefusalWithdrawn)
+OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, QuorumForced, *OF_RINGS)
 """The events that show whether an operator's commands were carried out. They are rare, so every level keeps them."""
 
 KEPT: dict[str, frozenset[type[Event]] | None] = {

@@ -14,6 +14,7 @@ from splitbrain.actors.protocols.dynamo.messages import Answer, Put
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.experiments.checkers.commands import commands
+from splitbrain.experiments.hunt.trial import try_document
 from splitbrain.experiments.workloads.siblings import Siblings
 
 pytestmark = pytest.mark.slow
@@ -80,6 +81,32 @@ def test_if_each_side_removes_the_other_one_member_stays_with_the_writes_of_both
     assert complaints(right, ("writes-kept",)) == []
     wrong = tell(*steps, kind=ZOO["empties-ring"], **story)
     assert "has had no member" in commands(wrong.recording, within_ns=5 * SECOND).reason
+
+
+@pytest.mark.parametrize("record", ["history", "events"])
+@pytest.mark.parametrize(
+    ("mutant", "n", "step"),
+    [
+        ("believes-any-refusal", 1, {"replace_node": {"nodes": "n2", "by": "n3"}}),
+        ("empties-ring", 2, {"remove_node": {"nodes": ["n1", "n2"]}}),
+    ],
+)
+def test_both_faults_are_found_at_every_level_of_recording(mutant: str, n: int, step: dict, record: str) -> None:
+    quick = {"probe_every": "100ms", "probe_timeout": "40ms", "ring_delay": "100ms", "anti_entropy": "none"}
+    document = {
+        "name": "split",
+        "cluster": {"nodes": 3},
+        "system": {"dynamo": {"n": n, "spares": 1, "mutant": mutant, **quick}},
+        "workload": {"siblings": {"clients": 2, "rate": "2/s"}},
+        "duration": "9s",
+        "record": record,
+        "chaos": [
+            {"at": "0s", "partition": {"isolate": "n2"}, "for": "4s"},
+            {"at": "2s", **step, "max_affected": "all", "allow_empty": True},
+        ],
+        "check": [{"commands": {"within": "2s"}}],
+    }
+    assert try_document(document).violated == {"commands"}
 
 
 def test_an_empty_ring_takes_no_write_until_its_last_member_has_returned() -> None:
