@@ -1,6 +1,7 @@
 """Transfers between accounts: every read has the same total, and no account is below zero."""
 
-from collections.abc import Sequence
+import math
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from splitbrain.actors.history import Operation
@@ -28,24 +29,50 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     if total is not None and not is_number(total) and not _are_balances(total):
         raise UnusableModel(f"a bank can't begin with {total!r}, which is neither a total nor a list of balances")
     refuse_unknown(history, (READS, MOVES), "bank")
-    reads = [(place, one, balances(one)) for place, one in enumerate(history) if _is_read(one)]
-    nonempty = [(place, one, held) for place, one, held in reads if held]
-    due = _sum(total) if total is not None else _sum(nonempty[0][2]) if nonempty else 0
+    reads = [(place, one, dict(balances(one))) for place, one in enumerate(history) if _is_read(one)]
+    accounts = {name for _, _, held in reads for name in held}
+    # A transaction names the accounts that it reads, and may want only some; another read is of all.
+    whole = [
+        (place, one, held)
+        for place, one, held in reads
+        if (held.keys() == accounts if _names_accounts(one) else bool(held) or not one.result) and accounts
+    ]
+    complete = [(place, held) for place, _, held in whole if held.keys() == accounts and None not in held.values()]
+    due = _sum(total) if total is not None else sum(complete[0][1].values()) if complete else 0
     found: dict[str, list[Any]] = {"wrong-total": [], "negative": [], "missing": []}
-    accounts = {name for _, _, held in nonempty for name, _ in held}
-    for place, one, held in nonempty:
-        case = {"operation": place, "balances": [list(pair) for pair in held]}
-        if any(amount is None for _, amount in held) or {name for name, _ in held} != accounts:
-            found["missing"].append(case | {"what": f"{named(one, place)} lacks an account"})
-        elif _sum(held) != due:
-            found["wrong-total"].append(
-                case | {"what": f"{named(one, place)} shows a total of {_sum(held)} instead of {due}"}
-            )
-        below = [name for name, amount in held if amount is not None and amount < 0]
-        if below and not negative:
-            found["negative"].append(case | {"what": f"{named(one, place)} shows a negative balance for {below[0]!r}"})
-    unknown = "" if nonempty else "nobody read the accounts"
-    return verdict_of(found, checked=len(nonempty), method="the sum of every read", unknown=unknown, total=due, keys=1)
+    for place, one, held in whole:
+        if held.keys() != accounts or None in held.values():
+            found["missing"].append(_case(one, place, held, "lacks an account"))
+        elif not _is_equal(shown := sum(held.values()), due):
+            found["wrong-total"].append(_case(one, place, held, f"shows a total of {shown} instead of {due}"))
+    for place, one, held in () if negative else reads:
+        below = [name for name, amount in held.items() if amount is not None and amount < 0]
+        if below:
+            found["negative"].append(_case(one, place, held, f"shows a negative balance for {below[0]!r}"))
+    unknown = "" if whole else "nobody read the accounts"
+    verdict = verdict_of(found, checked=len(whole), method="the sum of every read", unknown=unknown, total=due, keys=1)
+    if total is None and complete:
+        verdict.evidence["assumed"] = [f"the total is taken from the first read, {due}; --initial TOTAL gives it"]
+    return verdict
+
+
+def _case(one: Operation, place: int, held: Mapping[Any, Any], what: str) -> dict[str, Any]:
+    return {
+        "operation": place,
+        "balances": [list(pair) for pair in held.items()],
+        "what": f"{named(one, place)} {what}",
+    }
+
+
+def _is_equal(total: float, due: float) -> bool:
+    """Whole numbers are compared exactly; sums of fractions differ by rounding."""
+    return total == due or (float in (type(total), type(due)) and math.isclose(total, due, rel_tol=1e-12, abs_tol=1e-9))
+
+
+def _names_accounts(one: Operation) -> bool:
+    """Whether it is a transaction of micro-operations."""
+    steps: Any = one.result
+    return one.function == "txn" and all(isinstance(step, tuple) and len(step) == 3 for step in steps)
 
 
 def _are_balances(value: Any) -> bool:

@@ -4,9 +4,10 @@ Source: Sovran, Power, Aguilera and Li, "Transactional storage for geo-replicate
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Sequence
-from itertools import pairwise
-from typing import Any
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise, product
+from operator import attrgetter
+from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
@@ -19,29 +20,58 @@ READS, WRITES = ("r", "read"), ("w", "write")
 FUNCTIONS = ("txn", "read", "write")
 
 
-def long_fork(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
+class _Read(NamedTuple):
+    place: int
+    operation: Operation
+    seen: frozenset[Any]  # the keys whose write it saw
+
+
+def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_ns: int = 0) -> Verdict:
     """Two readers never see two independent writes in different orders.
 
-    Sound and complete for reads of the same set of keys; a key written twice gives unknown. Values are
-    micro-operations [f, key, value].
+    Sound and complete for keys that are written once. A read of a key after a second write to it began gives unknown.
+    Values are micro-operations [f, key, value].
+
+    Args:
+        initial: what a key holds before it is written; needed only where the history lacks the write.
+        clock_bound_ns: how far each clock may be off.
     """
     refuse_unknown(history, [(name,) for name in FUNCTIONS], "long-fork")
-    written: Counter[Any] = Counter()
-    groups: dict[frozenset[Any], list[tuple[int, Operation, frozenset[Any]]]] = defaultdict(list)
+    writes: dict[Any, list[tuple[int, Any]]] = defaultdict(list)  # key -> when each write began, and its value
+    for one in sorted(history, key=attrgetter("invoke_ns")):
+        for kind, key, value in steps_of(one) if one.outcome != "fail" else ():
+            if kind in WRITES:
+                writes[key].append((one.invoke_ns - 2 * clock_bound_ns, value))
+    groups: dict[frozenset[Any], list[_Read]] = defaultdict(list)
+    twice: dict[Any, None] = {}
     for place, one in enumerate(history):
-        steps = list(steps_of(one))
-        written.update(key for kind, key, _ in steps if kind in WRITES and one.outcome != "fail")
-        reads = {key: value for kind, key, value in steps if kind in READS}
-        if one.outcome == "ok" and len(reads) > 1:
-            seen = frozenset(key for key, value in reads.items() if value is not None)
-            groups[frozenset(reads)].append((place, one, seen))
-    forks = [case for group in groups.values() for case in _forks(group)]
-    twice = [key for key, count in written.items() if count > 1]
-    unknown = "" if groups else "nobody read several keys at once"
-    unknown = f"{len(twice)} keys were written more than once, {twice[0]!r} first" if twice else unknown
+        reads = _of_others(one)
+        unclear = [key for key in reads if len(writes.get(key, ())) > 1 and writes[key][1][0] <= (one.return_ns or 0)]
+        twice |= dict.fromkeys(unclear if len(reads) > 1 else ())
+        keys = frozenset(reads).difference(unclear)
+        if len(keys) > 1:
+            seen = (
+                key for key in keys if (reads[key] == writes[key][0][1] if key in writes else reads[key] != initial)
+            )
+            groups[keys].append(_Read(place, one, frozenset(seen)))
+    forks = [case for group in groups.values() for case in _forks(group)] or list(_forks_across(groups))
     checked = sum(map(len, groups.values()))
+    unknown = "" if checked > 1 else "fewer than two reads were of several keys at once"
+    unknown = f"{len(twice)} keys were written more than once, {next(iter(twice))!r} first" if twice else unknown
     method = "reads of the same keys, by what they saw"
-    return verdict_of({"long-fork": forks}, checked=checked, method=method, unknown=unknown, keys=len(written))
+    return verdict_of({"long-fork": forks}, checked=checked, method=method, unknown=unknown, keys=len(writes))
+
+
+def _of_others(one: Operation) -> dict[Any, Any]:
+    """What a successful operation first read in each key, unless it had written the key itself."""
+    reads: dict[Any, Any] = {}
+    own = set()
+    for kind, key, value in steps_of(one) if one.outcome == "ok" and one.result is not None else ():
+        if kind in WRITES:
+            own.add(key)
+        elif kind in READS and key not in own:
+            reads.setdefault(key, value)
+    return reads
 
 
 def steps_of(one: Operation) -> Sequence[tuple[str, Any, Any]]:
@@ -56,17 +86,38 @@ def steps_of(one: Operation) -> Sequence[tuple[str, Any, Any]]:
     return list(micro_operations(one.function, value)) if one.function != "txn" else ()
 
 
-def _forks(reads: list[tuple[int, Operation, frozenset[Any]]]) -> list[dict[str, Any]]:
-    """Sets form a chain iff, sorted by size, each contains the previous one."""
-    ordered = sorted(reads, key=lambda read: (len(read[2]), read[0]))
-    cases = []
-    for (place, one, seen), (other_place, other, more) in pairwise(ordered):
-        if not seen <= more:
-            mine, theirs = sorted(seen - more, key=repr)[0], sorted(more - seen, key=repr)
-            what = f"{named(one, place)} saw {mine!r} but not {theirs[0]!r}"
-            what += f", while {named(other, other_place)} saw {theirs[0]!r} but not {mine!r}"
-            cases.append({"operations": sorted((place, other_place)), "what": what})
-    return cases
+def _forks(reads: Sequence[_Read]) -> Iterator[dict[str, Any]]:
+    """Among reads of the same keys. Sets form a chain iff, sorted by size, each contains the previous one."""
+    for one, other in pairwise(sorted(reads, key=lambda read: (len(read.seen), read.place))):
+        if not one.seen <= other.seen:
+            yield _case(one, other, min(one.seen - other.seen, key=repr), min(other.seen - one.seen, key=repr))
 
 
-LONG_FORK = Checker("long-fork", long_fork, models=("multi-register",), bytes_an_operation=400, finds=("long-fork",))
+def _forks_across(groups: Mapping[frozenset[Any], Sequence[_Read]]) -> Iterator[dict[str, Any]]:
+    """Among reads of different sets of keys, by each pair of the keys that several sets have."""
+    sets = Counter(key for keys in groups for key in keys)
+    first: dict[tuple[Any, Any], _Read] = {}  # a key that was seen and one that was not -> the first such read
+    for keys, reads in groups.items():
+        shared = sorted((key for key in keys if sets[key] > 1), key=repr)
+        for read in {read.seen: read for read in reversed(reads)}.values():
+            missed = [key for key in shared if key not in read.seen]
+            for mine, theirs in product((key for key in shared if key in read.seen), missed):
+                if first.setdefault((mine, theirs), read) is read and (theirs, mine) in first:
+                    yield _case(read, first[theirs, mine], mine, theirs)
+
+
+def _case(one: _Read, other: _Read, mine: Any, theirs: Any) -> dict[str, Any]:
+    what = f"{named(one.operation, one.place)} saw {mine!r} but not {theirs!r}"
+    what += f", while {named(other.operation, other.place)} saw {theirs!r} but not {mine!r}"
+    return {"operations": sorted((one.place, other.place)), "what": what}
+
+
+LONG_FORK = Checker(
+    "long-fork",
+    long_fork,
+    lambda run: long_fork(run.history, clock_bound_ns=run.clock_bound_ns),
+    reads_files=True,
+    models=("multi-register",),
+    bytes_an_operation=400,
+    finds=("long-fork",),
+)

@@ -14,18 +14,22 @@ READS = (*functions.READS, "inc", "incr", "increment")
 OTHERS = (*functions.WRITES, *functions.APPENDS, *functions.COMPARES, "add")
 
 
-def monotonic(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
+def monotonic(history: Sequence[Operation], *, initial: Any = None, clock_bound_ns: int = 0) -> Verdict:
     """The value that reads of a key return never gets smaller, in real time and within each process.
 
     Sound and complete for that property: a case for each read that returned less than one that had ended before. None
-    counts as smaller than any value.
+    counts as smaller than any value. An increment that returns a value counts as a read of it.
+
+    Args:
+        initial: the value at first; no read may be below it.
+        clock_bound_ns: how far each clock may be off.
     """
     functions.refuse_unknown(history, (READS, OTHERS), "monotonic")
     fallen: list[dict[str, Any]] = []
     checked = keys = 0
     for _, operations in by_key(history):
         reads = [pair for pair in operations if _is_read(pair[1])]
-        fallen += _fallen(reads)
+        fallen += _fallen(reads, 2 * clock_bound_ns) or _below(reads, initial)
         checked, keys = checked + len(reads), keys + bool(reads)
     method = "the largest value read before each read"
     unknown = "" if checked else "nobody read anything"
@@ -33,16 +37,25 @@ def monotonic(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
 
 
 def _is_read(one: Operation) -> bool:
-    return one.outcome == "ok" and one.function in READS and one.return_ns is not None
+    is_silent = one.result is None and one.function not in functions.READS  # an increment that returned nothing
+    return one.outcome == "ok" and one.function in READS and one.return_ns is not None and not is_silent
 
 
-def _fallen(reads: Sequence[tuple[int, Operation]]) -> list[dict[str, Any]]:
+def _below(reads: Sequence[tuple[int, Operation]], initial: Any) -> list[dict[str, Any]]:
+    return [
+        {"operations": [place], "what": f"{named(one, place)} returned {one.result!r}, below the initial {initial!r}"}
+        for place, one in (() if initial is None else reads)
+        if rank(one.result) < rank(initial)
+    ]
+
+
+def _fallen(reads: Sequence[tuple[int, Operation]], slack_ns: int) -> list[dict[str, Any]]:
     ended = sorted(reads, key=lambda pair: (pair[1].return_ns or 0, pair[0]))
     highest: tuple[int, Operation] | None = None
     own: dict[int, tuple[int, Operation]] = {}
     cases, done = [], 0
     for place, one in sorted(reads, key=lambda pair: (pair[1].invoke_ns, pair[0])):
-        while done < len(ended) and (ended[done][1].return_ns or 0) < one.invoke_ns:
+        while done < len(ended) and (ended[done][1].return_ns or 0) + slack_ns < one.invoke_ns:
             highest = _larger(highest, ended[done])
             done += 1
         before = _larger(highest, own[one.process]) if one.process in own else highest
@@ -70,6 +83,8 @@ def rank(value: Any) -> tuple[int, Any]:
 MONOTONIC = Checker(
     "monotonic",
     monotonic,
+    lambda run: monotonic(run.history, clock_bound_ns=run.clock_bound_ns),
+    reads_files=True,
     models=("linearizable-counter",),
     finds=("non-monotonic-read",),
     bytes_an_operation=0,

@@ -261,9 +261,8 @@ def test_two_readers_who_disagree_on_the_order_of_two_writes_are_a_long_fork() -
         reads = [{step[1]: step[2] for step in one.result if step[0] == "r"} for one in ok(history, "txn")]  # type: ignore[union-attr]
         reads = [read for read in reads if len(read) > 1]
         return any(
-            one.keys() == other.keys()
-            and any(one[key] and not other[key] for key in one)
-            and any(other[key] and not one[key] for key in one)
+            any(one[key] and not other[key] for key in one.keys() & other.keys())
+            and any(other[key] and not one[key] for key in one.keys() & other.keys())
             for one in reads
             for other in reads
         )
