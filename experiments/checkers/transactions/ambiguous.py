@@ -17,10 +17,12 @@ from splitbrain.experiments.checkers.transactions.levels import LEVELS, broken_b
 from splitbrain.experiments.checkers.transactions.observed import OutOfBudget
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 
-ROWS = 200_000  # micro-operations of all trials together
-FEWEST, MOST = 4, 400  # trials
+ROWS = 40_000  # micro-operations of all trials together
+FEWEST, MOST = 4, 200  # trials
 IN_TIME = broken_by(["G-single-realtime"])
 """The levels at which a read can't return a version that was overwritten before it began."""
+ANY_AGE = certain(["strong-read-committed"])
+"""The levels that allow a read of any older version, so that the oldest source is the safest."""
 Sources = Mapping[int, int]  # an index in `Registers.ambiguous` -> a transaction, or AT_FIRST
 
 
@@ -57,6 +59,8 @@ class _Trials:
         """The sources of a read, the likeliest first; at a level of real time only those that it allows, if any."""
         one = self.registers.ambiguous[index]
         node, key = one.reads[0].node, one.reads[0].key
+        if self.level in ANY_AGE:
+            return sorted(one.sources(), key=lambda source: -NEVER_NS if source == AT_FIRST else self.ended[source])
         done = bisect_left(self.ends[key], self.began[node] - self.slack_ns)
         overwritten_ns = self.begins[key][done - 1] - self.slack_ns if done else -NEVER_NS
         ends = {source: -NEVER_NS if source == AT_FIRST else self.ended[source] for source in one.sources()}

@@ -40,7 +40,7 @@ WITHOUT_CONFLICTS: Mapping[str, tuple[str, int, Callable[[Observed], list[Case]]
 }
 """The levels that two writes of unknown order can break in either order, the strongest first -> the kind of cycle that
 every order then has, what it rests on, and the search."""
-FEW = 300  # the most transactions for these searches
+FEW = 100  # the most transactions for these searches
 
 
 class Findings(NamedTuple):

@@ -16,7 +16,7 @@ from splitbrain.experiments.checkers.transactions.gaps import readers_of
 from splitbrain.experiments.checkers.transactions.lists import Lists
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 
-STEPS, SORTS = 300_000, 4  # the budget of `without_order`: so many edges of all sorts together, or so many sorts
+STEPS, SORTS = 150_000, 4  # the budget of `without_order`: so many edges of all sorts together, or so many sorts
 NAMED = 6  # transactions in a sentence
 Pair = tuple[int, int]
 

@@ -154,7 +154,7 @@ def _only_registers(
     expected = sorted(odd | _given_keys(initial, history, odd), key=_order)
     done, lacked = [], []
     for node, (one, steps) in enumerate(zip(history, shown, strict=True)):
-        singles, missing = steps, []
+        singles, missing = steps, list[int]()
         if one.outcome == "ok" and any(step[0] == "range" for step in _steps(one)):
             own = sorted({key for f, key, _ in steps if f == "w"} - odd, key=_order)
             singles, missing = _singles(one, (expected, own))

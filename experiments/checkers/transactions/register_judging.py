@@ -16,13 +16,15 @@ from splitbrain.experiments.checkers.transactions.findings import (
 from splitbrain.experiments.checkers.transactions.graph import Edges
 from splitbrain.experiments.checkers.transactions.initial import NOTE_ON_UNWRITTEN, note_on_inferred
 from splitbrain.experiments.checkers.transactions.judging import Steps, cycles_of, judge
-from splitbrain.experiments.checkers.transactions.levels import certain
+from splitbrain.experiments.checkers.transactions.levels import LEVELS, certain
 from splitbrain.experiments.checkers.transactions.observed import of_registers
 from splitbrain.experiments.checkers.transactions.register_edges import register_edges
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 from splitbrain.experiments.checkers.transactions.serial_order import has_serial_order
 from splitbrain.experiments.checkers.transactions.telling import Case
 from splitbrain.experiments.checkers.verdict import Verdict
+
+SNAPSHOTS = "strong-snapshot-isolation"
 
 
 class RegisterModel(NamedTuple):
@@ -44,18 +46,9 @@ def judge_registers(registers: Registers, model: RegisterModel, *, level: str, i
     edges = register_edges(registers, model.clock_bound_ns)
 
     def further(findings: Findings, level: str) -> Findings:
-        if not registers.ambiguous:
-            return _searched(registers, model, findings, level)
-        if not findings.cases and has_serial_order(registers, edges, model.clock_bound_ns):
-            return findings
-        check = partial(_findings, model=model, level=level)
-        return with_sources_tried(
-            registers,
-            _searched(registers, model, findings, level),
-            check,
-            level=level,
-            clock_bound_ns=model.clock_bound_ns,
-        )
+        if registers.ambiguous:
+            return _with_ambiguous(registers, model, edges, findings, level)
+        return _searched(registers, model, findings, level)
 
     return judge(
         registers.acts,
@@ -67,6 +60,22 @@ def judge_registers(registers: Registers, model: RegisterModel, *, level: str, i
         further=further,
         notes=_assumed(registers) if inferred else (),
     )
+
+
+def _with_ambiguous(
+    registers: Registers, model: RegisterModel, edges: tuple[Edges, int], findings: Findings, level: str
+) -> Findings:
+    """Complete findings that left out the ambiguous reads: by an order that explains all reads, or else by trials."""
+    bound_ns = model.clock_bound_ns
+    if not findings.cases and has_serial_order(registers, edges, bound_ns):
+        return findings
+    shown = certain([SNAPSHOTS])
+    has_order = SNAPSHOTS not in findings.broken and has_serial_order(registers, edges, bound_ns, snapshots=True)
+    if has_order and level in shown | findings.broken:
+        return findings.doubting(LEVELS.keys() - shown, "some reads have several possible sources")
+    check = partial(_findings, model=model, level=level)
+    findings = _searched(registers, model, findings, level)
+    return with_sources_tried(registers, findings, check, level=level, clock_bound_ns=bound_ns)
 
 
 def _cycles(registers: Registers, edges: tuple[Edges, int], model: RegisterModel) -> Found:

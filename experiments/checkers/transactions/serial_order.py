@@ -1,30 +1,54 @@
 """Searches for an order of all transactions, in real time, in which every read returns the last value written.
 
 It is a topological sort of the known dependencies with backtracking. It compares values, so it needs no read's writer.
+For snapshot isolation each writer is split into its start and its commit, and holds its keys locked between the two
+(Biswas and Enea, OOPSLA 2019, section 4.3).
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterator, Mapping
+from heapq import nlargest
+from typing import Any, NamedTuple
 
-from splitbrain.experiments.checkers.columns import FAIL, NEVER_NS, OK
-from splitbrain.experiments.checkers.transactions.graph import Edges, together
+from splitbrain.experiments import numpy_later as np
+from splitbrain.experiments.checkers.columns import FAIL, NEVER_NS
+from splitbrain.experiments.checkers.transactions.graph import FORCED, RW, THROUGH, Edges, edges, only, together
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 
 STEPS, STEPS_A_TRANSACTION = 100_000, 30  # the budget
+SPARES = 3  # transactions of unknown outcome that are tried at one step
 Version = tuple[Any, int]  # a value and its writer
 
 
-def has_serial_order(registers: Registers, edges: tuple[Edges, int], clock_bound_ns: int = 0) -> bool:
-    """Whether the search found an order that shows a history without other anomalies to be strictly serializable.
+class _Task(NamedTuple):
+    """A transaction that did not fail, or half of one."""
+
+    end_ns: int  # NEVER_NS: its outcome is unknown, so it need not run
+    reads: dict[int, Any]  # key -> value
+    sources: list[tuple[int, int]]  # the key and the writer of each read whose writer is known
+    writes: dict[int, Any]
+    name: int  # the transaction
+
+
+def has_serial_order(
+    registers: Registers, known: tuple[Edges, int], clock_bound_ns: int, *, snapshots: bool = False
+) -> bool:
+    """Whether the search found an order that shows a history to be strictly serializable. Only cycles may break that.
 
     Args:
-        edges: between transactions by what they read and wrote, and the number of nodes.
+        known: the edges between transactions by what they read and wrote, and the number of nodes.
+        snapshots: show strong snapshot isolation instead.
     """
-    search = _Search(registers, edges, clock_bound_ns)
+    history = registers.acts.history
+    in_time, nodes = realtime_order(history, known[1], clock_bound_ns)
+    graph = together((known[0], process_order(history), in_time))
+    tasks = _tasks(registers)
+    if snapshots:
+        graph, nodes = _split(tasks, graph, nodes, known[1])
+    search = _Search(tasks, graph, nodes, registers.at_first)
     options, visited = [search.options()], set()
-    for _ in range(STEPS + STEPS_A_TRANSACTION * len(registers.acts.history)):
+    for _ in range(STEPS + STEPS_A_TRANSACTION * len(tasks)):
         if not search.left:
             return True
         node = next(options[-1], None)
@@ -40,40 +64,70 @@ def has_serial_order(registers: Registers, edges: tuple[Edges, int], clock_bound
     return False
 
 
-class _Search:
-    """The transactions that have run so far, and the registers after them."""
+def _tasks(registers: Registers) -> dict[int, _Task]:
+    history = registers.acts.history
+    rows = np.flatnonzero(history.outcome != FAIL)
+    ends = zip(rows.tolist(), history.return_ns[rows].tolist(), strict=True)
+    tasks = {node: _Task(end_ns, {}, [], {}, node) for node, end_ns in ends}
+    for read in registers.reads:
+        tasks[read.node].sources.append((read.key, read.writer))
+    for read in (*registers.reads, *(one.reads[0] for one in registers.ambiguous)):
+        tasks[read.node].reads[read.key] = read.value
+    for write in registers.writes:
+        tasks[write.node].writes[write.key] = write.value
+    return tasks
 
-    def __init__(self, registers: Registers, edges: tuple[Edges, int], clock_bound_ns: int) -> None:
-        history = registers.acts.history
-        in_time, nodes = realtime_order(history, edges[1], clock_bound_ns)
-        graph = together((edges[0], process_order(history), in_time))
+
+def _split(tasks: dict[int, _Task], graph: Edges, nodes: int, in_time: int) -> tuple[Edges, int]:
+    """Give each writer a second node, its start, with its reads. The lock of key k is the register -1 - k.
+
+    Args:
+        in_time: the first passage of real time; those before it belong to read-write edges.
+
+    Returns: the edges between the halves, and how many nodes there are now.
+    """
+    start = np.arange(nodes)
+    for node, task in list(tasks.items()):
+        locks = dict.fromkeys(-1 - key for key in task.writes)
+        if locks and task.end_ns != NEVER_NS:
+            start[node] = nodes + node
+            tasks[nodes + node] = task._replace(reads=task.reads | locks, writes=dict.fromkeys(locks, node))
+            tasks[node] = task._replace(reads={}, sources=[], writes=task.writes | locks)
+        else:
+            task.reads.update(locks)
+    graph = only(graph, graph.kind != FORCED)
+    from_passage = (graph.kind == THROUGH) & (graph.source < in_time)
+    source = np.where(graph.kind == RW, start[graph.source], graph.source)
+    target = np.where((graph.kind == RW) | from_passage, graph.target, start[graph.target])
+    halves = edges(start, np.arange(nodes), RW)
+    return together((graph._replace(source=source, target=target), halves)), 2 * nodes
+
+
+class _Search:
+    """The tasks that have run so far, and the registers after them. Nodes without a task are passed at once."""
+
+    def __init__(self, tasks: Mapping[int, _Task], graph: Edges, nodes: int, at_first: Mapping[int, Any]) -> None:
+        self.tasks = tasks
         self.following: list[list[int]] = [[] for _ in range(nodes)]
         self.waits = [0] * nodes
         for one, other in zip(graph.source.tolist(), graph.target.tolist(), strict=True):
             self.following[one].append(other)
             self.waits[other] += 1
-        self.ends, self.outcome = history.return_ns.tolist(), history.outcome.tolist()
-        self.reads: dict[int, dict[int, Any]] = defaultdict(dict)
-        self.sources: dict[int, list[tuple[int, int]]] = defaultdict(list)  # the key and writer of its certain reads
-        for read in registers.reads:
-            self.reads[read.node][read.key] = read.value
-            self.sources[read.node].append((read.key, read.writer))
-        for read, *_ in (one.reads for one in registers.ambiguous):
-            self.reads[read.node][read.key] = read.value
-        self.readers = Counter(source for sources in self.sources.values() for source in sources)  # yet to run
-        self.writes: dict[int, dict[int, Any]] = defaultdict(dict)
-        for write in registers.writes:
-            self.writes[write.node][write.key] = write.value
-        self.now: list[Version] = [(registers.at_first.get(key), AT_FIRST) for key in range(registers.acts.keys)]
-        self.left, self.state = self.outcome.count(OK), 0  # equal states have equal numbers
+        self.readers = Counter(source for task in tasks.values() for source in task.sources)  # that have yet to run
+        self.now: dict[int, Version] = defaultdict(lambda: (None, AT_FIRST))
+        self.now.update({key: (value, AT_FIRST) for key, value in at_first.items()})
+        self.left = sum(task.end_ns != NEVER_NS for task in tasks.values())
+        self.state = 0  # equal for equal states; hashes of integers are the same in every process
         self.ready: set[int] = set()
+        self.spare: set[int] = set()  # ready as well, but of unknown outcome and not known to be read from
         self.log: list[tuple[int, list[int], dict[int, Version], int]] = []
         free = [node for node in range(nodes) if not self.waits[node]]
-        self.ready.update(filter(self._acts, free))
-        self._release([node for node in free if not self._acts(node)])
+        for node in filter(tasks.__contains__, free):
+            self._pool(node).add(node)
+        self._release([node for node in free if node not in tasks])
 
-    def _acts(self, node: int) -> bool:
-        return node < len(self.outcome) and self.outcome[node] != FAIL
+    def _pool(self, node: int) -> set[int]:
+        return self.ready if self.tasks[node].end_ns != NEVER_NS or self.following[node] else self.spare
 
     def _release(self, done: list[int]) -> list[int]:
         """Remove the edges of these nodes, and of the passages that this frees. Returns all of them."""
@@ -81,56 +135,62 @@ class _Search:
             for other in self.following[node]:
                 self.waits[other] -= 1
                 if not self.waits[other]:
-                    (self.ready.add if self._acts(other) else done.append)(other)
+                    (self._pool(other).add if other in self.tasks else done.append)(other)
         return done
 
     def options(self) -> Iterator[int]:
-        """The transactions that can run now, the most urgent first. One that only reads is never a wrong choice."""
-        able = sorted((self.ends[node], node) for node in self.ready if self._can_run(node))
-        reader = next((node for _, node in able if not self.writes[node]), None)
+        """The tasks that can run now, the most urgent first; then some spare ones.
+
+        Those are the latest that write what a ready task has to find, and the latest of all. A task that only reads is
+        never a wrong choice.
+        """
+        able = sorted((self.tasks[node].end_ns, node) for node in self.ready if self._can_run(node))
+        reader = next((node for _, node in able if not self.tasks[node].writes), None)
         if reader is not None:
-            return iter((reader,))
-        return (node for end, node in able if end != NEVER_NS or self._is_wanted(node))
+            yield reader
+            return
+        yield from (node for _, node in able)
+        reads = (pair for node in self.ready for pair in self.tasks[node].reads.items())
+        wanted = {(key, value) for key, value in reads if self.now[key][0] != value}
+        helpful = (node for node in self.spare if not wanted.isdisjoint(self.tasks[node].writes.items()))
+        first = sorted(filter(self._can_run, helpful), reverse=True)[:SPARES]
+        yield from dict.fromkeys((*first, *filter(self._can_run, nlargest(SPARES, self.spare))))
 
     def _can_run(self, node: int) -> bool:
-        """Whether it finds what it read, and overwrites no version that another transaction has yet to read."""
-        if any(self.now[key][0] != value for key, value in self.reads[node].items()):
+        """Whether it finds what it read, and overwrites no version that another task has yet to read."""
+        task = self.tasks[node]
+        if any(self.now[key][0] != value for key, value in task.reads.items()):
             return False
-        versions = ((key, self.now[key][1]) for key in self.writes[node])
-        return all(self.readers[version] == self.sources[node].count(version) for version in versions)
-
-    def _is_wanted(self, node: int) -> bool:
-        """Whether a transaction of unknown outcome was read from, or wrote what a ready one needs to find."""
-        changes = [(key, value) for key, value in self.writes[node].items() if self.now[key][0] != value]
-        waiting = (self.reads[other] for other in self.ready)
-        return bool(self.following[node]) or any(pair in reads.items() for reads in waiting for pair in changes)
+        versions = ((key, self.now[key][1]) for key in task.writes)
+        return all(self.readers[version] == task.sources.count(version) for version in versions)
 
     def run(self, node: int) -> None:
-        """Make a transaction the next."""
-        before = {key: self.now[key] for key in self.writes[node]}
-        self.ready.remove(node)
-        self.log.append((node, self._release([node]), before, self.state))
-        self.state ^= hash((node,))
-        for key, value in self.writes[node].items():
+        """Make a task the next."""
+        task, pool = self.tasks[node], self._pool(node)
+        pool.remove(node)
+        self.log.append((node, self._release([node]), {key: self.now[key] for key in task.writes}, self.state))
+        self.state ^= hash((node,)) if pool is self.ready else 0
+        self.readers.subtract(task.sources)
+        for key, value in task.writes.items():
             self.state ^= self._number(key)
-            self.now[key] = value, node
+            self.now[key] = value, task.name
             self.state ^= self._number(key)
-        self.readers.subtract(self.sources[node])
-        self.left -= self.outcome[node] == OK
+        self.left -= task.end_ns != NEVER_NS
 
     def _number(self, key: int) -> int:
-        """A number for a register's state; hashes of integers are the same in every process."""
+        """Stands for a register's state. It is the same for all deletes, and for all writes of spare tasks."""
         value, writer = self.now[key]
-        return hash((key, -2 if value is None else writer + 1))
+        is_spare = writer != AT_FIRST and self._pool(writer) is self.spare
+        return hash((2 * key, 0 if value is None else 1 if is_spare else writer + 3))
 
     def undo(self) -> None:
-        """Take back the last transaction."""
+        """Take back the last task."""
         node, released, before, self.state = self.log.pop()
         for other in (other for one in released for other in self.following[one]):
             self.waits[other] += 1
             self.ready.discard(other)
-        self.ready.add(node)
-        for key, version in before.items():
-            self.now[key] = version
-        self.readers.update(self.sources[node])
-        self.left += self.outcome[node] == OK
+            self.spare.discard(other)
+        self._pool(node).add(node)
+        self.now.update(before)
+        self.readers.update(self.tasks[node].sources)
+        self.left += self.tasks[node].end_ns != NEVER_NS

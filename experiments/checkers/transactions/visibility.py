@@ -174,7 +174,8 @@ class _Search:
         self, order: Sequence[int], index: dict[int, int], oldest: dict[int, int]
     ) -> Iterator[tuple[int, Container[int]]]:
         """The causal past of each reader in `oldest`, back to that index. A past is kept only while it is needed."""
-        needed, last_user = dict(oldest), {}
+        needed = dict(oldest)
+        last_user: dict[int, int] = {}
         for node in reversed(order):
             for other in self.saw[node] if node in needed else ():
                 if index[other] > needed[node]:
