@@ -20,9 +20,10 @@ chaos:
 check: [linearizable, raft-safety, invariants, {liveness: {within: 3500ms}}]
 variants:
   near: {}
-  far: # a round trip is longer than a heartbeat, so that steps of neighbouring groups overlap
+  far: # a round trip is about as long as a heartbeat, or longer, so that steps of neighbouring groups overlap
     system.multi-raft.election_timeout: 1s..2s
     system.multi-raft.replace_after: 3s
+    system.multi-raft.split_keys: 12
     workload.append: {clients: 60, rate: 20/s, keys: 20, timeout: 2s, retry: {attempts: 2, after: 700ms, backoff: 1}}
     duration: 30s
     chaos:
@@ -38,10 +39,26 @@ variants:
       vary:
         cluster.inside_region: [60ms, 130ms, 200ms, 200ms]
         system.multi-raft.groups: [3, 8, 16]
-        system.multi-raft.split_keys: [null, 8, 12]
-        system.multi-raft.merge_keys: [2, 4, 4]
+        system.multi-raft.heartbeat: [null, null, 50ms]
+        system.multi-raft.split_keys: [null, 12]
+        system.multi-raft.merge_keys: [4, 6]
         system.multi-raft.split_rate: [null, null, 10/s]
-        workload.append.keys: [5, 20]
+        workload.append.keys: [20]
+  merging: # far apart too, and many ranges still merge after the last fault, when no restart ends a hang by chance
+    system.multi-raft: {election_timeout: 1s..2s, split_keys: null, replace_after: 3s}
+    workload.append: {clients: 60, rate: 20/s, keys: 20, timeout: 2s}
+    duration: 26s
+    check: [linearizable, raft-safety, {liveness: {within: 12s}}]
+    hunt:
+      calm: 23s
+      vary:
+        cluster.inside_region: [130ms, 200ms]
+        cluster.nodes: [3, 3, 5]
+        system.multi-raft.groups: [16, 24]
+        system.multi-raft.split_keys: [null]
+        system.multi-raft.merge_keys: [100]
+        system.multi-raft.split_rate: [null]
+        workload.append.keys: [20]
 hunt:
   calm: 4s
   vary:
