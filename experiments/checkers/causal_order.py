@@ -144,8 +144,6 @@ def contradiction(order: Order, session: int, base: Mapping[int, list[int]]) -> 
             return clocks  # type: ignore[return-value]
         added = False
         for read, write in mine:
-            if read in order.items and (missing := order.missing_item(read, clocks[read])) is not None:  # type: ignore[arg-type]
-                return [missing, read]
             key = order.nodes[read].step.version[0]
             for other in order.last_writes(key, clocks[read], but=-1 if write is None else write):  # type: ignore[arg-type]
                 if write is None:
@@ -154,7 +152,8 @@ def contradiction(order: Order, session: int, base: Mapping[int, list[int]]) -> 
                     more.setdefault(write, []).append(other)
                     added = True
         if not added:
-            return None
+            lacking = ((order.missing_item(read, clocks[read]), read) for read, _ in mine)  # type: ignore[arg-type]
+            return next(([append, read] for append, read in lacking if append is not None), None)
 
 
 def is_cycle(clocks: list[dict[int, int]] | list[int]) -> bool:

@@ -128,11 +128,14 @@ def _edge(first: Step, second: Step, guarantee: str) -> Edge:
     if not second.items:
         return edge
     had = (first.version[1],) if first.writes else first.items or ()
+    kept = edge._replace(newer=edge.older)  # the list itself shows that, whatever order other readers' lists have
     if second.items[: len(had)] == had:
-        return edge
+        return kept
     there = second.items if len(had) == 1 else frozenset(second.items)
     missing = [item for item in had if item not in there]
-    return edge._replace(older=(first.version[0], missing[0]), lacks=True) if missing else edge
+    if missing:
+        return edge._replace(older=(first.version[0], missing[0]), lacks=True)
+    return kept if first.writes else edge
 
 
 GUARANTEES = {

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given as hypothesis_given
 from hypothesis import settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 from support.histories.small import operation
 
 from splitbrain.actors.history import Operation
@@ -221,6 +222,47 @@ def test_causal_histories_are_pram_and_give_the_session_guarantees() -> None:
         if causal(history).valid is True:
             for name, checker in ALL.items():
                 assert checker(history).valid is not False, (seed, name)
+
+
+def of_lists(seed: int) -> list[Operation]:
+    """The same with appends for writes; a read finds any of its key's items, mostly in their order."""
+    rng, history = random.Random(seed), histories(seed, longest=6)
+    found = []
+    for one in history:
+        items = [other.value for other in history if other.function == "write" and other.key == one.key]
+        items = [item for item in items if rng.random() < 0.7][:: rng.choice((1, 1, -1))]
+        found.append(replace(one, function="append") if one.function == "write" else replace(one, result=tuple(items)))
+    return found
+
+
+def has_list_views(history: list[Operation], *, reads_from: bool) -> bool:
+    """Whether each process has an order of all appends and its own reads in which these find their lists."""
+    pairs = before(history, reads_from=False)
+    if reads_from:
+        pairs |= {(item, at) for at, one in enumerate(history) if one.function == "read" for item in one.result}  # type: ignore[misc,union-attr]
+    while more := {(a, d) for a, b in pairs for c, d in pairs if b == c} - pairs:
+        pairs |= more
+
+    def is_legal(order: Sequence[int]) -> bool:
+        return all(
+            one.result
+            == tuple(at for at in order[:end] if (history[at].function, history[at].key) == ("append", one.key))
+            for end, one in enumerate(history[at] for at in order)
+            if one.function == "read"
+        )
+
+    seen = (
+        [at for at, one in enumerate(history) if one.function == "append" or one.process == who] for who in range(3)
+    )
+    return all(a != b for a, b in pairs) and all(any(map(is_legal, orders(some, pairs))) for some in seen)
+
+
+def test_histories_of_lists_are_judged_by_all_their_items() -> None:
+    for seed in range(400):
+        history = of_lists(seed)
+        accused = {name for name, checker in ALL.items() if checker(history).valid is False}
+        assert ("pram" not in accused) == has_list_views(history, reads_from=False), seed
+        assert ("causal" not in accused) == has_list_views(history, reads_from=True) == (not accused), seed
 
 
 def test_sessions_names_every_guarantee_that_is_broken() -> None:
