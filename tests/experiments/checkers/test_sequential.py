@@ -12,7 +12,9 @@ from support.histories.small import operation
 
 import splitbrain
 from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.linearizable import linearizable
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED, BadOperation
+from splitbrain.experiments.checkers.sequential import checker, search
 from splitbrain.experiments.checkers.sequential.checker import sequential
 
 
@@ -83,6 +85,35 @@ def test_a_history_is_valid_iff_some_interleaving_explains_it(seeds: int, longes
         assert verdict.valid is truth or (truth and verdict.reason == "nobody read anything"), seed
         seen.update(verdict.evidence["counts"] or [verdict.valid])
     assert min(seen[True], seen["no-order"]) > seeds / 20, seen
+
+
+@pytest.fixture
+def _narrow_searches_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each search takes one step a turn, so that the narrower ones run on small histories too."""
+    monkeypatch.setattr(checker, "FIRST_S", -1)
+    monkeypatch.setattr(search, "TURN_S", -1)
+    monkeypatch.setattr(search, "LOOK_AT_CLOCK_EVERY", 2)
+
+
+@pytest.mark.usefixtures("_narrow_searches_at_once")
+def test_the_narrower_searches_change_no_verdict() -> None:
+    for seed in range(300):
+        history, initial = drawn(seed, 11)
+        assert (sequential(history, initial=initial).valid is not False) == has_an_order(history, initial), seed
+
+
+@pytest.mark.usefixtures("_narrow_searches_at_once")
+def test_operations_that_touch_may_be_linearizable_but_not_sequential() -> None:
+    history = [
+        operation(0, process, start_ns, start_ns + 5, "ok", function=function, key=key, value=value)
+        for process, start_ns, function, key, value in (
+            (0, 0, "write", "x", 1),
+            (1, 0, "write", "y", 1),
+            (0, 5, "read", "y", None),
+            (1, 5, "read", "x", None),
+        )
+    ]
+    assert (linearizable(history).valid, sequential(history).valid) == (True, False)
 
 
 def in_turn(*done: tuple[int, str, str, Any]) -> list[Operation]:

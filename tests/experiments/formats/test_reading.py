@@ -124,7 +124,7 @@ def test_a_failed_compare_that_was_observed_is_held_against_the_state(tmp_path: 
         "INFO  jepsen.util - 1 :invoke :cas [4 2]\nINFO  jepsen.util - 1 :fail :cas [4 2]\n"
     )
     assert linearizable(read_history(log).history, model="cas-register").valid is False
-    assert linearizable(read_history(log, failed="dropped").history, model="cas-register").valid is True
+    assert linearizable(read_history(log, failed="dropped").history, model="cas-register").valid == "unknown"
 
 
 def test_map_lines_with_keys(tmp_path: Path) -> None:
