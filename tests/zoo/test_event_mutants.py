@@ -3,7 +3,10 @@
 import pytest
 from support.stores.ledgers import UPGRADE, accounts, cut_off
 
+from splitbrain.benchmarks.hunt import CATALOG
 from splitbrain.chaos.zoo import MUTANTS
+from splitbrain.experiments.hunt.hunting import quarry_of
+from splitbrain.experiments.hunt.search import Effort, Progress, search
 from splitbrain.experiments.hunt.trial import try_document
 
 CAUGHT_BY = {
@@ -43,3 +46,15 @@ def test_the_past_stays_as_it_was_told_whoever_leads() -> None:
     for seed in range(3):
         trial = try_document(cut_off(seed), with_digest=False)
         assert (trial.violated, trial.error) == (frozenset(), None), trial.reasons
+
+
+def test_a_read_model_that_waits_for_events_holds_no_worker_of_the_store() -> None:
+    document = accounts(store={"workers": 1, "queue": 0}, untidy=False, check=[{"liveness": {"within": "1s"}}])
+    assert not try_document(document, with_digest=False).violated
+
+
+@pytest.mark.slow
+def test_a_hunt_never_accuses_the_right_code() -> None:
+    progress = Progress(first=31)
+    search(quarry_of(CATALOG / "hunt-event-store.yaml"), progress, Effort(runs=10), lambda _: None)
+    assert (progress.done, progress.found, progress.lost) == (10, [], [])

@@ -185,7 +185,7 @@ class EventStore(ReplicatedService):
     async def on_follow(self, _: str, since: int) -> Page:
         """The next events of all streams, after a position. If there are none yet it waits a while."""
         if since >= self.streams.all.end:
-            await self.first([self.news, self.sleep(WAIT_NS)])
+            await self._engine.without_worker(self.first([self.news, self.sleep(WAIT_NS)]))  # an append needs one
         return self.streams.all.read(since, self.settings.page)
 
     def grows(self) -> dict[Growing, int]:
