@@ -15,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from splitbrain.actors.caller import NOBODY
-from splitbrain.actors.flow import Promise
+from splitbrain.actors.flow import Busy, Promise
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.services.heartbeats import Heartbeats, HeartbeatSettings
 from splitbrain.actors.services.log.leading import Lead
@@ -23,7 +23,7 @@ from splitbrain.actors.settings import SECOND, DurationNs
 
 LEAD = "lead/"  # LOG/PARTITION -> `Lead`
 BROKER = "broker/"  # node -> its incarnation
-DISK = "disk/"  # node -> its `Disk.id`
+DISK = "disk/"  # node -> its `disk_id`
 ELIGIBLE = "eligible/"  # LOG/PARTITION -> the replicas that have all committed records, though they are not in sync
 MIN_IN_SYNC = "min-in-sync/"  # log -> that setting of its brokers
 
@@ -56,7 +56,7 @@ class Leaders(Heartbeats):
 
         Args:
             value: (replicas of each partition, its incarnation, the sum of the versions that it knows), optionally
-                followed by its `Disk.id` and `min_in_sync`.
+                followed by its `disk_id` and `min_in_sync`.
 
         Returns: the `Lead` of each partition, as soon as one is new to the broker, or after one heartbeat interval.
         """
@@ -112,8 +112,14 @@ class Leaders(Heartbeats):
 
     def on_lead(self, key: str) -> Value:
         """The current `Lead` of the partition `key`, which is LOG/PARTITION."""
-        log, _, number = key.rpartition("/")
         self.confirm()
+        return self.lead_of(key)
+
+    def lead_of(self, key: str) -> Lead:
+        """The `Lead` of LOG/PARTITION. Raises Busy if the log is new to this server: it may be a deposed leader."""
+        log, _, number = key.rpartition("/")
+        if log not in self.leads:
+            raise Busy("not-known")
         return self.leads[log][int(number)]
 
     def on_sync(self, key: str, value: tuple[int, tuple[NodeId, ...]]) -> Value:
@@ -128,7 +134,7 @@ class Leaders(Heartbeats):
         """
         log, _, name = key.rpartition("/")
         number, (version, in_sync) = int(name), value
-        lead = self.leads[log][number]
+        lead = self.lead_of(key)
         if self.is_current(lead, version) and lead.leader == self.request.client:
             alive = tuple(one for one in in_sync if one == lead.leader or self.is_alive(one))
             self.change(log, {number: lead._replace(version=lead.version + 1, in_sync=alive)})

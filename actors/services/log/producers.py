@@ -110,6 +110,7 @@ class Producers(Leaders, Members):
         if self.producer(name)[:2] != (identity, life):
             raise self.refusal(name, identity, life)
         if any(one.rpartition("/")[0] not in self.leads for one in partitions):
+            self.confirm()
             raise Refused("another keeper's log")  # this keeper could not send it the mark
         known: Any = self.rows.get(OPEN + name)
         if known is None:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
+from splitbrain.actors.lives import disk_id
 from splitbrain.actors.message import Message
 from splitbrain.actors.node import Node
 from splitbrain.actors.services.log.partition import Batch, Fork, Origin, Partition, Removed
@@ -67,9 +68,7 @@ class Disk:
         self.node = node
         self.partitions = partitions
         stored = node.load()
-        self.id: int = stored.facts.get("disk", node.incarnation)  # the incarnation that found it empty
-        if "disk" not in stored.facts:
-            node.save(disk=self.id)
+        self.id = disk_id(node, stored)
         for one in stored.snapshot or ():
             partition = partitions[one.partition]
             partition.begin_anew(one.origin)

@@ -19,6 +19,7 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.standbys import Promoted
 from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.flow import Busy, Failed
+from splitbrain.actors.lives import disk_id
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.request import Redirect
 from splitbrain.actors.service import Service, ServiceSettings
@@ -92,7 +93,7 @@ class LogShipping(Service):
         stored, me = self.node.load(), self.node.id
         self.log = WriteAheadLog(stored.logs.get("wal", []))
         self.term: int = stored.facts.get("term", 0)  # it rejects entries from primaries of earlier terms
-        self.disk: int = stored.facts.get("disk", self.node.incarnation)  # the incarnation that found it empty
+        self.disk = disk_id(self.node, stored)
         self.values: dict[str, Value] = {}
         self.confirmed = 0  # up to there the log is applied, and stays
         self.primary: NodeId | None = None
@@ -147,7 +148,7 @@ class LogShipping(Service):
     def enter(self, term: int) -> None:
         """Enter a later term: from now on messages of earlier primaries are ignored."""
         self.term, self.primary = term, None
-        self.node.save(term=term, disk=self.disk)
+        self.node.save(term=term)
         self.step_down()
 
     def lead(self) -> None:

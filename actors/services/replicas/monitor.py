@@ -21,7 +21,7 @@ from splitbrain.actors.services.replicas.lease import RATES
 from splitbrain.actors.services.replicas.write_ahead_log import NOBODY
 
 LEAD = "primary/"  # database -> `Lead`
-DISK = "disk/"  # server -> (its `Report.disk`, the term that began when that disk was new), once it has had a new one
+DISK = "disk/"  # server -> (its `disk_id`, the term that began when that disk was new), once it has had a new one
 
 
 class Lead(NamedTuple):
@@ -40,7 +40,7 @@ class Report(NamedTuple):
     enough: int  # any set of so many servers has every confirmed entry
     knows: NodeId  # the primary, as far as it knows
     hears: bool  # whether it got an answer recently; only then may the next answer give it a lease
-    disk: int = 0  # the incarnation that found its disk empty
+    disk: int = 0  # its `disk_id`
 
 
 class Monitor(Heartbeats):
@@ -88,7 +88,7 @@ class Monitor(Heartbeats):
         return (*self.leads[database], self.settings.session_ns)
 
     def disk_of(self, server: NodeId) -> tuple[int, int]:
-        """(A server's `Report.disk`, the term from which on an entry shows that its log is complete)."""
+        """(A server's `disk_id`, the term from which on an entry shows that its log is complete)."""
         found: Any = self.rows.get(f"{DISK}{server}", (0, 0))
         return found  # type: ignore[no-any-return]
 

@@ -113,6 +113,11 @@ def test_the_last_that_is_in_sync_leads_on_however_long_it_is_away() -> None:
     assert driven.beat(2)[2:] == (1, (1,))
 
 
+@pytest.mark.parametrize("function", ["sync", "lead"])
+def test_a_deposed_keeper_may_be_asked_about_a_log_that_it_has_never_heard_of(function: str) -> None:
+    assert DrivenKeeper().told(1, function, "log/0", (1, BROKERS)) == "busy: not-known"
+
+
 def test_a_keeper_that_has_restarted_knows_who_leads() -> None:
     driven = keeper()
     driven.told(1, "sync", "log/0", (1, (1, 3)))

@@ -148,3 +148,8 @@ def test_a_server_with_a_new_disk_is_no_part_of_the_majority_that_promotes():
     run = run_with(harms, more=[line], load={"keys": 20})
     assert [(node, at_ms >= 2000) for node, _, at_ms in promotions(run)] == [(0, False), (0, True)]
     assert linearizable(run.recording.history).valid is True
+
+
+def test_a_server_that_restarts_before_it_has_heard_from_anybody_has_no_new_disk():
+    run = run_with([Harm(0, 500, (2,), (0, 1, MONITOR)), Harm(400, 20, (2,))], duration_ms=800)
+    assert [term for _, term, _ in promotions(run)] == [1]
