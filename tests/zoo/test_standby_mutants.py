@@ -38,8 +38,10 @@ OTHER_FILES = {
         "confirm": "none",
         "chaos": [
             {"at": "300ms", "partition": {"between": ["db1", "db3"]}, "for": "4s"},
-            {"every": "900ms", "jitter": "300ms", "partition": {"isolate": "monitor"}, "for": "500ms"},
+            {"at": "1s", "crash": {"nodes": "db3"}, "for": "500ms", "max_affected": "all"},
+            {"at": "1s", "crash": {"nodes": ["db1", "db2"]}, "for": "650ms", "max_affected": "all"},
         ],
+        "duration": "2500ms",
         "check": ["linearizable"],
     },
 }
