@@ -211,9 +211,9 @@ def _even(names: list[str]) -> dict[str, str]:
 def _workload_paths(document: Document) -> list[Path]:
     """The paths of the workloads' settings. Those of a user's class stand beside `use`."""
     workload = document.get("workload")
-    listed = range(len(workload)) if isinstance(workload, list) else ()
+    listed: list[Path] = [("workload", index) for index in range(len(workload))] if isinstance(workload, list) else []
     paths: list[Path] = []
-    for path in [("workload", index) for index in listed] or [("workload",)]:
+    for path in listed or [("workload",)]:
         if isinstance(one := at(document, path), dict):
             paths += [path] if "use" in one else [(*path, name) for name in one if name not in BESIDE]
     return paths
