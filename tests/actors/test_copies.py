@@ -7,11 +7,14 @@ import pytest
 from support.fabrics.fake_node import tell
 from support.fabrics.served import CLIENT, Kinds, answers, ask, open_calls, reply, served
 
+from splitbrain.actors.client import Client
 from splitbrain.actors.request import Command, IncarnationRequest, Request, TimedRequest, WrongIncarnation
 from splitbrain.actors.service import Refused, Service
+from splitbrain.actors.services.transactions.transactions import Transactions
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.engines import IgnoresIncarnations, RunsEveryCopy
 from splitbrain.cluster.journal import NodeStopped
+from splitbrain.cluster.models.codec import Codec
 from splitbrain.experiments.hunt.trial import plan_of, run_in_memory
 from splitbrain.experiments.recording import of_kinds
 from splitbrain.experiments.run.runner import controller_of
@@ -125,6 +128,14 @@ def test_a_caller_sends_its_command_once_to_the_new_incarnation_and_doubts_only_
     for _ in range(2):
         reply(service, node, error="refused: no")
     assert Asks.errors == ["Failed", "Refused"]
+
+
+@pytest.mark.parametrize("kind", [Stock, Transactions])
+def test_the_messages_about_incarnations_can_be_sent_between_hosts(kind: type[Service]) -> None:
+    codec = Codec((kind, Client), 2)
+    request = IncarnationRequest(Command(7, 1, "take", "k", None), SECOND, 2)
+    letters: list[Any] = [(0, 1, 0, request), (0, 0, 1, WrongIncarnation(7, 1, 0, 3))]
+    assert codec.decode(codec.encode(letters)) == letters
 
 
 SOURCE = '''

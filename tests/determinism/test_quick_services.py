@@ -14,6 +14,7 @@ from splitbrain.actors.flow import Busy, Failed, Refused
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Retry
+from splitbrain.cluster.models.link_rule import LinkRule
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.workloads.calls import Calls
@@ -99,16 +100,20 @@ SETTINGS = st.builds(
 
 
 def digest(kind: type[FastLoop], front: ServiceSettings, back: ServiceSettings, seed: int) -> str:
-    """Of a run in which a server crashes, and another one's clock is fast for a while."""
+    """Of a run in which servers crash, messages are doubled, and a clock is fast for a while."""
     parts: list[Part] = [("front", 2, Front, front), ("back", 2, Back, back)]
     load = Calls(clients=20, rate=900, mix={"relay": 0.3, "ways": 0.4, "wait": 0.2, "open": 0.1}, timeout_ns=SECOND)
     setup = replace(services_setup(parts, load, duration_ns=300 * MS, drain_ns=SECOND), seed=seed)
     cures: list[Any] = []
+    everyone = tuple(range(len(setup.actors)))
     lines = [
         (60 * MS, lambda c: cures.append(c.crash((2,)))),
         (80 * MS, lambda _: cures.pop()()),
         (120 * MS, lambda c: cures.append(c.impair((0,), NodeImpairments(clock_ppm=70_000)))),
         (200 * MS, lambda _: cures.pop()()),
+        (210 * MS, lambda c: c.lay((LinkRule(sources=everyone, targets=everyone, duplicate=0.5),))),
+        (240 * MS, lambda c: cures.append(c.crash((1,)))),
+        (241 * MS, lambda _: cures.pop()()),
     ]
     return simulate(setup, Script(lines), loop_kind=kind, with_digest=True).digest
 

@@ -45,7 +45,7 @@ class Transactions(Lives):
     settings: TransactionSettings
     logs: ClassVar = {"commits": Commit, **Raft.logs}
     snapshot_type: ClassVar = Checkpoint | Snapshot
-    at_most_once = ("begin", "step", "commit", "txn")  # so that a refusal of a retry is still definite
+    at_most_once = ("begin", "step", "commit", "txn", "read", "write", "append")  # so refusals stay definite
     records_type = Commits
     client_type = TransactionClient
     events: ClassVar[tuple[type[Event], ...]] = (*ReplicatedService.events, TriedAgain)  # the last is its clients'
