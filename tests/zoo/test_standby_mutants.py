@@ -37,7 +37,7 @@ OTHER_FILES = {
     "blames-the-others": {
         "confirm": "none",
         "chaos": [
-            {"at": "300ms", "partition": {"between": ["db1", "db3"]}, "for": "4s"},
+            {"at": "300ms", "partition": {"between": ["db1", "db3"]}, "for": "2s"},
             {"at": "1s", "crash": {"nodes": "db3"}, "for": "500ms", "max_affected": "all"},
             {"at": "1s", "crash": {"nodes": ["db1", "db2"]}, "for": "650ms", "max_affected": "all"},
         ],

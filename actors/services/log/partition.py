@@ -269,7 +269,7 @@ class Partition:
             place += 1
         return tuple(found)
 
-    def visible(self, offset: int, end: int, most: int, *, only_committed: bool) -> tuple[int, Value]:
+    def visible(self, offset: int, end: int, most: int, *, only_committed: bool) -> tuple[int, Any]:
         """What a reader sees from an offset to `end`: (the next offset, parts as (first offset, keys, values))."""
         batches = [batch for batch in self.since(offset, most) if batch.first < end] if offset < end else []
         parts: Any = tuple(
