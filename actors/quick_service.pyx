@@ -23,6 +23,7 @@ cdef extern from "Python.h":
 
 cdef frozenset ATOMS = ATOMS_
 cdef object NOBODY = NOBODY_
+cdef object ZERO = 0, ONE = 1  # CPython has one object of each
 cdef long long FOREVER = FOREVER_
 
 
@@ -34,6 +35,7 @@ cdef class Desk:
     cdef list slots, idle, deadlines
     cdef Flows flows
     cdef long long timeout_ns, incarnation
+    cdef long long forget_ns  # no silent process is forgotten before this
     cdef bint takes_all  # there is no number of workers
     cdef bint asks_plainly  # nor one of connections, and each call asks once
     cdef Turn turn  # of the compiled handler at work; None: whatever runs is called by Python
@@ -80,8 +82,8 @@ cdef class Desk:
             route = <Route>found
             to = self.engine.choose(route, route.near) if route.leader is None else route.leader
         call.target, call.redirected_by = to, ()
-        call.incarnation, call.in_doubt = self.incarnations.get(to, 0) if self.incarnations else 0, False
-        if call.incarnation:
+        call.incarnation, call.in_doubt = self.incarnations.get(to, ZERO) if self.incarnations else ZERO, False
+        if call.incarnation is not ZERO:
             turn.effects.append((to, IncarnationRequest(command, until_ns - now_ns, call.incarnation)))
         else:
             turn.effects.append((to, TimedRequest(command, until_ns - now_ns)))
@@ -146,7 +148,7 @@ cdef class Desk:
         if type(value) not in ATOMS:
             value = self.engine.sendable(value, command.function)
         reply = Reply(command.process, command.serial, error, value)
-        if copies.reply is None and copies.pending == 1:  # the only copy
+        if copies.reply is None and copies.pending is ONE:  # the only copy
             copies.pending, copies.reply = 0, reply
         else:
             reply = (<object>copies).settle(reply)
@@ -215,20 +217,25 @@ cdef class TakeRequest(Quick):
     cdef bint run(self, object actor, object sender, object what, Turn turn) except -1:
         cdef Desk desk = desk_of(actor)
         cdef Command command = <Command>(<Request>what).command
+        cdef Copies copies
         cdef long long now_ns = turn.monotonic_ns()
         function = desk.functions.get(command.function)
         if function is None or not desk.takes_all:
             return False
         if desk.incarnation != ((<IncarnationRequest>what).incarnation if type(what) is IncarnationRequest else 0):
             return False
-        copies = desk.heard.get(command.process)
-        if copies is not None and <long long>command.serial <= <long long>(<Command>(<Copies>copies).command).serial:
-            return False
-        next_ns = desk.silent.next_ns
-        if next_ns is None or now_ns >= <long long>next_ns:  # it is time to forget silent processes
-            return False
+        if now_ns >= desk.forget_ns:
+            desk.forget_ns = desk.silent.next_ns or 0
+            if now_ns >= desk.forget_ns:
+                return False
         left_ns = FOREVER if type(what) is Request else (<TimedRequest>what).left_ns
-        desk.heard[command.process] = copies = Copies(command, left_ns, 1)
+        copies = <Copies>desk.heard.get(command.process)
+        if copies is not None and <long long>command.serial <= <long long>(<Command>copies.command).serial:
+            return False
+        if copies is None or copies.pending is not ZERO:
+            desk.heard[command.process] = copies = Copies(command, left_ns, 1)
+        else:  # nothing refers to it any more, and a new one would cost more
+            copies.command, copies.left_ns, copies.pending, copies.reply = command, left_ns, ONE, None
         desk.turn = turn
         try:
             desk.work(<tuple>function, Asked(sender, command, now_ns, now_ns + left_ns, -1, copies), command)

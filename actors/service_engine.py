@@ -58,7 +58,7 @@ class ServiceEngine(ServiceCaller):
         self.incarnation = service.node.incarnation  # it takes only the requests that name this
         self.at_most_once: Collection[str] = getattr(service, "at_most_once", ())
         self.heard: dict[int, Copies] = {}  # process -> the copies of its last request
-        self.silent = Idle[int, Copies](OLDEST_COPY_NS)
+        self.silent = Idle[int, int](OLDEST_COPY_NS)
         self.may_refuse = settings.queue is not None
         self.protected = False  # whether overload protection is on: see `services/overload`
         self.unheard: deque[tuple[int, Flow]] = deque()  # failed flows, and when to emit `FlowFailed` for them
@@ -106,8 +106,7 @@ class ServiceEngine(ServiceCaller):
             return False
         if copies is None or command != copies.command:
             copies = self.heard[command.process] = Copies(command, left_ns)
-            for process in self.silent.found(self.heard, asked.came_ns):
-                del self.heard[process]
+            self.forget_silent(asked.came_ns)
         elif not copies.runs_again(left_ns, at_most_once=command.function in self.at_most_once):
             if copies.reply is not None and (copies.reply.error is None or not copies.pending):
                 self.node.send(asked.client, copies.reply)
@@ -117,6 +116,13 @@ class ServiceEngine(ServiceCaller):
         if not room:
             self.shed(asked)
         return room
+
+    def forget_silent(self, now_ns: int) -> None:
+        """Forget the processes that have sent no new request for long."""
+        if self.silent.next_ns is None or now_ns >= self.silent.next_ns:
+            serials = {process: copies.command.serial for process, copies in self.heard.items()}
+            for process in self.silent.found(serials, now_ns):
+                del self.heard[process]
 
     def shed(self, asked: Asked) -> None:
         """Give up a pending request without running it. It is answered `busy` unless another copy was accepted."""
