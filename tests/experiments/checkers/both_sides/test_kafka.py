@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from support.histories.kafka_logs import FUNCTIONS, LAST_READER, RARE, correct_history, unfinished_history
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
 
+from splitbrain.actors.services.log.removal import Policy
 from splitbrain.experiments.checkers.messages.kafka import KAFKA, kafka
 
 FAR = 10_000  # an offset after all others
@@ -231,3 +232,18 @@ def test_a_poll_of_unknown_outcome_may_have_consumed_what_nobody_got() -> None:
     verdict = kafka(followed(before, ("subscribe", ("c",), None), polling(poll("c", (1, "y"))), process=FAR + 1))
     assert verdict.valid == "unknown"
     assert "no poll shows offset 0 of partition c" in verdict.reason
+
+
+@pytest.mark.parametrize(
+    ("policy", "polled", "valid"),
+    [
+        (Policy(), (0, 2), False),
+        (Policy(), (1, 2), True),  # it may have been set to begin at the end
+        (Policy(retention_ns=1), (0, 2), True),
+        (None, (0, 2), "unknown"),
+    ],
+)
+def test_a_log_client_misses_no_record_that_its_log_keeps(policy: Policy | None, polled: Any, valid: Any) -> None:
+    records = (0, "x"), (1, "y"), (2, "z")
+    polls = [polling(("poll", "c", (records[offset],))) for offset in polled]
+    assert kafka(followed(correct_history(0)[:1], sending("c", *records), *polls), policy=policy).valid == valid
