@@ -135,8 +135,9 @@ def carts_kept(
         for kind in ("item-lost", "item-returned"):
             soon += [case["what"] for case in found[kind] if (case["cart"], case["item"]) in early]
             found[kind] = [case for case in found[kind] if (case["cart"], case["item"]) not in early]
-    is_tested = fates.certain or any(one.function == "remove" and one.result is True for one in history)
-    untested = "" if is_tested else "no cart was read after an item was certainly added to it, or removed"
+    ends_ns = {key: read.return_ns or 0 for key, read in _last_reads(history).items()}
+    is_tested = any(one.function == "add" and one.invoke_ns <= ends_ns.get(one.key, -1) for one in history)
+    untested = "" if is_tested else "no cart was read after a client had begun to add an item to it"
     unknown = too_soon(soon[0], max(settle)) if soon else untested
     return verdict_of(found, checked=fates.certain, method="the last read of each cart", unknown=unknown)
 
