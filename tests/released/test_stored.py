@@ -25,6 +25,9 @@ EXPECTED = [
 CORRECTED = {
     "dae22fa5": {"invariants": "unknown"},  # with record: messages they were not checked
     "aed0c038": {"invariants": "unknown"},  # its services state none
+    "13ee96c3": {"delivered": "unknown"},  # no message was sent
+    "636556e6": {"delivered": "unknown"},  # no message was sent
+    "f9b057fa": {"events-told": "unknown"},  # no order was sent
 }
 """Run id -> the verdicts that its release gave wrongly, as they are today."""
 UNCHANGED = ("released-bully", "released-raft", "released-groups", "released-rush", "released-shop")
