@@ -114,7 +114,8 @@ def test_without_its_calm_a_document_is_the_same_up_to_there(seed: int) -> None:
     swarm = SWARMS["hunt-raft"]
     whole, cut = draw_document(swarm, seed), draw_document(swarm, seed, calm=False)
     left_out = [step for step in whole["chaos"] if step not in cut["chaos"]]
-    assert duration_ns(cut["duration"]) == duration_ns(whole["duration"]) - swarm.spaces[0].calm_ns
+    (calm_ns,) = {space.calm_ns for space in swarm.spaces if space.duration_ns == duration_ns(whole["duration"])}
+    assert duration_ns(cut["duration"]) == duration_ns(whole["duration"]) - calm_ns
     assert [step for step in whole["chaos"] if step not in left_out] == cut["chaos"]
     assert all(_fault(step) in swarm.spaces[0].outside for step in left_out)
     assert {key for key in whole if whole[key] != cut[key]} <= {"chaos", "duration"}
