@@ -23,6 +23,7 @@ class Push(Message, frozen=True):
 
     version: tuple[int, NodeId]  # counts up; of two equal counts that of the larger node is later
     value: Value
+    is_answer: bool = False  # it ends an exchange: answers to answers would multiply while messages are doubled
 
 
 class Pull(Message, frozen=True):
@@ -92,13 +93,13 @@ class Gossip(Actor):
         """Take a later rumour; send the sender this node's if that is later and the sender pulls."""
         if push.version > self.version:
             self.learn(push.version, push.value)
-        elif push.version < self.version and self.settings.style == "push-pull":
-            self.node.send(peer, Push(self.version, self.value))
+        elif push.version < self.version and self.settings.style == "push-pull" and not push.is_answer:
+            self.node.send(peer, Push(self.version, self.value, is_answer=True))
 
     def on_pull(self, peer: NodeId, pull: Pull) -> None:
         """Send this node's rumour, if it is later."""
         if pull.version < self.version:
-            self.node.send(peer, Push(self.version, self.value))
+            self.node.send(peer, Push(self.version, self.value, is_answer=True))
 
     def begin(self, value: Value) -> None:
         """Start a rumour that is later than all that this node knows or has ever started."""

@@ -9,7 +9,7 @@ from support.fabrics.scenario import Run, Script, simulate, small_setup
 
 from splitbrain.actors.client import Request
 from splitbrain.actors.node import Stored
-from splitbrain.actors.protocols.gossip import Gossip, GossipSettings, Heard
+from splitbrain.actors.protocols.gossip import Gossip, GossipSettings, Heard, Push
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.restarts import VersionsReused
 from splitbrain.cluster.control import LinkRule
@@ -104,3 +104,15 @@ def test_after_a_restart_it_counts_on_lest_two_rumours_have_one_version(kind: ty
     second.start()
     tell(second, 3, Request(command(1, value="b")))
     assert (again.emitted(Heard)[-1].version > told) is later
+
+
+def test_an_exchange_ends_with_the_answer_though_its_receiver_knows_more_by_then() -> None:
+    """Else each new write keeps all exchanges going, and doubled messages multiply them."""
+    nodes = FakeNode(0), FakeNode(1)
+    asker, asked = (Gossip(node, GossipSettings()) for node in nodes)
+    asked.learn((2, 1), "later")
+    asked.on_push(0, Push((1, 0), "first"))
+    ((_, answer),) = nodes[1].sent()
+    asker.learn((3, 0), "latest")
+    asker.on_push(1, answer)
+    assert nodes[0].sent() == []
