@@ -75,6 +75,7 @@ class Condemned:
         watch: Callable[[int], None],
     ) -> None:
         self.runs = 0
+        self.is_of_liveness = violation.startswith("liveness")
         self._violation = violation
         self._like = like
         self._most_entries = GROWS_AT_MOST * entries

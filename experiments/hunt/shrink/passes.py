@@ -129,10 +129,12 @@ def few_operations(best: Best) -> None:
 def simpler_numbers(best: Best) -> None:
     """Halve and round each number of the file, as long as the violation remains.
 
-    Client timeouts are kept: with a tiny timeout no request is answered, which would violate liveness trivially.
+    Client timeouts are kept: with a tiny timeout no request is answered, which would violate liveness trivially. For
+    the same reason a violation of liveness keeps the settings of its system.
     """
+    kept = ("name", "seed", "check", "expect", *(("system", "services") if best.shows.is_of_liveness else ()))
     for path, _ in list(leaves(best.document)):
-        if path[0] in ("name", "seed", "check", "expect") or (path[0], path[-1]) == ("workload", "timeout"):
+        if path[0] in kept or (path[0], path[-1]) == ("workload", "timeout"):
             continue
         while _simplify(best, path):
             pass
