@@ -198,6 +198,8 @@ def assumed(history: Columns, verdict: Verdict, model: str, options: Options) ->
         notes.append("--within TIME sets the bound; --within 0s judges the last reads as they are")
     if verdict.valid is False:
         notes += _of_time_outs(history)
+    if verdict.valid is False and history.final is not None and model in ("counter", "linearizable-counter"):
+        notes.append(f"{model} judges every read; --model pn-counter judges only the final ones, as Maelstrom does")
     if verdict.valid is False and options.initial is UNSAID:
         notes += _of_initial(history, verdict, model)
     return [*notes, *verdict.evidence.get("assumed", ())]

@@ -65,7 +65,7 @@ def read(begin: int, *versions: tuple[int, ...]) -> Operation:
         ([add(1, 1), remove(2, 1), read(3, (1,))], False),  # returned
         ([add(1, 1), remove(2, 1, found=False), read(3, (1,))], True),  # it had not come there yet
         ([add(1, 1), remove(2, 1, outcome="info"), read(3, ())], True),
-        ([read(1, ()), add(2, 1)], True),  # nobody read it afterwards
+        ([read(1, ()), add(2, 1)], "unknown"),  # nobody read it afterwards
     ],
 )
 def test_carts(history: list[Operation], valid: Any) -> None:

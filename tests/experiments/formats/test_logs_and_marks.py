@@ -126,6 +126,7 @@ def test_final_reads_are_known_in_every_format(last: int, valid: bool, tmp_path:
         assert found["valid"] is valid
         assert "not known" not in str(found.get("notes"))
     assert answer(tmp_path, edn(before + final), "g-counter")["valid"] == "unknown"
+    assert "--model pn-counter" in answer(tmp_path, edn(before) + edn(final, ", :final? true"), "counter")["notes"][-1]
 
 
 @pytest.mark.parametrize("model", ["register", "linearizable", "sequential", "causal"])
