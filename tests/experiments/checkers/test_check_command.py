@@ -144,7 +144,8 @@ def test_control_characters_and_markup_are_shown_as_text(tmp_path: Path) -> None
 def test_what_was_assumed_is_said_with_the_option_that_changes_it(
     tmp_path: Path, text: str, options: list[str], note: str
 ) -> None:
-    (told,) = answer(tmp_path, text, "--model", "cas-register", *options)["notes"]
+    told, of_one_client = answer(tmp_path, text, "--model", "cas-register", *options)["notes"]
+    assert "one client" in of_one_client
     assert note in told
 
 
