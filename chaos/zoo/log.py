@@ -251,7 +251,7 @@ BROKER: dict[str, type[Actor]] = {
 SEQUENCE, EFFECT = "one sequence for each partition", "one effect for each message"
 SPLITBRAIN = "this log, until it was noticed"
 
-# `hunt-worker` finds those that need transactions within tens of runs, `hunt-broker` those that are hunted.
+# `hunt-worker` finds those that need transactions within hundreds of runs, `hunt-broker` the hunted ones.
 BROKER_FACTS = {
     "answers-alone": Fact(EFFECT, "general knowledge"),
     "trusts-low-mark": Fact(SEQUENCE, "Kafka, issue 7128", hunted=False),
