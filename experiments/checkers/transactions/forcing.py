@@ -143,7 +143,8 @@ class Window:
         """The new edges of a stage, and whether they end in a cycle."""
         known = {one for one in self._edges if one.rests_on <= rests_on}
         found: list[Edge] = []
-        order = Order([one for one in self._edges if one in known and (everything or one.kind not in (RW, FORCED))])
+        left_out = () if everything else (RW, FORCED)
+        order = Order([one for one in self._edges if one.rests_on <= rests_on and one.kind not in left_out])
         count = -1
         while len(found) > count and not order.is_cyclic:
             count = len(found)
@@ -252,8 +253,7 @@ def _in_time(history: Columns, begin: int, end: int, nodes: int, clock_bound_ns:
     """The order of processes and of real time in a window; passages have numbers from `nodes` on."""
     some = history.take(np.arange(begin, end))
     in_time, _ = realtime_order(some, end - begin, clock_bound_ns)
-    for part in (process_order(some), in_time):
-        columns = (part.source.tolist(), part.target.tolist(), part.kind.tolist(), part.rests_on.tolist())
-        for source, target, kind, rests_on in zip(*columns, strict=True):
-            one, other = (node + begin if node < end - begin else node + nodes for node in (source, target))
-            yield Edge(one, other, kind, TIME if kind == THROUGH else rests_on)
+    found = together((process_order(some), in_time))
+    source, target = (np.where(one < end - begin, one + begin, one + nodes) for one in (found.source, found.target))
+    rests_on = np.where(found.kind == THROUGH, TIME, found.rests_on)
+    return map(Edge, source.tolist(), target.tolist(), found.kind.tolist(), rests_on.tolist())
