@@ -18,6 +18,7 @@ from typing import Any, ClassVar
 import msgspec
 
 from splitbrain.actors.fault_model import Bound
+from splitbrain.actors.history import CallEnded
 from splitbrain.actors.inner_node import InnerNode
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Growing, Node, Stored, has_invariants, hook_of
@@ -267,6 +268,9 @@ class Replica(Actor):
                 self.node.send(to, Reply(message.process, message.serial, LOST, None))
         for asked in service.unanswered():
             self.node.send(asked.client, Reply(asked.command.process, asked.command.serial, LOST, None))
+        for call in service._engine.slots:  # else the record shows them as unanswered until the run ends
+            if call.open is not None and call.attempts:
+                self.node.emit(CallEnded(call.process, "info", None, "caller-crashed"))
         for timer in Service.timers:
             self.node.cancel_timer(timer)
         hook_of(service, "crashed")()
