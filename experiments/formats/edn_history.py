@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any, BinaryIO
 
-from splitbrain.experiments.checkers.messages.polls import FROM_BEGINNING
+from splitbrain.experiments.checkers.messages.polls import FROM_BEGINNING, STEPS, with_rebalances
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.edn import Form, Map, Reader, thaw
@@ -15,7 +15,8 @@ from splitbrain.experiments.formats.times import LIMIT_NS
 from splitbrain.experiments.formats.values import Truth
 
 SEEKS = "seek-to-beginning?"  # of an `assign`, see `splitbrain.experiments.checkers.messages.polls`
-KNOWN = {"process", "type", "f", "value", "time", "key", "error", "index", "node", "final?", SEEKS}
+REBALANCES = "rebalance-log"  # of a transaction of that test
+KNOWN = {"process", "type", "f", "value", "time", "key", "error", "index", "node", "final?", SEEKS, REBALANCES}
 
 
 def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Rows]:
@@ -82,6 +83,8 @@ def event_of(form: Form) -> Event | None:
     value, error, key = (thaw(given.get(name)) for name in ("value", "error", "key"))
     if given.get(SEEKS) is Truth.TRUE:
         key = FROM_BEGINNING
+    if function in STEPS and kind != "invoke":
+        value = with_rebalances(value, thaw(given.get(REBALANCES)))
     final = given.get("final?") or given.get("final")
     return Event(process, str(kind), function, key, value, time, error, form.line, final is Truth.TRUE)
 

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 from splitbrain.experiments.checkers.columns import FAIL, INFO, NEVER_NS, OK
 from splitbrain.experiments.checkers.functions import COMPARES, plain
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
+from splitbrain.experiments.checkers.messages.polls import are_steps
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
@@ -219,6 +220,8 @@ def _asks(value: Any) -> Any:
 
 def _end(invoke: Event, end: Event | None) -> tuple[int, Any, str | None]:
     """(outcome, result, error) of an operation."""
+    if end is not None and end.type != "ok" and end.value != invoke.value and are_steps(end.value):
+        return TYPES[end.type], end.value, None  # what a transaction of a log had sent and polled by then
     if end is None or end.type == "info":
         return INFO, None, None
     if end.type == "ok":

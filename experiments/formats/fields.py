@@ -23,6 +23,7 @@ NAMES: dict[str, tuple[str, ...]] = {
     "error": ("error", "err", "exception"),
     "final": ("final",),
     "run": ("run",),
+    "seeks": ("seektobeginning",),
 }
 """Meaning of a field -> its names, by precedence; in lower case and without marks."""
 MEANING = {name: meaning for meaning, names in NAMES.items() for name in names}

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from splitbrain.experiments.checkers.messages.polls import FROM_BEGINNING
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.formats.events import NEMESIS, TYPES, Event, Skip
 from splitbrain.experiments.formats.fields import UNSET, Table
@@ -25,6 +26,8 @@ def events_of(table: Table, skip: Skip) -> Iterator[Event]:
     given, results, errors = values(table, "value"), values(table, "result"), values(table, "error")
     inputs, keys, moments = values(table, "input"), table["key"], times(table, "time")
     lines, final = table.lines, finals(table)
+    if "seeks" in table:
+        keys = [FROM_BEGINNING if seeks is True else key for key, seeks in zip(keys, table["seeks"], strict=True)]
     for row in [row for row in table.wrong if processes[row] in NEMESIS]:
         del table.wrong[row]
     for row in table.right(skip):

@@ -5,7 +5,8 @@ Operations are lists of steps: `[:send k v]` is answered with `[:send k [offset 
 group they may change at any time. The system `log-client` answers with `[:poll k [[offset v] ...]]`: its servers are
 one group, which commits with each transaction how far it has read.
 
-An operation that failed, or whose outcome is unknown, may have a result too: the steps that it carried out.
+An operation that failed, or whose outcome is unknown, may have a result too: the steps that it carried out. A last
+step `[:rebalance [k ...]]` in a result names all partitions that the group moved during that operation.
 """
 
 from collections import Counter
@@ -18,6 +19,7 @@ from splitbrain.experiments.checkers.messages.traffic import Read, Traffic, Writ
 
 STEPS = ("send", "poll", "txn")
 ASSIGN, SUBSCRIBE, CRASH = "assign", "subscribe", "crash"
+REBALANCE = "rebalance"
 FROM_BEGINNING = "beginning"  # the key of an `assign` that begins to read at the first records
 KEYS = ("",)  # of each record that `log-client` sends
 
@@ -64,21 +66,57 @@ class Position:
         """
         found, ends = list[Read](), dict[str, int]()
         is_alone = self.chosen_by != SUBSCRIBE and not is_of_log_client(one)
+        moved = rebalanced(one)
         for partition, records in polls_of(one):
+            if partition in (moved or ()):
+                self.next.pop(partition, None)
+                found += [Read(place, one, partition, each[0], each[0] + 1, (each,), True) for each in records]
+                continue
             first = records[0][0]
             lowest, highest = self.next.get(partition, (first, first))
             begin = ends.get(partition, max(lowest, int(min(first, highest))))
             found.append(Read(place, one, partition, begin, records[-1][0] + 1, records, True))
-            if is_alone:
+            if is_alone or moved is not None:
                 ends[partition] = records[-1][0] + 1
-            else:
+            if not is_alone:
                 self.next.pop(partition, None)
-        if one.outcome == "ok":
+        if one.outcome == "ok" and is_alone:
             self.next.update((partition, (end, end)) for partition, end in ends.items())
         elif one.outcome == "info":
             unseen = inf if hides_polls(one) else 0
             self.next = {key: (low, max(high, ends.get(key, unseen))) for key, (low, high) in self.next.items()}
         return found
+
+
+def are_steps(value: Any) -> bool:
+    """Whether a value is a list of sends and polls."""
+    if not isinstance(value, tuple) or not value:
+        return False
+    return all(isinstance(step, tuple) and step[:1] in (("send",), ("poll",), (REBALANCE,)) for step in value)
+
+
+def with_rebalances(steps: Any, events: Any) -> Any:
+    """A result of Jepsen's test with the step REBALANCE, where that tells anything.
+
+    Args:
+        events: its `:rebalance-log`, maps with `:keys`; None if there was no rebalance.
+    """
+    if not are_steps(steps) or steps[-1][0] == REBALANCE:
+        return steps
+    fields = (field for event in _items(events) for field in _items(event) if len(_items(field)) == 2)
+    keys = tuple(key for name, named in fields if name == "keys" for key in _items(named))
+    polls = sum(step[0] == "poll" and len(step) == 2 for step in steps)
+    return (*steps, (REBALANCE, keys)) if polls > 1 or (polls and keys) else steps
+
+
+def _items(value: Any) -> tuple[Any, ...]:
+    return value if isinstance(value, tuple) else ()
+
+
+def rebalanced(one: Operation) -> set[str] | None:
+    """The partitions that a group moved during an operation; None if the history does not say."""
+    steps = steps_of(one)
+    return set(map(str, steps[-1][1])) if steps and steps[-1][0] == REBALANCE else None
 
 
 def steps_of(one: Operation) -> tuple[Any, ...]:

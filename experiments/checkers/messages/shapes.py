@@ -8,7 +8,7 @@ import msgspec
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.messages.committed import COMMITS, LISTS
-from splitbrain.experiments.checkers.messages.polls import ASSIGN, STEPS, SUBSCRIBE, has_offset, steps_of
+from splitbrain.experiments.checkers.messages.polls import ASSIGN, REBALANCE, STEPS, SUBSCRIBE, has_offset, steps_of
 
 Records: TypeAlias = tuple[tuple[int, Any], ...] | None
 """(offset, value) of each."""
@@ -39,6 +39,8 @@ def refuse_misshapen(history: Sequence[Operation]) -> None:
 def _is_step(step: Any, one: Operation) -> bool:
     if not isinstance(step, tuple) or not step:
         return False
+    if step[0] == REBALANCE:
+        return _fits(step, tuple[str, tuple[Any, ...]])
     if step[0] == "send":
         return len(step) == 3 and (_is_record(step[2]) or not has_offset(step, one))
     return step[0] == "poll" and len(step) in POLLS and _fits(step, POLLS[len(step)])

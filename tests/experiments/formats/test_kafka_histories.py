@@ -75,3 +75,47 @@ def test_what_is_wrong_has_its_name(tmp_path: Path, text: str, before: str, afte
     verdict = judged(tmp_path, head + after + tail)
     assert verdict.valid is False
     assert kind in verdict.evidence["counts"]
+
+
+def edn(*calls: tuple[int, str, str, str, str]) -> str:
+    """Calls as (process, function, request, outcome, the value of the completion and further fields)."""
+    return "".join(
+        f"{{:process {process}, :type :invoke, :f :{name}, :value {request}}}\n"
+        f"{{:process {process}, :type :{outcome}, :f :{name}, :value {result}}}\n"
+        for process, name, request, outcome, result in calls
+    )
+
+
+SENDS = (0, "send", "[[:send 1 5] [:send 1 6] [:send 1 7]]")
+SENT = "[[:send 1 [0 5]] [:send 1 [1 6]] [:send 1 [2 7]]]"
+
+
+@pytest.mark.parametrize("outcome", ["fail", "info"])
+def test_what_an_unsuccessful_transaction_polled_counts(tmp_path: Path, outcome: str) -> None:
+    text = edn((*SENDS, "ok", SENT), (1, "txn", "[[:poll]]", outcome, "[[:poll {1 [[8 5]]}]]"))
+    assert "doubled" in judged(tmp_path, text).evidence["counts"]
+
+
+@pytest.mark.parametrize(("outcome", "kind"), [("info", "lost"), ("fail", "G1a")])
+def test_the_offsets_of_a_transaction_count_once_it_is_known_to_have_committed(
+    tmp_path: Path, outcome: str, kind: str
+) -> None:
+    text = edn((*SENDS, outcome, SENT), (1, "poll", "[[:poll]]", "ok", "[[:poll {1 [[2 7]]}]]"))
+    assert set(judged(tmp_path, text).evidence["counts"]) == {kind}
+
+
+@pytest.mark.parametrize(
+    ("log", "valid"),
+    [("", False), (", :rebalance-log [{:keys [2]}]", False), (", :rebalance-log [{:type :revoked, :keys [1]}]", True)],
+)
+def test_within_a_transaction_only_a_rebalance_moves_a_subscriber(tmp_path: Path, log: str, valid: bool) -> None:
+    polls = "[[:poll {1 [[0 5] [1 6]]}] [:poll {1 [[0 5]]}]]" + log
+    text = edn((*SENDS, "ok", SENT), (1, "subscribe", "[1]", "ok", "[1]"), (1, "txn", "[[:poll] [:poll]]", "ok", polls))
+    assert judged(tmp_path, text).valid is valid
+
+
+@pytest.mark.parametrize(("seeks", "valid"), [("true", True), ("false", False)])
+def test_an_assign_in_json_may_seek_to_the_beginning(tmp_path: Path, seeks: str, valid: bool) -> None:
+    assign = '{"process": 1, "type": "%s", "f": "assign", "value": ["1"], "seek-to-beginning?": %s}\n'
+    polls_again = "".join(JSON.splitlines(keepends=True)[4:6])
+    assert judged(tmp_path, JSON + assign % ("invoke", seeks) + assign % ("ok", seeks) + polls_again).valid is valid
