@@ -7,7 +7,7 @@ are recorded and carried out once it has returned. Nothing here depends on where
 import random
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from inspect import iscoroutinefunction
+from inspect import isasyncgenfunction, iscoroutinefunction, isgeneratorfunction
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias
 
@@ -271,7 +271,16 @@ def _hook_in(kind: type[Actor], name: str) -> Callable[..., Any]:
     raise AttributeError(name)
 
 
-def has_invariants(kind: type[Actor]) -> bool:
-    """Whether a class of actors has any invariants that can be checked. An `async def` would never run."""
+def invariant_hooks(kind: type[Actor]) -> dict[str, bool]:
+    """The methods in which a class states invariants -> whether a call runs it: not so with `async` or `yield`."""
     hooks = {name: _hook_in(kind, name) for name in ("check", "grows")} | {"check_with_peers": kind.check_with_peers}
-    return any(hook is not getattr(Actor, name) and not iscoroutinefunction(hook) for name, hook in hooks.items())
+    return {
+        name: not (iscoroutinefunction(hook) or isgeneratorfunction(hook) or isasyncgenfunction(hook))
+        for name, hook in hooks.items()
+        if hook is not getattr(Actor, name)
+    }
+
+
+def has_invariants(kind: type[Actor]) -> bool:
+    """Whether a class of actors has any invariants that can be checked."""
+    return any(invariant_hooks(kind).values())

@@ -2,12 +2,14 @@
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from splitbrain.actors.events.logs import QuorumForced
 from splitbrain.cluster.journal import InvariantBroken, NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Observed, Recording, of_kinds
+from splitbrain.experiments.recording import KnownOf, Observed, Recording, of_kinds
 
 
 def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool = True) -> Verdict:
@@ -58,17 +60,23 @@ def _while_promised(run: Recording) -> Sequence[Observed]:
 
 
 def _of_run(run: Recording) -> Verdict:
-    """The verdict on a run, or on one of its services; unknown if there was no invariant to check."""
+    """The verdict on a run, or on one of its services; unknown if it has no invariants, or some that never run."""
     if not has_invariants(run):
         how = "assert them in a method `def check(self)` of the class"
         return Verdict(valid="unknown", checked=0, reason=f"the system states no invariants; {how}")
-    return invariants(_while_promised(run), run.topology, looked=run.looked)
+    verdict = invariants(_while_promised(run), run.topology, looked=run.looked)
+    unchecked = next((one.unchecked for one in _known(run) if one.unchecked), "")
+    return replace(verdict, valid="unknown", reason=unchecked) if unchecked and verdict.valid is True else verdict
 
 
 def has_invariants(run: Recording) -> bool:
     """Whether the class of a run's servers states invariants; true if it is not known."""
-    known = [known for name, known in run.known_of.items() if run.topology.focus in (None, name)]
+    known = _known(run)
     return not known or any(one.has_invariants for one in known)
+
+
+def _known(run: Recording) -> list[KnownOf]:
+    return [known for name, known in run.known_of.items() if run.topology.focus in (None, name)]
 
 
 INVARIANTS = Checker(

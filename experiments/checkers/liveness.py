@@ -29,6 +29,7 @@ from splitbrain.experiments.checkers.waits import Waits
 from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.in_groups import may_have_groups
 from splitbrain.experiments.recording.leadership import beliefs
+from splitbrain.experiments.recording.partial import require
 
 PAUSES = 2  # a pause between operations counts as waiting if it is no longer than the bound divided by this
 UNSTEADY = (Loss, Flapping)  # some messages of a server still arrive under these
@@ -174,6 +175,8 @@ def liveness_of(run: Recording) -> Verdict:
     if verdict.valid is False and (lasting := [one.fault for one in excuses if one.fault != "add_node"]):
         reason = f"{verdict.reason}. But {lasting[0]} lasted to the end of the run: heal it earlier"
         return replace(verdict, valid="unknown", reason=reason)
+    if (verdict.valid is True or verdict.reason == "no requests") and len(whole.topology.services) > 1:
+        require([CallBegan], run.unrecorded)  # the calls of other services may hang
     if verdict.reason == "no requests" and _shows_calls(whole):
         return replace(verdict, evidence=verdict.evidence | {"idle": True})
     return verdict

@@ -13,7 +13,7 @@ from splitbrain.actors.events.event_stores import EventsShown, ModelReplaced, Re
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import Event
-from splitbrain.actors.node import Actor, has_invariants
+from splitbrain.actors.node import Actor, invariant_hooks
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.checked_values import with_checked_values
@@ -117,6 +117,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
         events = recorded_events(kind, plan.record)
         asking = _workloads_of(part.name, plan)
         quorums = {name: kind.quorums_for(settings, workload, regions) for name, workload in asking.items()}
+        is_replicated = part.servers > 1 and _overrides(kind, "made_for")
         found[part.name] = KnownOf(
             deciders=tuple(first + node for node in kind.deciders(settings, part.servers)),
             system_events=events,
@@ -127,10 +128,21 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             only_coordinates=kind.only_coordinates,
             has_voters=_overrides(kind, "deciders"),
             longest_timeout_ns=max(_timeouts_ns(msgspec.to_builtins(settings)), default=0),
-            has_invariants=has_invariants(kind) or (part.servers > 1 and _overrides(kind, "made_for")),
+            has_invariants=is_replicated or bool(invariant_hooks(kind)),
+            unchecked=_unchecked(kind, is_replicated=is_replicated),
         )
         first += part.servers
     return found
+
+
+def _unchecked(kind: type[Actor], *, is_replicated: bool) -> str:
+    """Why some invariants of a class are never checked; empty if all are."""
+    for name, runs in invariant_hooks(kind).items():
+        if not runs:
+            return f"{kind.__name__}.{name} never runs, since it is async or yields; make it a plain def"
+        if is_replicated and name == "check_with_peers":
+            return f"{kind.__name__}.{name} never runs, since only the leader runs the service; use check"
+    return ""
 
 
 def _timeouts_ns(settings: dict[str, Any]) -> Iterator[int]:

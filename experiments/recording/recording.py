@@ -84,6 +84,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     has_voters: bool = False  # whether it declares servers of which a majority is enough to answer
     longest_timeout_ns: int = 0  # of its settings that say how long it waits for a server or a client
     has_invariants: bool = True  # whether its class states any, or runs inside a replica, which has those of Raft
+    unchecked: str = ""  # why some of them are never checked
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):

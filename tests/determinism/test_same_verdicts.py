@@ -62,6 +62,38 @@ class Awaits(Silent):
         assert False
 
 
+class AwaitsAndGrows(Awaits):
+    def grows(self):
+        return {"nothing": 0}
+
+
+class Yields(Silent):
+    def check(self):
+        yield False
+
+
+class ReplicatedWithPeers(Accounts):
+    on_ping = Silent.on_ping
+
+    def check_with_peers(self, peers):
+        assert False
+
+
+class Calls(Silent):
+    def start(self):
+        self.spawn(self.wait_again_and_again())
+
+    async def wait_again_and_again(self):
+        while True:
+            self.call("back", "wait")
+            await self.sleep(200_000_000)
+
+
+class Hangs(Silent):
+    async def on_wait(self, key):
+        await self.promise()
+
+
 class TakesAKey(Silent):
     def check(self, key):
         assert False
@@ -164,6 +196,8 @@ def test_a_broken_invariant_is_found_at_every_level_and_with_a_trace(tmp_path):
         ({"front": "Silent"}, "invariants", "unknown"),
         ({"front": "Returns"}, "invariants", False),
         ({"front": "Awaits"}, "invariants", "unknown"),
+        ({"front": "Yields"}, "invariants", "unknown"),
+        ({"front": "Silent", "back": "Never", "side": "Awaits"}, "invariants", "unknown"),
         ({"front": "TakesAKey"}, "invariants", "unknown"),
         ({"front": "Silent", "back": "Never"}, "invariants", True),
         ({"front": "Silent", "back": "Never"}, "invariants of front", "unknown"),
@@ -178,3 +212,15 @@ def test_invariants_are_valid_only_if_some_were_checked(tmp_path, services, chec
 def test_the_invariants_of_a_replicated_service_are_checked(tmp_path, servers):
     file = pings(tmp_path, {"front": "Replicated"})
     assert verdict_of(file, "--set", f"services.front.nodes={servers}", "--duration", "3s")[0] is False
+
+
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+@pytest.mark.parametrize(("kind", "servers"), [("AwaitsAndGrows", 1), ("ReplicatedWithPeers", 3)])
+def test_invariants_that_never_run_are_not_made_valid_by_others(tmp_path, kind, servers):
+    assert verdict_of(pings(tmp_path, {"front": kind}), "--set", f"services.front.nodes={servers}")[0] == "unknown"
+
+
+@pytest.mark.parametrize(("record", "valid"), [("events", False), ("history", "unknown")])
+def test_liveness_is_not_valid_without_the_calls_between_services(tmp_path, record, valid):
+    file = pings(tmp_path, {"back": "Hangs", "other": "Calls"}, "{liveness: {of: back, within: 2s}}")
+    assert verdict_of(file, "--set", f"record={record}", "--duration", "5s")[0] == valid
