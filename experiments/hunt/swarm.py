@@ -18,6 +18,8 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments import expect
+from splitbrain.experiments.checkers.calm import WITHIN_NS
+from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.hunt import strength
 from splitbrain.experiments.hunt.adversaries import adversaries_of, is_of_outages
 from splitbrain.experiments.hunt.borne import borne, bounds_of
@@ -65,6 +67,11 @@ LOOKED_AT = 20
 
 DEFAULT_MIX = "standard"
 """The mix for a file without `chaos:`."""
+
+OF_THE_CALM = ("liveness", "stable-leader")
+"""The checkers that judge only the time after the last fault."""
+CALM_BOUNDS = 2
+"""The length of a calm that the file does not set, in bounds of those checkers: one to recover, one to be judged."""
 
 OUTSIDE = 0.8
 """Probability that a fault affects a minority during the calm; half of these faults begin before it."""
@@ -139,11 +146,32 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
         if file is None:
             raise InvalidFile(problems)
         space = _search_space(place.tree, file, mutant)
+        if calm_ns := _missing_calm_ns(file):
+            space = _with_calm(space, calm_ns)
+            notes.append(f"the file has no hunt.calm, so each run goes on for {duration_text(calm_ns)} without faults")
         spaces.append(space._replace(vary={path: values for path, values in space.vary.items() if path not in sets}))
         _check_values(place.tree, spaces[-1])
         _check_themes(place.tree, spaces[-1])
         notes += _not_drawn(place.tree, file)
+    if not any(space.checkers or space.base.get("expect") for space in spaces):
+        notes.append("the file has no check and no expectation of single runs, so only exceptions can be found")
     return Swarm(spaces[0].base["name"], tuple(spaces), tuple(dict.fromkeys(notes)))
+
+
+def _missing_calm_ns(file: Any) -> int:
+    """The calm that a file's checkers need, if it sets none: else its faults leave them nothing to judge."""
+    if "calm" in file.hunt.model_fields_set:
+        return 0
+    checks = checks_of(file).items()
+    bounds_ns = [options.get("within", WITHIN_NS) for name, options in checks if parted(name)[0] in OF_THE_CALM]
+    return CALM_BOUNDS * max(bounds_ns, default=0)
+
+
+def _with_calm(space: SearchSpace, calm_ns: int) -> SearchSpace:
+    """The space with a calm added to the end of its runs."""
+    total_ns = space.duration_ns + calm_ns
+    base = {**space.base, "duration": duration_text(total_ns)}
+    return space._replace(base=base, duration_ns=total_ns, calm_ns=calm_ns)
 
 
 def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:

@@ -25,6 +25,12 @@ class Forgetful(Service):
         self.value = value
 
 
+class Hangs(Forgetful):
+    async def on_write(self, key, value):
+        if self.node.incarnation:
+            await self.promise()
+
+
 class OneKey(Workload, frozen=True):
     functions = ("read", "write")
 
@@ -53,6 +59,20 @@ def test_a_file_without_chaos_gets_the_standard_mix_and_its_workload_is_shrunk(t
     assert "the mix standard" in outcome["notes"][0]
     assert (one["note"], one["faults_after"]) == ("", 1)
     assert "key: k7" not in (tmp_path / one["file"]).read_text()
+
+
+def test_a_file_that_checks_liveness_gets_a_calm_unless_it_sets_one(tmp_path):
+    text = FILE.replace("Forgetful", "Hangs").replace("[linearizable]", "[{liveness: {within: 2s}}]")
+    text += "chaos: [{every: 200ms, restart: {nodes: store}}]\n"
+    outcome = hunt(tmp_path, "--runs", 10, "--shrink", 0, text=text).document
+    assert {one["violation"] for one in outcome["found"]} == {"liveness"}
+    assert "each run goes on for 4s without faults" in outcome["notes"][0]
+    assert "less than 2 s" in refused(hunt(tmp_path, "--runs", 2, text=text + "hunt: {calm: 0s}"))
+
+
+def test_a_file_that_checks_nothing_is_noted(tmp_path):
+    said = hunt(tmp_path, "--runs", 1, text=FILE.replace("check: [linearizable]", ""))
+    assert "only exceptions can be found" in said.document["notes"][-1]
 
 
 def test_an_empty_chaos_is_respected_and_noted(tmp_path):
