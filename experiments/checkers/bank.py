@@ -35,7 +35,8 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     whole = [
         (place, one, held)
         for place, one, held in reads
-        if (held.keys() == accounts if _names_accounts(one) else bool(held) or not one.result) and accounts
+        if (held.keys() == accounts if _names_accounts(one) else bool(held) or not one.result)
+        and (accounts or (total is not None and one.function == "read"))
     ]
     complete = [(place, held) for place, _, held in whole if held.keys() == accounts and None not in held.values()]
     due = _sum(total) if total is not None else sum(complete[0][1].values()) if complete else 0
@@ -82,12 +83,13 @@ def _are_balances(value: Any) -> bool:
 
 
 def _is_read(one: Operation) -> bool:
-    return one.outcome == "ok" and one.function in READS and isinstance(one.result, tuple)
+    found_nothing = one.function == "read" and one.result is None
+    return one.outcome == "ok" and one.function in READS and (isinstance(one.result, tuple) or found_nothing)
 
 
 def balances(one: Operation) -> tuple[tuple[Any, Any], ...]:
     """(account, amount) of each account that a read saw: of a map, a list of amounts, or micro-operations."""
-    held: Any = one.result
+    held: Any = one.result or ()
     if all(isinstance(item, tuple) and len(item) == 3 and item[0] in ("r", "read") for item in held):
         return tuple((account, _amount(amount)) for _, account, amount in held)
     if all(isinstance(item, tuple) and len(item) == 2 for item in held):

@@ -25,6 +25,7 @@ from splitbrain.experiments.checkers.linearizable.models import (
     model_named,
 )
 from splitbrain.experiments.checkers.linearizable.single import numbered_steps
+from splitbrain.experiments.checkers.transactions.initial import by_key
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.printable import one_line
@@ -77,6 +78,8 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
         raise UnusableModel(f"--within goes with {' and '.join(timed)}; {model} has no time bound")
     if ".py:" not in model:
         history = in_plain_words(history)
+    if model == "sequential":
+        _refuse_initial_by_key(history, model, options.initial)
     if model in INVARIANTS:
         refuse_transactions(history, model)
         return INVARIANTS[model](history, **_arguments(model, options))
@@ -94,6 +97,8 @@ def _linearizable(history: Columns, model: str, options: Options) -> Verdict:
         numbers, steps = numbered_steps(history)
         history = replace(columns_of(steps), timed=history.timed)
         initial = UNSAID if initial in (None, ()) else initial  # a list that is empty has no appends yet
+    if model == OF_KEYS:
+        _refuse_initial_by_key(history, model, initial)
     try:
         return linearizable(
             history,
@@ -106,6 +111,13 @@ def _linearizable(history: Columns, model: str, options: Options) -> Verdict:
         )
     except BadOperation as error:
         raise error if numbers is None else type(error)(error.message, place=numbers[error.place]) from None
+
+
+def _refuse_initial_by_key(history: Columns, model: str, initial: Any) -> None:
+    """Raises UnusableModel for a map of the history's keys, which would be taken for the value of each."""
+    names = by_key(initial)
+    if names and names.keys() <= set(history.keys):
+        raise UnusableModel(f"{model} takes one --initial value for all keys; begin the history with a write of each")
 
 
 def _rules(model: str) -> Model:

@@ -281,3 +281,19 @@ def test_within_replaces_the_bounds_of_the_checkers_of_a_run(tmp_path: Path) -> 
     splitbrain("run", write(tmp_path, SMALL.replace("[linearizable]", "[{liveness: {within: 30s}}]")), store=store)
     assert splitbrain("check", "@last", store=store).code == 1, "the run ends too soon to tell"
     assert splitbrain("check", "@last", "--within", "800ms", store=store).code == 0
+
+
+@pytest.mark.parametrize("model", ["sequential", "linearizable"])
+def test_initial_values_by_key_are_refused_where_all_keys_have_one(tmp_path: Path, model: str) -> None:
+    code, output = run(tmp_path, WRITE + ZERO, "--model", model, "--initial", '{"b": 0}')
+    assert (code, "one --initial value for all keys" in output) == (2, True)
+    assert answer(tmp_path, WRITE + ZERO, "--model", model, "--initial", "0")["valid"] is True
+
+
+@pytest.mark.parametrize("nothing", ["{}", "null"])
+def test_a_bank_that_has_lost_all_accounts_is_invalid(tmp_path: Path, nothing: str) -> None:
+    read = '{"client": 1, "f": "read", "value": %s, "call": %d, "return": %d}\n'
+    full, empty = read % ('{"a": 4, "b": 6}', 0, 1), read % (nothing, 2, 3)
+    assert answer(tmp_path, full + empty, "--model", "bank")["valid"] is False
+    assert answer(tmp_path, empty, "--model", "bank", "--initial", "10")["valid"] is False
+    assert answer(tmp_path, empty, "--model", "bank")["valid"] == "unknown"
