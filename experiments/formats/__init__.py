@@ -129,5 +129,6 @@ def _begin(file: Source, notes: Notes) -> str:
     if found.title:
         shown = found.title[0][:60].decode(errors="replace")
         notes.add(f"left out above the first record: {shown}{', ...' if len(found.title) > 1 else ''}")
+    if found.lines:
         file.leave_out(found.lines)
     return found.format

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 from typing import Any, BinaryIO
 
+from splitbrain.experiments.checkers.messages.polls import ASSIGN, UNMARKED
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.edn import Map, Reader, thaw
 from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
@@ -63,7 +64,8 @@ def event_of(text: bytes, number: int) -> Event | None:
         raise HistoryError("not UTF-8") from error
     kind = found["type"].decode()
     value, reason = _value_and_error(found["value"])
-    return Event(int(found["process"]), kind, function, None, value, None, reason, number)
+    key = UNMARKED if function == ASSIGN else None
+    return Event(int(found["process"]), kind, function, key, value, None, reason, number)
 
 
 def _value_and_error(text: bytes | None) -> tuple[Any, Any]:

@@ -10,6 +10,7 @@ from numpy.typing import NDArray
 from splitbrain.experiments.checkers.columns import FAIL, INFO, NEVER_NS, OK
 from splitbrain.experiments.checkers.functions import COMPARES, READS, plain
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
+from splitbrain.experiments.checkers.messages.polls import FROM_BEGINNING
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.events import Skip
@@ -35,14 +36,14 @@ def rows_of(table: Table, skip: Skip, notes: Notes) -> Rows:
         return rows
     spread(table, notes)
     need(table, "f", "client", "call")
-    rows.line, rows.key = table.lines, table["key"]
+    rows.line, rows.key = table.lines, keys_of(table)
     rows.client, rows.function = clients(table), functions(table)
     rows.called, rows.ended = _intervals(table)
     rows.value, rows.result = _values(table, rows.function)
     returned = known(rows.ended)
     rows.outcome = _outcomes(table, returned, notes)
     rows.error = _failures(table, rows)
-    rows.final = finals(table) if "final" in table else []
+    rows.final = marks(table, "final") if "final" in table else []
     if "type" in table:
         for row in np.flatnonzero(~returned).tolist():
             if rows.outcome[row] == OK:
@@ -147,9 +148,16 @@ def _function(given: Any) -> str:
     raise ValueError(f"{given!r} is not a name such as read or write")
 
 
-def finals(table: Table) -> list[bool]:
-    """Whether each record is marked as final."""
-    return [mark in (True, "TRUE", "true") for mark in table["final"]]
+def marks(table: Table, meaning: str) -> list[bool]:
+    """Whether each record has this field set to true."""
+    return [mark in (True, "TRUE", "true") for mark in table[meaning]]
+
+
+def keys_of(table: Table) -> Sequence[Any]:
+    """The key of each record; FROM_BEGINNING for an `assign` that seeks to the beginning."""
+    if "seeks" not in table:
+        return table["key"]
+    return [FROM_BEGINNING if seeks else key for key, seeks in zip(table["key"], marks(table, "seeks"), strict=True)]
 
 
 def times(table: Table, meaning: str) -> Sequence[Any]:

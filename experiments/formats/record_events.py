@@ -3,11 +3,10 @@
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from splitbrain.experiments.checkers.messages.polls import FROM_BEGINNING
 from splitbrain.experiments.checkers.transactions.store import is_transaction
 from splitbrain.experiments.formats.events import NEMESIS, TYPES, Event, Skip
 from splitbrain.experiments.formats.fields import UNSET, Table
-from splitbrain.experiments.formats.operations import clients, finals, functions, need, times, values
+from splitbrain.experiments.formats.operations import clients, functions, keys_of, marks, need, times, values
 from splitbrain.experiments.formats.outcomes import outcome_of
 
 NAME_OF = {code: name for name, code in TYPES.items()}
@@ -24,10 +23,8 @@ def events_of(table: Table, skip: Skip) -> Iterator[Event]:
     names = functions(table)
     types = _types(table)
     given, results, errors = values(table, "value"), values(table, "result"), values(table, "error")
-    inputs, keys, moments = values(table, "input"), table["key"], times(table, "time")
-    lines, final = table.lines, finals(table)
-    if "seeks" in table:
-        keys = [FROM_BEGINNING if seeks is True else key for key, seeks in zip(keys, table["seeks"], strict=True)]
+    inputs, keys, moments = values(table, "input"), keys_of(table), times(table, "time")
+    lines, final = table.lines, marks(table, "final")
     for row in [row for row in table.wrong if processes[row] in NEMESIS]:
         del table.wrong[row]
     for row in table.right(skip):

@@ -17,7 +17,7 @@ from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.lines import chunks
 
 SEEN_BYTES = 1 << 16
-FENCE = re.compile(rb"^[ \t]*(?:`{3,}|~{3,})[ \t]*[\w-]*[ \t\r]*$", re.MULTILINE)
+FENCE = re.compile(rb"^[ \t]*(?:`{3,}|~{3,})[^`\n]*$", re.MULTILINE)
 """A line that opens or closes a block of code in Markdown."""
 UNPACKED: dict[bytes, Callable[[Any], Any]] = {b"\x1f\x8b": gzip.open, b"BZh": bz2.open, b"\xfd7zXZ\x00": lzma.open}
 FOREIGN = {

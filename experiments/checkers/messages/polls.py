@@ -21,6 +21,7 @@ STEPS = ("send", "poll", "txn")
 ASSIGN, SUBSCRIBE, CRASH = "assign", "subscribe", "crash"
 REBALANCE = "rebalance"
 FROM_BEGINNING = "beginning"  # the key of an `assign` that begins to read at the first records
+UNMARKED = "unmarked"  # the key of an `assign` in a format that does not show whether it does
 KEYS = ("",)  # of each record that `log-client` sends
 
 
@@ -54,6 +55,8 @@ class Position:
             self.next = dict.fromkeys(keys if one.outcome == "ok" else (), (0, 0))
         elif one.function == SUBSCRIBE and self.chosen_by:
             self.next = {}
+        elif one.key == UNMARKED:
+            self.next = {key: (0, self.next[key][1]) for key in keys if key in self.next}
         else:
             self.next = {key: self.next[key] for key in keys if key in self.next}
         if one.outcome == "ok" or self.chosen_by != SUBSCRIBE:  # in doubt, it is still in its group
@@ -80,6 +83,8 @@ class Position:
                 ends[partition] = records[-1][0] + 1
             if not is_alone:
                 self.next.pop(partition, None)
+            elif one.outcome == "fail":  # of a first poll it is not known how far back that goes
+                self.next.setdefault(partition, (0, begin))
         if one.outcome == "ok" and is_alone:
             self.next.update((partition, (end, end)) for partition, end in ends.items())
         elif one.outcome == "info":

@@ -119,3 +119,36 @@ def test_an_assign_in_json_may_seek_to_the_beginning(tmp_path: Path, seeks: str,
     assign = '{"process": 1, "type": "%s", "f": "assign", "value": ["1"], "seek-to-beginning?": %s}\n'
     polls_again = "".join(JSON.splitlines(keepends=True)[4:6])
     assert judged(tmp_path, JSON + assign % ("invoke", seeks) + assign % ("ok", seeks) + polls_again).valid is valid
+
+
+@pytest.mark.parametrize(("again", "valid"), [("[0 5] [1 6] [2 7]", True), ("[1 6] [2 7]", True), ("[2 7]", False)])
+def test_the_records_of_a_failed_first_poll_must_come_again(tmp_path: Path, again: str, valid: bool) -> None:
+    text = edn(
+        (*SENDS, "ok", SENT),
+        (2, "poll", "[[:poll]]", "ok", "[[:poll {1 [[0 5] [1 6] [2 7]]}]]"),
+        (1, "txn", "[[:poll]]", "fail", "[[:poll {1 [[1 6]]}]]"),
+        (1, "txn", "[[:poll]]", "ok", f"[[:poll {{1 [{again}]}}]]"),
+    )
+    assert judged(tmp_path, text).valid is valid
+
+
+@pytest.mark.parametrize(("seeks", "valid"), [("TRUE", True), ("", False)])
+def test_an_assign_in_a_table_of_operations_may_seek_to_the_beginning(tmp_path: Path, seeks: str, valid: bool) -> None:
+    text = f"""client;f;call;return;value;result;seek_to_beginning
+0;send;1;2;[["send", 1, 5]];[["send", 1, [0, 5]]];
+1;poll;3;4;[["poll"]];[["poll", [[1, [[0, 5]]]]]];
+1;assign;5;6;[1];[1];{seeks}
+1;poll;7;8;[["poll"]];[["poll", [[1, [[0, 5]]]]]];
+"""
+    assert judged(tmp_path, text).valid is valid
+
+
+@pytest.mark.parametrize(("then", "valid"), [("[0 5]", True), ("[1 6]", True), ("[2 7]", False)])
+def test_an_assign_in_a_log_may_have_sought_to_the_beginning(tmp_path: Path, then: str, valid: bool) -> None:
+    calls = [(*SENDS, SENT), (1, "poll", "[[:poll]]", "[[:poll {1 [[0 5]]}]]"), (1, "assign", "[1]", "[1]")]
+    calls.append((1, "poll", "[[:poll]]", f"[[:poll {{1 [{then}]}}]]"))
+    calls.append((2, "poll", "[[:poll]]", "[[:poll {1 [[0 5] [1 6] [2 7]]}]]"))
+    text = "".join(
+        f"{who}\t:invoke\t:{f}\t{request}\n{who}\t:ok\t:{f}\t{result}\n" for who, f, request, result in calls
+    )
+    assert judged(tmp_path, text).valid is valid

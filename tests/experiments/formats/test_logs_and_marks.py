@@ -86,6 +86,11 @@ class TestOtherFormats:
         assert anomaly["operation"]["line"] == 6 + text.startswith("process")
 
 
+def test_a_heading_and_a_fence_with_attributes_are_left_out(tmp_path: Path) -> None:
+    read = "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 1}\n"
+    assert answer(tmp_path, f'# A bug\n\n```clojure title="history.edn"\n{read}```\n', "register")["valid"] is False
+
+
 def test_operations_in_a_second_fence_count_too(tmp_path: Path) -> None:
     assert answer(tmp_path, f"```\n{edn(STALE[:2])}```\n\n```\n{edn(STALE[2:])}```", "register")["valid"] is False
 
