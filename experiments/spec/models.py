@@ -183,7 +183,7 @@ class HuntFile(FileModel):
     )
     calm: Duration = key(
         default=0,
-        description="the last part of the run, in which no fault starts and all are healed",
+        description="the last part of the run, in which all faults are over; if left out, added for liveness",
         written="0s",
     )
     outside: list[Any] = key(
