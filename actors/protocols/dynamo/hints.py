@@ -12,6 +12,7 @@ import msgspec
 from splitbrain.actors.events.replicas import Background, Hinted
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, NORMAL
 from splitbrain.actors.protocols.dynamo.messages import HandedOff, Handoff, Record, WriteReplica
 from splitbrain.actors.protocols.dynamo.read import Reads
 from splitbrain.actors.protocols.dynamo.replica import encode, fingerprint
@@ -132,9 +133,10 @@ class HintedHandoff(Reads):
         self.expire_hints()
         for owner in sorted(self.hints):
             for key, hint in sorted(self.hints[owner].items()):
-                self.copy_for_heirs(owner, key, hint)
                 if self.is_stray(owner, key):
-                    self.drop_hint(owner, key)
+                    self.pass_on(owner, key)
+                else:
+                    self.copy_for_heirs(owner, key, hint)
 
     def is_stray(self, owner: NodeId, key: str) -> bool:
         """Whether a hint's owner has lost the key. Not by a ring that this node passes through while it catches up.
@@ -147,12 +149,29 @@ class HintedHandoff(Reads):
         """Give the next owners the hints that came late for a former one, or were kept during an absence."""
         for owner in sorted(self.hints):
             for key in sorted(key for key in self.hints[owner] if self.is_stray(owner, key)):
-                self.copy_for_heirs(owner, key, self.hints[owner][key])
-                self.drop_hint(owner, key)
+                self.pass_on(owner, key)
+
+    def pass_on(self, former: NodeId, key: str) -> None:
+        """Replace a former owner's hint by hints for the next owners and the present ones: a change may be undone."""
+        hint, owners = self.hints[former][key], self.owners_in(self.ring, key, (NORMAL, LEAVING))
+        self.copy_for_heirs(former, key, hint)
+        for owner in owners:
+            if owner not in self.next_owners(key):
+                self.keep_hint(owner, key, hint.clock, age_ns=self.hint_clock_ns() - hint.since_ns)
+        if owners:
+            self.drop_hint(former, key)
+
+    def next_owners(self, key: str) -> list[NodeId]:
+        """A key's owners after the present change; none while all members seem to leave."""
+        return self.owners_in(self.next_ring, key, (NORMAL, JOINING))
+
+    def owners_in(self, ring: Ring, key: str, places: tuple[int, ...]) -> list[NodeId]:
+        """A key's owners that are in these places. The placeholder of an empty ring is not, and would drop the key."""
+        return [node for node in ring.owners(self.partition(key)) if self.record_of(node).place in places]
 
     def copy_for_heirs(self, owner: NodeId, key: str, hint: Hint) -> None:
         """Keep a hint for the next owners too, if its owner is none of them."""
-        heirs = self.next_ring.owners(self.partition(key))
+        heirs = self.next_owners(key)
         for heir in () if owner in heirs else heirs:
             self.keep_hint(heir, key, hint.clock, age_ns=self.hint_clock_ns() - hint.since_ns)
 
@@ -230,7 +249,7 @@ class HintedHandoff(Reads):
 
         Else the keeper must keep the hint: this node would forget it, and the next owner may have fetched already.
         """
-        return self.node.id in self.next_ring.owners(self.partition(key))
+        return self.node.id in self.next_owners(key)
 
     def on_handoff(self, keeper: NodeId, handoff: Handoff) -> None:
         """Merge the hints that another node kept for this one."""

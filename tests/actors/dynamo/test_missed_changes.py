@@ -160,6 +160,24 @@ def test_a_hint_that_comes_after_a_change_has_settled_goes_to_the_present_owners
     assert (set(keeper.hints) == set(keeper.ring.owners(keeper.partition(KEY)))) == (kind is Dynamo)
 
 
+@pytest.mark.parametrize("all_leave", [False, True])
+def test_a_former_owners_hint_survives_leaves_that_are_taken_back(all_leave: bool) -> None:
+    """The hint may be the write's only copy. If all members seem to leave, the next ring is a placeholder."""
+    holder, _ = server(1, quorum="sloppy", n=1)
+    holder.describe_self(place=LEFT)
+    (former,) = holder.ring.owners(holder.partition(KEY))
+    holder.take_up(Rumour(former, 2, place=LEFT, since=3))
+    (owner,) = holder.ring.owners(holder.partition(KEY))
+    leavers = [member.node for member in holder.ring.members if all_leave or member.node == owner]
+    for node in leavers:
+        holder.take_up(Rumour(node, 2, place=LEAVING, since=4))
+    holder.keep_hint(former, KEY, holder.mechanism.empty)
+    holder.on_handoff_due()
+    assert not holder.takes_hint(KEY)
+    assert former not in holder.hints
+    assert owner in holder.hints
+
+
 JOINED = Rumour(4, 2, place=NORMAL, since=2)
 LEAVES = Rumour(4, 3, place=LEAVING, since=3)
 
