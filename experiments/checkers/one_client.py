@@ -24,7 +24,7 @@ OF_SEVERAL = frozenset(
     (
         *("read-committed", "cursor-stability", "repeatable-read", "snapshot-isolation"),
         *("serializable", "strict-serializable", "list-append", "rw-register", "predicate"),
-        *("bank", "transfers-whole", "long-fork", "causal", "pram", "writes-follow-reads"),
+        *("bank", "transfers-whole", "long-fork", "sequential", "causal", "pram", "writes-follow-reads"),
     )
 )
 """The checkers of isolation between clients, and of the order in which one client sees the writes of another."""

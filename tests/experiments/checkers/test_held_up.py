@@ -93,7 +93,6 @@ HELD_UP = {
     "a saga, by a fault without an end": (SAGA, "", "{at: 1s, loss: {nodes: east, share: 70%}}"),
     "a saga, by a fault that ends with the run": (SAGA, "", "{at: 1s, loss: {nodes: east, share: 70%}, for: 8900ms}"),
     "a saga, by its pause after a timeout": (SAGA, "", CUT % "7500ms"),
-    "a saga, whose calls are not recorded": (f"{SAGA}record: history", "", CUT % "7500ms"),
     "a saga, by a long timeout": (SAGA, "timeout: 10s", CUT % "1s"),
     "an outbox, by a fault without an end": (OUTBOX, "", "{at: 1s, loss: {nodes: inbox, share: 70%}}"),
     "an outbox, by a long timeout": (OUTBOX, "timeout: 10s", "{at: 1s, partition: {isolate: inbox}, for: 1s}"),
@@ -161,6 +160,11 @@ def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str, t
     (verdict,) = run.verdicts.values()
     assert (verdict.valid, "end all faults earlier" in verdict.reason) == ("unknown", True)
     assert not any(run.metrics.get(name) for name in LOSSES)
+
+
+def test_work_whose_calls_are_not_recorded_is_unknown(tmp_path: Path) -> None:
+    verdict = verdict_on(f"{SAGA}record: history", "", CUT % "7500ms", tmp_path)
+    assert (verdict.valid, "use record: events" in verdict.reason) == ("unknown", True)
 
 
 @pytest.mark.parametrize(
