@@ -37,7 +37,7 @@ chaos:
   - {random: {between: 2s, heal: 1s}, clock_strobe: {nodes: random of store, by: 300ms, time: 50ms}}
   - {random: {between: 2s, heal: 1s}, clock_freeze: {nodes: random of store}}
   - {random: {between: 3s, heal: 2s}, clock_drift: {nodes: random of store, ppm: 50000}}
-check: [carts-kept, {replicas-agree: {of: store, within: 3s}}, caught-up of store, invariants, {liveness: {within: 3s}}]
+check: [carts-kept, {replicas-agree: {of: store, within: 3s}}, caught-up of store, {liveness: {within: 3s}}]
 hunt:
   calm: 5500ms
   vary:

@@ -15,6 +15,7 @@ from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
 from splitbrain.experiments.hunt.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.judge import judge_run
+from splitbrain.experiments.plan.actors import checkers_of
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run import recorder, second_process
 from splitbrain.experiments.run.execute import execute
@@ -167,7 +168,10 @@ def test_many_runs_of_a_hunt(path, number):
 @pytest.mark.long
 @pytest.mark.parametrize("path", OTHERS, ids=lambda path: path.stem)
 def test_a_run_of_the_catalogue(path):
-    assert_alike(unfold(load_spec(path), fabric="sim")[0])
+    plan = unfold(load_spec(path), fabric="sim")[0]
+    if not checkers_of(plan):
+        pytest.skip("it has no verdict")
+    assert_alike(plan)
 
 
 def pings(folder, services, check="invariants"):
