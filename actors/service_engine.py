@@ -12,7 +12,7 @@ from splitbrain.actors.flow import Failed, Flow, Flows, Named, Promise, Steps
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Event, NodeId, Value
 from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.request import IncarnationRequest, Reply, Request, TimedRequest, WrongIncarnation
+from splitbrain.actors.request import Command, IncarnationRequest, Reply, Request, TimedRequest, WrongIncarnation
 from splitbrain.actors.service_caller import ATOMS, FIRST_PROCESS, Asked, ServiceCaller, ServiceSettings, plain
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.watched_flows import WatchedFlows
@@ -57,6 +57,7 @@ class ServiceEngine(ServiceCaller):
         self.queued: deque[Asked] = deque()
         self.incarnation = service.node.incarnation  # it takes only the requests that name this
         self.at_most_once: Collection[str] = getattr(service, "at_most_once", ())
+        self.any_order: Collection[str] = getattr(service, "any_order", ())
         self.heard: dict[int, Copies] = {}  # process -> the copies of its last request
         self.silent = Idle[int, int](OLDEST_COPY_NS)
         self.may_refuse = settings.queue is not None
@@ -90,8 +91,11 @@ class ServiceEngine(ServiceCaller):
             return request.incarnation != self.incarnation
         if not self.incarnation or not isinstance(request, TimedRequest):
             return False
-        is_client = not any(client in servers for servers in self.node.services.values())
-        return is_client or request.command.process >= FIRST_PROCESS
+        return not self.is_built_by_hand(client, request.command)
+
+    def is_built_by_hand(self, client: NodeId, command: Command) -> bool:
+        """Whether a server has sent a request without `Service.call`. Its process may have several open at once."""
+        return command.process < FIRST_PROCESS and any(client in servers for servers in self.node.services.values())
 
     def has_room(self, asked: Asked) -> bool:
         """Whether a request may begin, or wait."""
@@ -103,8 +107,10 @@ class ServiceEngine(ServiceCaller):
         command, left_ns = asked.command, asked.until_ns - asked.came_ns
         copies = self.heard.get(command.process)
         if copies is not None and command.serial < copies.command.serial:  # its caller has moved on to a later request
-            return False
-        if copies is None or command != copies.command:
+            if command.function not in self.any_order and not self.is_built_by_hand(asked.client, command):
+                return False
+            copies = Copies(command, left_ns)
+        elif copies is None or command != copies.command:
             copies = self.heard[command.process] = Copies(command, left_ns)
             self.forget_silent(asked.came_ns)
         elif not copies.runs_again(left_ns, at_most_once=command.function in self.at_most_once):

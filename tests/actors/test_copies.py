@@ -57,6 +57,19 @@ def test_a_retry_is_run_again_unless_its_function_is_at_most_once(at_most_once: 
     assert (answers(node), service.items) == ([(None, 4)] * 2, left)
 
 
+@pytest.mark.parametrize(
+    ("sender", "any_order", "left"),
+    [(CLIENT, (), 4), (CLIENT, ("take",), 3), (3, (), 3)],
+    ids=["client", "listed", "by-hand"],
+)
+def test_an_overtaken_request_is_dropped_unless_its_sender_may_not_have_waited(sender, any_order, left) -> None:
+    service, _ = served(type("Late", (Stock,), {"any_order": any_order}))
+    service.items = 5
+    for serial in (2, 1):
+        tell(service, sender, Request(Command(7, serial, "take", "k", None)))
+    assert service.items == left
+
+
 def test_a_retry_is_not_refused_what_its_first_copy_has_taken() -> None:
     service, node = served(Stock)
     ask(service, "take")

@@ -46,6 +46,7 @@ class Transactions(Lives):
     logs: ClassVar = {"commits": Commit, **Raft.logs}
     snapshot_type: ClassVar = Checkpoint | Snapshot
     at_most_once = ("begin", "step", "commit", "txn", "read", "write", "append")  # so refusals stay definite
+    any_order = ("abort",)  # a client that gives up does not wait for it
     records_type = Commits
     client_type = TransactionClient
     events: ClassVar[tuple[type[Event], ...]] = (*ReplicatedService.events, TriedAgain)  # the last is its clients'

@@ -6,6 +6,7 @@ from hypothesis import strategies as st
 from support.stores.transactions import complaints, run_store
 
 from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.services.transactions.transactions import Transactions
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Retry
 from splitbrain.cluster.models.link_rule import LinkRule
@@ -58,7 +59,25 @@ def test_committed_transactions_have_an_order_whichever_servers_are_lost(level, 
     )
     run = run_store(load, level, servers=3, seed=seed, lines=lines, duration_ns=3 * SECOND)
     assert complaints(run) == []
-    assert any(one.outcome == "ok" for one in run.recording.history)  # else there was no order to judge
+    commits = sum(one.outcome == "ok" for one in run.recording.history)
+    assert commits > (0 if untidy else 50)  # a lost message keeps a transaction's locks until it is idle
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_an_abort_that_the_next_begin_overtakes_still_releases_its_locks(seed):
+    reasons = []
+
+    class Watched(Transactions):
+        def end(self, transaction, result, reason=None):
+            reasons.append(reason)
+            super().end(transaction, result, reason)
+
+    reordered = LinkRule(sources=EVERYONE, targets=EVERYONE, reorder=0.5, reorder_ns=5 * MS)
+    load = ListAppend(keys=3, longest=5, **{**SHARED, "timeout_ns": 30 * MS})
+    lines = [(0, lambda control: control.lay((reordered,)))]
+    run_store(load, "two-phase-locking", kind=Watched, seed=seed, lines=lines, duration_ns=3 * SECOND)
+    assert "aborted" in reasons
+    assert "idle" not in reasons
 
 
 def test_the_others_go_on_when_the_leader_is_gone_for_good():
