@@ -53,6 +53,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     actors: tuple[ActorSpec, ...]  # one a node, by id
     duration_ns: int  # the workload's end, when the controller heals everything
     drain_ns: int  # how long open operations may still end after that
+    warm_up_ns: int = 0  # what happens before this is not measured
     density: int = 1
     host_loss: HostLoss = "fail"  # on Ray: what to do when a host ends unasked
     record: str = "events"  # a level of `splitbrain.cluster.journal.KEPT`

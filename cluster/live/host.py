@@ -23,6 +23,7 @@ from splitbrain.cluster.live.lodging import leave
 from splitbrain.cluster.live.lookout import AWAY_AFTER_NS, Lookout
 from splitbrain.cluster.live.offset import ClockServer
 from splitbrain.cluster.live.parcel import Parcel, unpack
+from splitbrain.cluster.live.punctual import freeze_heap
 from splitbrain.cluster.live.recorded_loop import RecordedLoop
 from splitbrain.cluster.live.steered_loop import SteeredLoop
 from splitbrain.cluster.models.disk import Damage
@@ -121,12 +122,13 @@ class Host:
         self._lookout.leave(host)
 
     def get_ready(self) -> None:
-        """Compute the delays to all regions: else the first messages would wait milliseconds for them."""
+        """Do the slow parts of the start before the run's clock starts: the delays to all regions, and the heap."""
         topology, profile = self._setup.topology, profile_of(self._setup.latency)
         everywhere = dict.fromkeys(topology.regions)
         for source in dict.fromkeys(topology.regions[node] for node in self._loop.starts):
             for target in everywhere:
                 profile.trip(source, target, self._setup.inside_region_rtt_ns).packed_table()
+        freeze_heap()
 
     def begin(self, origin_ns: int) -> None:
         """Start the nodes at this moment of the monotonic clock, or at once if it has passed."""

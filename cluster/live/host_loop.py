@@ -238,7 +238,7 @@ class HostLoop(DurableLoop):
         while heap and heap[0][0] <= now_ns and left:
             left = self._handle_round(now_ns, left)
             now_ns = self.now_ns = clock() - origin_ns
-        if left < TURN_ENTRIES:
+        if left < TURN_ENTRIES and now_ns >= self.setup.warm_up_ns:
             self._lags.append((min(late_ns, up_ns), TURN_ENTRIES - left))
 
     def _handle_round(self, until_ns: int, left: int) -> int:

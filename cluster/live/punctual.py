@@ -26,9 +26,14 @@ def be_punctual() -> None:
     with contextlib.suppress(OSError, AttributeError):
         ctypes.CDLL(None).prctl(PR_SET_TIMERSLACK, LEAST_SLACK_NS, 0, 0, 0)
     _take_short_slices()
-    gc.collect()
-    gc.freeze()  # existing objects stay: modules, tables, settings
+    freeze_heap()
     gc.set_threshold(COLLECT_AFTER, 20, 100)
+
+
+def freeze_heap() -> None:
+    """Exempt the existing objects from garbage collection: modules, tables, settings. Only the first call is slow."""
+    gc.collect()
+    gc.freeze()
 
 
 def _take_short_slices() -> None:

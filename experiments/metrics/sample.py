@@ -150,6 +150,10 @@ class Sample:
         return (span.end_ns - span.begin_ns) / SECOND
 
 
+class NoValue(Exception):
+    """Raised by a metric whose assumptions don't hold in a run. The message says which, as a clause without a period."""
+
+
 class Metric(NamedTuple):
     """One row: the meaning of a number and how to compute it."""
 
@@ -166,9 +170,12 @@ class Metric(NamedTuple):
     more: str = ""  # a longer explanation, if the formula is not enough
 
     def of(self, sample: Sample) -> float | None:
-        """Its value; None without data."""
+        """Its value; None without data, or if its assumptions don't hold."""
         emitted = sample.recording.system_events
-        return self.measure(sample) if emitted is None or self.is_told(emitted) else None
+        try:
+            return self.measure(sample) if emitted is None or self.is_told(emitted) else None
+        except NoValue:
+            return None
 
     def is_told(self, events: Collection[type[Event]]) -> bool:
         """Whether a system that emits these events has this metric."""

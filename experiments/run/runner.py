@@ -77,6 +77,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         nic=None if plan.cluster.bandwidth_bits_s is None else NicModel(bandwidth_bits_s=plan.cluster.bandwidth_bits_s),
         actors=servers_of(plan) + client_pools(plan),
         duration_ns=plan.duration_ns,
+        warm_up_ns=plan.warm_up_ns,
         drain_ns=max((workload.timeout_ns for workload in workloads), default=0),
         density=plan.cluster.density,
         host_loss=plan.cluster.host_loss,
