@@ -94,8 +94,9 @@ class Fleet:
 
         On a busy machine they start later, by the time that the hosts take to carry out their first call.
         """
-        asked_ns = time.monotonic_ns()
         self.send_to_all("get_ready")
+        asked_ns = time.monotonic_ns()
+        self.send_to_all("be_up")  # nothing yet, but for the time that a call takes
         after_ns = max(after_ns, time.monotonic_ns() - asked_ns)
         with ThreadPoolExecutor(len(self.slots)) as at_once:
             offsets = list(at_once.map(self._meet, self.slots.values()))

@@ -122,17 +122,22 @@ class Host:
         self._lookout.leave(host)
 
     def get_ready(self) -> None:
-        """Do the slow parts of the start before the run's clock starts: the delays to all regions, and the heap."""
+        """Do the slow parts of the start before the run's clock starts."""
+        self._compute_delays()
+        freeze_heap()
+        self._loop.await_connections(CATCH_UP_S)
+
+    def _compute_delays(self) -> None:
+        """Compute the delays to all regions: else the first messages would wait milliseconds for them."""
         topology, profile = self._setup.topology, profile_of(self._setup.latency)
         everywhere = dict.fromkeys(topology.regions)
         for source in dict.fromkeys(topology.regions[node] for node in self._loop.starts):
             for target in everywhere:
                 profile.trip(source, target, self._setup.inside_region_rtt_ns).packed_table()
-        freeze_heap()
 
     def begin(self, origin_ns: int) -> None:
         """Start the nodes at this moment of the monotonic clock, or at once if it has passed."""
-        self.get_ready()  # a replacement process has not had this call
+        self._compute_delays()  # a replacement process has had no `get_ready`
         self._begun = True
         threading.Thread(target=self._loop.run, args=(origin_ns,), name="loop", daemon=True).start()
 

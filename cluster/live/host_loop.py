@@ -120,6 +120,18 @@ class HostLoop(DurableLoop):
         if outbox is not None:
             outbox.close()
 
+    def await_connections(self, timeout_s: float) -> None:
+        """Before `run`, on all hosts at once: exchange an empty frame with each, so that the handshakes are over."""
+        self._take_commands()
+        for outbox in self._outboxes.values():
+            outbox.send(self._codec.encode([]))
+        missing, give_up_s = len(self._outboxes), time.monotonic() + timeout_s
+        while missing and (left_s := give_up_s - time.monotonic()) > 0:
+            if self.inbox.receive() is None:
+                self._waker.wait(self.inbox, left_s)
+            else:
+                missing -= 1
+
     def stop(self) -> None:
         self._running = False
 

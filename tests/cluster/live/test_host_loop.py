@@ -230,6 +230,16 @@ def test_a_host_that_got_no_processor_for_a_while_says_so(pair: Pair) -> None:
     assert max(one.lag_p99_ns for one in traffic) > fabric.TOO_LATE_NS
 
 
+def test_what_is_late_in_the_warm_up_makes_no_host_late(tmp_path: Path) -> None:
+    pair = Pair(msgspec.structs.replace(SETUP, warm_up_ns=3600 * SECOND), tmp_path)
+    pair.loops[0].command(partial(time.sleep, 0.2))
+    until(lambda: len(heard_by(pair, 0)) > 100, "many more turns")
+    pair.stop()
+    pair.observer.close()
+    pair.context.destroy(linger=0)
+    assert pair.loops[0].last_traffic.lag_p99_ns == 0
+
+
 def test_what_was_due_before_its_nodes_started_makes_no_host_late(tmp_path: Path) -> None:
     """Others send to a restarted host while it still reads its disk."""
     ago_ns = 60 * SECOND
