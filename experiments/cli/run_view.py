@@ -28,6 +28,7 @@ from splitbrain.experiments.store import Expected, Summary
 from splitbrain.experiments.store.summary import Effects
 
 GREEN, RED, YELLOW = "green", "red", "yellow"
+SHOWN_REASONS = 3
 OPERATION_COLUMNS = {
     "ops": "operations",
     "ok": "ok",
@@ -42,8 +43,12 @@ OPERATION_COLUMNS = {
 }
 
 
-def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
-    """Print the results of a run."""
+def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: bool = True) -> None:
+    """Print the results of a run.
+
+    Args:
+        brief: False: leave the metrics without a value to the caller, who lists all of them.
+    """
     out.print(_headline(plan, summary), soft_wrap=True)
     if summary.metrics:
         out.print()
@@ -62,7 +67,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
     out.print()
     print_staleness(out, {"": [summary.metrics]})
     out.print(_in_short(summary), soft_wrap=True)
-    for note in summary.notes:
+    for note in (*summary.notes, *(_missing_values(summary) if brief else ())):
         out.print(f"note: {note}", soft_wrap=True)
     if summary.verdicts or summary.expect:
         out.print()
@@ -70,6 +75,14 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
     out.print()
     if not print_broken(out, path, summary, fabric=plan.fabric):
         out.print(look_at(path), soft_wrap=True)
+
+
+def _missing_values(summary: Summary) -> list[str]:
+    """The first reasons why metrics have no value."""
+    lines = caveats.of_missing_values(summary.no_value)
+    if len(lines) <= SHOWN_REASONS:
+        return lines
+    return [*lines[: SHOWN_REASONS - 1], f"more metrics have no value; `splitbrain show {summary.run}` says why"]
 
 
 def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:

@@ -12,6 +12,7 @@ from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, plain_table, store_option
 from splitbrain.experiments.cli.run_view import run_view
 from splitbrain.experiments.plan.actors import event_types
+from splitbrain.experiments.report.caveats import of_missing_values
 from splitbrain.experiments.report.words import figure
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.lost import lacks_others
@@ -60,8 +61,10 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
             out.print(f"{stored.plan.experiment}  run {stored.origin.run}: {stored.state}; it has not been judged")
             out.print(f"judge:  splitbrain check {stored.origin.run}")
             return
-        run_view(out, stored.path, stored.plan, summary)
+        run_view(out, stored.path, stored.plan, summary, brief=False)
         out.print(_metrics(summary.metrics, labels))
+        for line in of_missing_values(summary.no_value, labelled=labels):
+            out.print(line, soft_wrap=True)
 
     return Answer(document(stored), view)
 

@@ -1,7 +1,7 @@
 """Judge a run: its checkers, its metrics, its expectations, and whether all that was asked for holds."""
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any
 
@@ -10,7 +10,7 @@ import msgspec
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge.schedule import schedule_verdict
-from splitbrain.experiments.metrics import measure, trusted
+from splitbrain.experiments.metrics import measure_with_reasons, trusted
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.services import by_service
@@ -28,6 +28,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     expect: tuple[Expected, ...]
     ok: bool
     notes: tuple[str, ...] = ()  # what limits the meaning of the verdicts
+    no_value: dict[str, str] = {}  # metrics whose assumptions don't hold in the run, each with the reason
 
 
 def judge_run(
@@ -59,9 +60,9 @@ def judge_run(
     if (unmet := schedule_verdict(recording)) is not None:
         verdicts[SCHEDULE] = unmet
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
-    measured = measure(recording, views) if with_metrics else {}
+    measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})
     trusted_metrics = trusted(measured, too_small=too_small)
-    expected = tuple(_expected(line, trusted_metrics, verdicts) for line in plan.expect)
+    expected = tuple(_expected(line, trusted_metrics, verdicts, no_value) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     return Judged(
         verdicts=verdicts,
@@ -69,6 +70,7 @@ def judge_run(
         expect=expected,
         ok=all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed),
         notes=(one_client.NOTE,) if one_client.is_of_one_client(recording.history) else (),
+        no_value=no_value,
     )
 
 
@@ -77,9 +79,26 @@ def named_checkers(plan: Plan) -> tuple[str, ...]:
     return expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant)
 
 
-def _expected(text: str, metrics: Mapping[str, float | None], verdicts: dict[str, Verdict]) -> Expected:
-    holds, value = expect.judge(expect.parse(text), metrics, verdicts)
-    return Expected(text=text, holds=holds, value=value)
+def _expected(
+    text: str, metrics: Mapping[str, float | None], verdicts: dict[str, Verdict], no_value: Mapping[str, str]
+) -> Expected:
+    line = expect.parse(text)
+    holds, value = expect.judge(line, metrics, verdicts)
+    return Expected(text=text, holds=holds, value=value, reason=_reason(line, [(None, no_value)]))
+
+
+def _reason(line: expect.Expectation, runs: Iterable[tuple[str | None, Mapping[str, str]]]) -> str | msgspec.UnsetType:
+    """The first metric of a line whose assumptions don't hold in one of the runs, with the reason.
+
+    Args:
+        runs: the variant and the `no_value` of each.
+    """
+    for variant, no_value in runs:
+        for reference in line.references:
+            name = reference.name + reference.labels
+            if name in no_value and reference.variant in (None, variant):
+                return f"{f'{variant}.' if reference.variant else ''}{name} has no value: {no_value[name]}"
+    return msgspec.UNSET
 
 
 def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ...]:
@@ -96,8 +115,11 @@ def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ..
     ]
     group, judged = group_runs(runs), []
     for text in lines:
-        holds, value, variants = expect.judge_group(expect.parse(text), group)
-        judged.append(GroupExpected(text=text, holds=holds, value=value, variants=variants))
+        line = expect.parse(text)
+        holds, value, variants = expect.judge_group(line, group)
+        meant = [(plan.variant, summary.no_value) for plan, summary in runs if not variants or plan.variant in variants]
+        reason = _reason(line, meant if holds == "unknown" else ())
+        judged.append(GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason))
     return tuple(judged)
 
 

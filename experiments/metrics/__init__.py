@@ -8,11 +8,12 @@ fault or type of message: `latency_p99_ms[region=eu-west-1,op=write]`, `recovery
 clients and by other services: `latency_p99_ms[service=db]`. With several workloads, metrics of operations are given
 for each of them, and those of a service for each of its callers: `availability[workload=shoppers]`,
 `latency_p99_ms[workload=web,service=db]`. Where a system has many groups, the metrics of leaders and logs are given for
-each: `elections[group=7]`. A metric without data is None.
+each: `elections[group=7]`. A metric without data is None. So is one whose assumptions don't hold in the run;
+`measure_with_reasons` says why.
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 import msgspec
 
@@ -33,7 +34,7 @@ from splitbrain.experiments.metrics.operations import OPERATIONS
 from splitbrain.experiments.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.metrics.regions import REGIONS
 from splitbrain.experiments.metrics.replicas import REPLICAS
-from splitbrain.experiments.metrics.sample import Metric, Sample
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Outcome, Sample
 from splitbrain.experiments.metrics.services import SERVICES
 from splitbrain.experiments.metrics.shared_counts import SharedCounts, after_warm_up
 from splitbrain.experiments.metrics.staleness import STALENESS, staleness_by_age
@@ -57,6 +58,7 @@ __all__ = [
     "after_warm_up",
     "is_answered",
     "measure",
+    "measure_with_reasons",
     "recoveries",
     "trusted",
 ]
@@ -94,6 +96,19 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
     Args:
         views: what `by_service` gives for this recording, if the caller has it already.
     """
+    return measure_with_reasons(recording, views)[0]
+
+
+def measure_with_reasons(
+    recording: Recording, views: Mapping[str, Recording] | None = None
+) -> tuple[dict[str, float | None], dict[str, str]]:
+    """The result of `measure`, and the reason for each metric whose assumptions don't hold in the run."""
+    found = _outcomes(recording, views)
+    values = {name: None if isinstance(one, NoValue) else one for name, one in found.items()}
+    return values, {name: str(one) for name, one in found.items() if isinstance(one, NoValue)}
+
+
+def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> dict[str, Outcome]:
     counted = after_warm_up(recording)
     unsent = [one for one in recording.abandoned if one.intended_ns >= recording.warm_up_ns]
     shared = SharedCounts(recording)
@@ -101,7 +116,7 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
     if views:
         recording = _with_sums(recording, views)
     whole = Sample(recording, counted, unsent, shared=shared)
-    figures = {name: metric.of(whole) for name, metric in METRICS.items()}
+    figures = {name: metric.outcome(whole) for name, metric in METRICS.items()}
     places = recording.topology.regions
     for label, sample in _labels(recording, counted, shared):
         # The functions of unsent operations are unknown.
@@ -120,8 +135,18 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
     for name, view in views.items():
         figures |= _of_service(view, f"{SERVICE}={name}")
     if views and figures[CONFIGURATIONS] is not None:  # each service's log has indexes of its own
-        figures[CONFIGURATIONS] = sum(figures[f"{CONFIGURATIONS}[{SERVICE}={name}]"] or 0 for name in views)
+        figures[CONFIGURATIONS] = _sum(figures[f"{CONFIGURATIONS}[{SERVICE}={name}]"] for name in views)
     return figures
+
+
+def _sum(parts: Iterable[Outcome]) -> Outcome:
+    """The sum of the parts that have data; no value if the assumptions of one don't hold."""
+    found: float = 0
+    for part in parts:
+        if isinstance(part, NoValue):
+            return part
+        found += part or 0
+    return found
 
 
 def _with_sums(recording: Recording, views: Mapping[str, Recording]) -> Recording:
@@ -134,36 +159,36 @@ def _with_sums(recording: Recording, views: Mapping[str, Recording]) -> Recordin
     return msgspec.structs.replace(recording, counts=counts, reach=reach)
 
 
-def _of_groups(recording: Recording, label: str = "") -> dict[str, float | None]:
+def _of_groups(recording: Recording, label: str = "") -> dict[str, Outcome]:
     """The metrics of leaders and logs for each of many groups; those of logs are added up for all."""
     samples = {group: Sample(view, ()) for group, view in by_group(recording).items()}
     figures = {
-        f"{metric.name}[group={group}{label}]": metric.of(sample)
+        f"{metric.name}[group={group}{label}]": metric.outcome(sample)
         for group, sample in samples.items()
         for metric in (*LEADERS, *LOGS)
     }
     whole = f"[{label.removeprefix(',')}]" if label else ""
     for metric in LOGS if samples else ():
-        figures[metric.name + whole] = sum(figures[f"{metric.name}[group={group}{label}]"] or 0 for group in samples)
+        figures[metric.name + whole] = _sum(figures[f"{metric.name}[group={group}{label}]"] for group in samples)
     return figures
 
 
-def _of_service(view: Recording, label: str) -> dict[str, float | None]:
+def _of_service(view: Recording, label: str) -> dict[str, Outcome]:
     """Every metric for one service's view of a recording; metrics of operations also by function."""
     counted = after_warm_up(view)
     unsent = [one for one in view.abandoned if one.intended_ns >= view.warm_up_ns]
     shared = SharedCounts(view)
     whole = Sample(view, counted, unsent, shared=shared)
-    figures = {f"{name}[{label}]": metric.of(whole) for name, metric in METRICS.items() if not metric.of_run}
+    figures = {f"{name}[{label}]": metric.outcome(whole) for name, metric in METRICS.items() if not metric.of_run}
     for function in shared.functions():
         sample = Sample(view, _those(view, counted, None, function), function=function, shared=shared)
         figures |= _labelled(sample, f"op={function}", f",{label}")
     return figures | _of_workloads(by_workload(view), f",{label}") | _of_groups(view, f",{label}")
 
 
-def _of_workloads(views: Mapping[str, Recording], label: str = "") -> dict[str, float | None]:
+def _of_workloads(views: Mapping[str, Recording], label: str = "") -> dict[str, Outcome]:
     """The metrics of operations by workload."""
-    figures: dict[str, float | None] = {}
+    figures: dict[str, Outcome] = {}
     for workload, view in views.items():
         unsent = [one for one in view.abandoned if one.intended_ns >= view.warm_up_ns]
         sample = Sample(view, after_warm_up(view), unsent, shared=SharedCounts(view))
@@ -178,7 +203,7 @@ def trusted(metrics: Mapping[str, float | None], *, too_small: bool) -> Mapping[
     return {name: value for name, value in metrics.items() if not METRICS[name.partition("[")[0]].of_performance}
 
 
-def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, float | None]:
+def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, Outcome]:
     """The metrics that have all labels of a text such as region=eu-west-1,op=write.
 
     Args:
@@ -186,7 +211,7 @@ def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, float | N
     """
     given = {part.partition("=")[0] for part in label.split(",")}
     having = {name: metric for name, metric in METRICS.items() if given <= set(metric.labels)}
-    return {f"{name}[{label}{more}]": metric.of(sample) for name, metric in having.items()}
+    return {f"{name}[{label}{more}]": metric.outcome(sample) for name, metric in having.items()}
 
 
 def _by_type(messages: Sequence[Observed]) -> dict[str, list[Observed]]:

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
 
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import CallBegan, Operation, Retried
@@ -151,7 +151,11 @@ class Sample:
 
 
 class NoValue(Exception):
-    """Raised by a metric whose assumptions don't hold in a run. The message says which, as a clause without a period."""
+    """Raised by a metric whose assumptions don't hold in a run. The message says which, without a period."""
+
+
+Outcome: TypeAlias = float | NoValue | None
+"""A metric's value, or the reason why it has none, or None without data."""
 
 
 class Metric(NamedTuple):
@@ -171,11 +175,16 @@ class Metric(NamedTuple):
 
     def of(self, sample: Sample) -> float | None:
         """Its value; None without data, or if its assumptions don't hold."""
+        found = self.outcome(sample)
+        return None if isinstance(found, NoValue) else found
+
+    def outcome(self, sample: Sample) -> Outcome:
+        """Like `of`, but gives the reason if its assumptions don't hold."""
         emitted = sample.recording.system_events
         try:
             return self.measure(sample) if emitted is None or self.is_told(emitted) else None
-        except NoValue:
-            return None
+        except NoValue as reason:
+            return reason.with_traceback(None)  # the frames hold the recording
 
     def is_told(self, events: Collection[type[Event]]) -> bool:
         """Whether a system that emits these events has this metric."""

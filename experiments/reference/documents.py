@@ -101,6 +101,9 @@ def metrics_md() -> str:
         "from all callers (`latency_p99_ms[service=db]`), and from each (`latency_p99_ms[workload=web,service=db]`).",
         "Operations that were meant to start before the end of `warm_up` count only in verdicts.",
         "",
+        "A metric whose assumptions don't hold in a run has no value either. `run`, `show` and the run's page give the",
+        "reason. `--json` has it under `no_value`, by metric, and as the `reason` of an unknown expectation.",
+        "",
         "| metric | unit | what it is | labels | better | smallest change that matters |",
         "|---|---|---|---|---|---|",
     ]

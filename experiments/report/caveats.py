@@ -36,6 +36,20 @@ def of_latencies(metrics: Mapping[str, float | None]) -> str:
     return f"latencies leave out {lost:,.0f} of {every:,.0f} operations, which got no answer" if lost else ""
 
 
+def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) -> list[str]:
+    """A line for each reason why metrics have no value, with their names.
+
+    Args:
+        labelled: also name the labelled forms, except those that have the same reason as their metric.
+    """
+    by_reason: dict[str, list[str]] = {}
+    for name, reason in no_value.items():
+        metric = name.partition("[")[0]
+        if name == metric or (labelled and no_value.get(metric) != reason):
+            by_reason.setdefault(reason, []).append(name)
+    return [f"no value for {', '.join(names)}: {reason}" for reason, names in by_reason.items()]
+
+
 def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery], hits: Sequence[Hit]) -> str:
     """A note that recoveries include the time for which clients stay with a server that is down; empty if none do."""
     patience_ns = min((_patience_ns(one) for one in workloads), default=0)

@@ -8,7 +8,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.reference import glossary
-from splitbrain.experiments.report.caveats import caveats
+from splitbrain.experiments.report.caveats import caveats, of_missing_values
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.words import (
     SIGNS,
@@ -105,6 +105,7 @@ def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
         parts.append(h("p", "The file names no checks and no expectations.", cls="empty"))
     if summary is not None:
         parts += [h("p", f"Note: {note}", cls="note") for note in summary.notes]
+        parts += [h("p", f"Note: {line}.", cls="note") for line in of_missing_values(summary.no_value, labelled=True)]
     if summary is not None and summary.too_small:
         small = "The machine was too small for this run. Its figures show the machine's limits, not the system's."
         parts.append(h("p", small, cls="note"))
@@ -140,11 +141,15 @@ def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = Mappi
             line.text,
             word(line.holds, yes="holds", no="violated"),
             h("span", value_words(line), cls="still"),
-            [_meaning(line.text), [h("span", f"{one}.", cls="more") for one in caveats(line.text, metrics)]],
+            [_meaning(line.text), [h("span", f"{one}.", cls="more") for one in _remarks(line, metrics)]],
         ]
         for line in lines
     ]
     return table(["expectation", "", "value", "what is measured"], rows, stack=True)
+
+
+def _remarks(line: Expected, metrics: Mapping[str, float]) -> list[str]:
+    return [line.reason] if isinstance(line.reason, str) else list(caveats(line.text, metrics))
 
 
 def _meaning(text: str) -> str:

@@ -141,6 +141,8 @@ def _left_metric(text: str) -> str | None:
 
 def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
     """The value that an expectation was judged by; of many runs or pairs, their range."""
+    if isinstance(line.reason, str):
+        return line.reason
     value_text, metrics_named = value_words(line), references(line.text)
     if line.value is None and len(metrics_named) == 1 and metrics_named[0].name in METRICS:
         measured = metrics.get(metrics_named[0].name + metrics_named[0].labels)

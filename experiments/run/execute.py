@@ -180,6 +180,7 @@ def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judg
         verdicts=judged.verdicts,
         expect=judged.expect,
         metrics=judged.metrics,
+        no_value=judged.no_value,
         messages=result.messages,
         wall_s=result.wall_s,
         virtual_s=result.virtual_s,

@@ -32,6 +32,7 @@ class Expected(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     holds: bool | Literal["unknown"]
     value: Any = None
+    reason: str | msgspec.UnsetType = msgspec.UNSET  # why it is unknown, if the assumptions of a metric don't hold
 
 
 class GroupExpected(Expected, frozen=True, kw_only=True):
@@ -77,6 +78,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     verdicts: dict[str, Verdict] = {}
     expect: tuple[Expected, ...] = ()
     metrics: dict[str, float] = {}
+    no_value: dict[str, str] = {}  # metrics whose assumptions don't hold in the run, each with the reason
     messages: int = 0
     wall_s: float = 0.0
     virtual_s: float | None = None
@@ -90,6 +92,6 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     effects: Effects | None = None  # None: nothing readable was recorded, or an earlier release ran it
 
     def contract(self) -> dict[str, Any]:
-        """The JSON object of one run that `--json` prints; it has `notes` if there are any."""
+        """The JSON object of one run that `--json` prints; it has `notes` and `no_value` if there are any."""
         plain = msgspec.to_builtins(self)
-        return {name: plain[name] for name in (*CONTRACT, *(["notes"] if self.notes else []))}
+        return {name: plain[name] for name in (*CONTRACT, *(name for name in ("notes", "no_value") if plain[name]))}
