@@ -14,7 +14,8 @@ from typing import Any, NamedTuple
 from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.history import Operation
 from splitbrain.actors.services.transactions.counter import ORDER, SOLD
-from splitbrain.experiments.metrics.sample import Metric, Sample
+from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
 from splitbrain.experiments.recording import of_kinds
 
 ABORTED = "refused: "
@@ -166,6 +167,14 @@ def _oversold(sample: Sample) -> int | None:
     return len(orders) - len(set(orders))
 
 
+def _sale_latency_p50_ms(sample: Sample) -> float | None:
+    ordered = (
+        one for one in sample.calls_of("txn") if any(f == "w" and key.startswith(ORDER) for f, key, _ in _done(one))
+    )
+    sales = (one for one in (*ordered, *sample.calls_of("buy")) if one.outcome == "ok")
+    return in_ms(percentile(sorted_ns((one.return_ns or 0) - one.intended_ns for one in sales), 500))
+
+
 def _wrong_totals(operations: Iterable[Operation]) -> int:
     """Reports in which the number of orders differs from the number of items sold."""
 
@@ -224,6 +233,14 @@ TRANSACTIONS = (
         _counted(_write_skews),
     ),
     _row("oversold", "count", "orders of an item that was already sold", _oversold, labels=BY),
+    _row(
+        "sale_latency_p50_ms",
+        "ms",
+        "median latency of buyers who got an item, from the intended start to the return, all tries included",
+        _sale_latency_p50_ms,
+        least=0.05,
+        labels=BY,
+    ),
     _row(
         "wrong_totals",
         "count",
