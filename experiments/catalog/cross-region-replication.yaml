@@ -34,9 +34,9 @@ claim:
   - id: C22
     says: a warm standby takes over within minutes
     metric: server-lost-quorum.longest_outage_ms
-    figure: 1min
-    verdict: disagrees
-    because: it takes over as soon as the monitor declares the primary dead, here after 1 s; a manual failover takes minutes
+    at_most: 1min
+    measures: the longest time without an answer after the primary crashes
+    input: a monitor promotes the standby 1 s after the last heartbeat; no person takes part
 expect:
   - "asynchronous: standby_lag_p50_ms >= 40ms" # the lag is at least the one-way delay ...
   - "asynchronous: standby_lag_p50_ms <= 80ms" # ... and does not include the way back

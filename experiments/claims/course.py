@@ -6,9 +6,16 @@ from typing import Any
 
 from splitbrain.experiments.claims.chapter import Chapter, chapter_of
 from splitbrain.experiments.claims.judged import JudgedRow
-from splitbrain.experiments.claims.statement import figure_text
+from splitbrain.experiments.judge.claims import JudgedClaim, Word
 from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.report.claim_words import measured_text
+from splitbrain.experiments.report.claim_words import (
+    KINDS,
+    condition_text,
+    measured_text,
+    notes,
+    subject_text,
+    verdict_text,
+)
 from splitbrain.experiments.report.group_page import metrics_of, side_by_side, strip_of
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.page import Page, Section
@@ -58,18 +65,28 @@ def _ways(rows: Sequence[JudgedRow], place: int) -> Markup:
 def index_page(rows: Sequence[JudgedRow]) -> Page:
     """The page with all chapters."""
     listed: list[list[Child]] = [
-        [row.id, h("a", chapter_of(row.id).title, href=page_of(row.id)), row.says, _verdict(row)] for row in rows
+        [row.id, h("a", chapter_of(row.id).title, href=page_of(row.id)), row.says, _verdict(row), row.text_words]
+        for row in rows
     ]
     about = (
         "What texts on distributed systems say, run and measured. Chapters end with questions whose answers are runs."
     )
     head = h("header", h("h1", "Distributed systems, measured"), h("p", about, cls="about"), cls="head")
-    body = h("div", h("h2", "Chapters"), table(["claim", "chapter", "says", "measured"], listed, stack=True))
+    body = h("div", h("h2", "Chapters"), table(["claim", "chapter", "says", "verdict", "text"], listed, stack=True))
     return Page("Distributed systems, measured", head, [Section("chapters", "Chapters", body)], {})
 
 
 def _verdict(row: JudgedRow) -> Markup:
-    return word(row.ok, yes=row.words, no=f"{row.words}: {'runs were lost' if row.lost else 'not as its file says'}")
+    """The verdict on the headline."""
+    text = row.headline_verdict
+    return (
+        _word(text) if row.ok else word(False, no=f"{text}; {'runs were lost' if row.lost else 'not as its file says'}")
+    )
+
+
+def _word(verdict: Word) -> Markup:
+    """A verdict, with a tick only if it holds."""
+    return word({"holds": True, "disagrees": False}.get(verdict), yes=verdict, no=verdict, unknown=verdict)
 
 
 def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Page:
@@ -80,13 +97,13 @@ def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Pag
         "header",
         h("div", h("span", row.id), cls="eyebrow"),
         h("h1", chapter.title),
-        h("p", row.says, cls="about"),
+        h("p", row.says, ": ", _verdict(row), cls="about"),
         ways,
         cls="head",
     )
     sections = [
         Section("text", "Text", h("div", [h("p", text, cls="prose") for text in chapter.text])),
-        Section("says", "What texts say", h("div", h("h2", "What texts say, and what was measured"), _statements(row))),
+        Section("says", "Statements", _statements(row)),
         over,
         *([] if row.lost else [Section("runs", "Runs", _measured(chapter, runs))]),
         Section("file", "File", _file(row.experiment)),
@@ -103,15 +120,23 @@ def _lost(row: JudgedRow) -> Section:
 
 
 def _statements(row: JudgedRow) -> Markup:
-    """The statements of texts, each with what each fabric has measured."""
-    lines: list[list[Child]] = []
-    for same in zip(*row.statements.values(), strict=False):
-        one = same[0]
-        verdict = word(one.as_declared, yes=one.verdict, no=f"{one.verdict}, not {one.declared}")
-        because = h("span", one.because, cls="more")
-        says = [one.says, h("span", one.metric if one.figure else one.shown_by, cls="more")]
-        lines.append([says, figure_text(one), *map(measured_text, same), [verdict, because]])
-    return table(["says", "figure", *row.statements, "verdict"], lines, stack=True)
+    """A table for each kind of statement, with what each fabric has measured."""
+    head = ["says", "what is measured", *row.statements, "holds if", "verdict"]
+    parts = [
+        [h("h2", title), table(head, [_statement(list(same.values())) for same in found], stack=True)]
+        for kind, title in KINDS.items()
+        if (found := row.of_kind(kind))
+    ]
+    return h("div", parts, cls="statements")
+
+
+def _statement(same: Sequence[JudgedClaim]) -> list[Child]:
+    """The cells of a statement, from its measurement on each fabric."""
+    one = next((one for one in same if not one.as_declared), same[0])
+    says = [one.says, [h("span", note, cls="more") for note in notes(one)]]
+    verdict = _word(one.verdict) if one.as_declared else word(False, no=verdict_text(one))
+    decides = h("span", "decides the headline", cls="more") if one.headline else None
+    return [says, subject_text(one), *map(measured_text, same), condition_text(one), [verdict, decides]]
 
 
 def _measured(chapter: Chapter, runs: Sequence[StoredRun]) -> Markup:

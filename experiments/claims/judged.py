@@ -8,7 +8,15 @@ import msgspec
 from splitbrain.experiments.claims.runs import Lost, Runs
 from splitbrain.experiments.claims.table import Claim
 from splitbrain.experiments.judge import judge_group, named_checkers
-from splitbrain.experiments.judge.claims import JudgedClaim, Word, judge_claims, variants_claimed
+from splitbrain.experiments.judge.claims import (
+    JudgedClaim,
+    Kind,
+    Word,
+    combined,
+    judge_claims,
+    unmeasured,
+    variants_claimed,
+)
 from splitbrain.experiments.plan import Plan
 
 
@@ -18,21 +26,38 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     id: str
     says: str
     experiment: str
-    statements: dict[str, tuple[JudgedClaim, ...]]  # fabric -> the text's statements, each with its measurement
+    statements: dict[str, tuple[JudgedClaim, ...]]  # fabric -> its statements, each with its measurement
     unmet: tuple[str, ...] = ()  # expectations that did not hold: fabric and line
     lost: tuple[Lost, ...] = ()
 
     @property
     def verdict(self) -> Word:
         """Over all statements and fabrics: `disagrees` if any does, else `holds` if all do and no run is lost."""
-        words = {one.verdict for found in self.statements.values() for one in found}
-        return "disagrees" if "disagrees" in words else "holds" if words == {"holds"} and not self.lost else "unjudged"
+        word = combined(one.verdict for found in self.statements.values() for one in found)
+        return "unjudged" if self.lost and word == "holds" else word
+
+    @property
+    def headline_verdict(self) -> Word:
+        """The verdict on `says`, on all fabrics: by the statements marked `headline`, or by all if none is."""
+        found = [one for statements in self.statements.values() for one in statements]
+        return combined(one.verdict for one in [one for one in found if one.headline] or found)
+
+    def of_kind(self, kind: Kind) -> list[dict[str, JudgedClaim]]:
+        """The statements of one kind, each by fabric."""
+        every = (dict(zip(self.statements, same, strict=True)) for same in zip(*self.statements.values(), strict=False))
+        return [same for same in every if any(one.kind == kind for one in same.values())]
 
     @property
     def words(self) -> str:
         """How many of the statements hold, on all fabrics that were asked."""
         held = [all(one.verdict == "holds" for one in same) for same in zip(*self.statements.values(), strict=False)]
         return "holds" if held and all(held) and not self.lost else f"{sum(held)} of {len(held)} hold"
+
+    @property
+    def text_words(self) -> str:
+        """How many of the text's own statements hold, on all fabrics."""
+        held = [all(one.verdict == "holds" for one in same.values()) for same in self.of_kind("text")]
+        return f"{sum(held)} of {len(held)} hold"
 
     @property
     def ok(self) -> bool:
@@ -68,7 +93,7 @@ def judge_row(claim: Claim, found: Mapping[str, Sequence[Runs]], lost: Sequence[
     unmet = []
     for fabric, groups in found.items():
         judged: list[JudgedClaim] = []
-        for name, runs in zip((claim.experiment, *claim.more), groups, strict=False):
+        for name, runs in zip(claim.experiments, groups, strict=False):
             missing = [one.plan for one in lost if (one.plan.fabric, one.plan.experiment) == (fabric, name)]
             if name == claim.experiment:
                 judged += [_unjudged(one) if missing else one for one in _own_statements(claim, runs)]
@@ -95,8 +120,7 @@ def _statements(runs: Runs, missing: Sequence[Plan]) -> Iterator[JudgedClaim]:
     for one in dict.fromkeys(claim for plan in plans for claim in plan.claims):
         needed = variants_claimed(one)
         if not needed or any(plan.variant in needed for plan in missing):
-            texts = {name: getattr(one, name) for name in ("id", "says", "metric", "figure", "shown_by", "because")}
-            yield JudgedClaim(**texts, measured=None, runs=0, verdict="unjudged", declared=one.verdict)
+            yield unmeasured(one)
         elif (key := (one.id, one.says, one.metric, one.shown_by)) in judged:
             yield judged[key]
 
@@ -137,6 +161,7 @@ def document_of(row: JudgedRow) -> dict[str, object]:
         "says": row.says,
         "figure": one and (one.figure or one.shown_by),
         "measured": {fabric: _measured(first.get(fabric)) for fabric in ("sim", "ray")},
+        "headline_verdict": row.headline_verdict,
         "verdict": row.verdict,
         "because": row.because,
         "command": f"splitbrain run {row.experiment}",

@@ -52,7 +52,7 @@ def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
     repeat = FULL_SEEDS if scope.full else claim.ray_seeds if is_short else None
     changes = Changes(fabric=scope.fabric, seed=scope.seed, repeat=repeat)
     found = {}
-    for name in (claim.experiment, *claim.more) if scope.full else (claim.experiment,):
+    for name in claim.experiments if scope.full else (claim.experiment, *claim.also):
         plans = plans_of(name, Path(), changes).plans
         named = _variants_named(plans)
         found[name] = [plan for plan in plans if plan.variant in named] if named and is_short else plans

@@ -1,11 +1,9 @@
-"""One statement of a claim: how a function of the claim's own makes it, and its figure as text."""
+"""One statement of a claim: how a function of the claim's own makes it."""
 
-from splitbrain.experiments import expect
-from splitbrain.experiments.expect.grammar import Comparison, Number
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.report import claim_words
 
-BOUNDS = {">=": "{} or more", "<=": "{} or less", ">": "above {}", "<": "below {}", "==": "{}", "!=": "not {}"}
+BOUNDS = claim_words.BOUNDS  # a release had it here
 
 
 def own_statement(
@@ -34,13 +32,8 @@ def own_statement(
 
 
 def figure_text(one: JudgedClaim) -> str:
-    """The text's figure, or the bound that an expectation sets, as `1 or more`; empty if there is neither."""
-    if one.figure or not one.shown_by:
-        return one.figure
-    line = expect.parse(one.shown_by).claim
-    if isinstance(line, Comparison) and isinstance(line.right, Number):
-        return BOUNDS[line.operator].format(one.shown_by.rpartition(line.operator)[2].split()[0])
-    return ""
+    """`claim_words.condition_text`, under the name and with the parameter of earlier releases."""
+    return claim_words.condition_text(one)
 
 
 def measured_text(one: JudgedClaim) -> str:

@@ -12,6 +12,12 @@ class Claim(NamedTuple):
     more: tuple[str, ...] = ()  # further experiments, run with `--full`
     statements: str = ""  # `module:function` here that judges what no metric can; see `traced.py`
     ray_seeds: int = 1  # without `--full`; more only where the claim is about noise between runs
+    also: tuple[str, ...] = ()  # further experiments that always run, because the headline needs them
+
+    @property
+    def experiments(self) -> tuple[str, ...]:
+        """All of them, in the order in which they run."""
+        return (self.experiment, *self.also, *self.more)
 
 
 CLAIMS = (

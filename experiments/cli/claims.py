@@ -10,15 +10,13 @@ from functools import partial
 from pathlib import Path
 
 import click
-from rich.console import Console
-from rich.text import Text
 
 from splitbrain.cluster.fabric import fabric_session
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.judged import JudgedRow, document_of, judge_row
 from splitbrain.experiments.claims.runs import Lost, Runs, Scope, finished, plans_for, run, stored
-from splitbrain.experiments.claims.statement import figure_text
 from splitbrain.experiments.claims.table import CLAIMS, Claim
+from splitbrain.experiments.cli.claims_view import STYLES, print_rows  # noqa: F401 - a release had STYLES here
 from splitbrain.experiments.cli.output import (
     BAD_INPUT,
     FABRIC_FAILED,
@@ -29,18 +27,14 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     fault_of_the_machine,
-    plain_table,
     store_option,
 )
-from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.report.claim_words import measured_text
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.summary import Summary
 
 COURSE = "Write a course there, as pages to read: a chapter for each claim, with pictures of its runs."
 FABRICS = {"sim": ("sim",), "ray": ("ray",), "both": ("sim", "ray")}
-STYLES = {"holds": "green", "disagrees": "yellow", "unjudged": "red"}
 
 
 @click.command
@@ -92,7 +86,7 @@ def _answer(rows: Sequence[JudgedRow], *, total: int, interrupted: bool) -> Answ
         code = BAD_INPUT if no_room else FABRIC_FAILED
     if interrupted:
         document["error"], code = "interrupted; the same call goes on from here", INTERRUPTED
-    return Answer(document, lambda out: _show(out, rows, total=total), code)
+    return Answer(document, lambda out: print_rows(out, rows, total=total), code)
 
 
 def _make(folder: Path) -> None:
@@ -169,28 +163,3 @@ def _progress(claim: Claim, name: str, total: int, known: int) -> Callable[[Plan
         errors.print(f"{what} {plan.variant or ''} seed {plan.seed}: {summary.wall_s:.1f} s", soft_wrap=True)
 
     return print_line
-
-
-def _show(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
-    fabrics = list(dict.fromkeys(fabric for row in rows for fabric in row.statements))
-    table = plain_table("claim", "says", "figure", *fabrics, "verdict")
-    for row in rows:
-        table.add_row(row.id, Text(row.says, style="bold"), "", *("" for _ in fabrics), _verdict(row))
-        for same in zip(*row.statements.values(), strict=False):
-            measured = [*map(measured_text, same), *("not run" for _ in fabrics[len(same) :])]
-            table.add_row("", same[0].says, figure_text(same[0]), *measured, _words(same))
-    out.print(table)
-    for row in rows:
-        if row.because:
-            out.print(f"{row.id}: {row.because}", soft_wrap=True)
-    judged = sum(row.verdict != "unjudged" and not row.lost for row in rows)
-    out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} with the expected verdict")
-
-
-def _verdict(row: JudgedRow) -> Text:
-    return Text(row.words if row.ok else f"{row.words}, not ok", style=STYLES[row.verdict] if row.ok else "red")
-
-
-def _words(same: Sequence[JudgedClaim]) -> str:
-    """The verdicts on one statement, by fabric if they differ."""
-    return ", ".join(dict.fromkeys(one.verdict for one in same))

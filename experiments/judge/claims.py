@@ -1,10 +1,11 @@
-"""Claims: compare a figure from a text with the median of the measurements."""
+"""Claims: compare a figure with the median of the measurements, or a bound with each of them."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from statistics import median
 from typing import Literal
 
 import msgspec
+from msgspec.structs import replace
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.judge.judge import group_runs, variants_of
@@ -13,6 +14,7 @@ from splitbrain.experiments.plan import ClaimPlan, Plan
 from splitbrain.experiments.store.summary import Summary
 
 Word = Literal["holds", "disagrees", "unjudged"]
+Kind = Literal["text", "beyond", "other-inputs"]
 
 
 class Measured(msgspec.Struct, frozen=True):
@@ -30,7 +32,7 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
     id: str
     says: str
     metric: str
-    figure: str
+    figure: str  # or the bound; two bounds as `80ms..200ms`
     shown_by: str = ""  # the expectation, in place of metric and figure
     measured: float | None  # the median over the runs, in the metric's own unit
     low: float | None = None  # the least and the most of any run
@@ -40,6 +42,13 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
     declared: Word
     because: str
     values: tuple[Measured, ...] = ()  # of the metrics in `shown_by`, from left to right
+    within: float = 0.0  # the tolerance of a figure, as a share of it
+    at_least: str = ""
+    at_most: str = ""
+    kind: Kind = "text"
+    headline: bool = False
+    measures: str = ""
+    input: str = ""
 
     @property
     def as_declared(self) -> bool:
@@ -62,23 +71,46 @@ def variants_claimed(claim: ClaimPlan) -> set[str | None]:
     return variants_of(claim.shown_by) if claim.shown_by else {expect.reference(claim.metric).variant} - {None}
 
 
-def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClaim:
-    values = [] if claim.shown_by else _values(expect.reference(claim.metric), runs)
-    measured = median(values) if values else None
+def combined(verdicts: Iterable[Word]) -> Word:
+    """`disagrees` if any does, `holds` if there are some and all hold, else `unjudged`."""
+    words = set(verdicts)
+    return "disagrees" if "disagrees" in words else "holds" if words == {"holds"} else "unjudged"
+
+
+def unmeasured(claim: ClaimPlan) -> JudgedClaim:
+    """A claim without any run."""
     return JudgedClaim(
         id=claim.id,
         says=claim.says,
         metric=claim.metric,
-        figure=claim.figure,
+        figure="..".join(claim.figures),
         shown_by=claim.shown_by,
-        measured=measured,
-        low=min(values, default=None),
-        high=max(values, default=None),
-        runs=len(runs) if claim.shown_by else len(values),
-        verdict=_shown(claim.shown_by, runs) if claim.shown_by else _compared(claim, measured),
+        measured=None,
+        runs=0,
+        verdict="unjudged",
         declared=claim.verdict,
         because=claim.because,
-        values=tuple(_measured_in(expect.parse(claim.shown_by), runs)) if claim.shown_by else (),
+        within=claim.within if claim.figure else 0.0,
+        at_least=claim.at_least,
+        at_most=claim.at_most,
+        kind=claim.kind,
+        headline=claim.headline,
+        measures=claim.measures,
+        input=claim.input,
+    )
+
+
+def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClaim:
+    if claim.shown_by:
+        named = tuple(_measured_in(expect.parse(claim.shown_by), runs))
+        return replace(unmeasured(claim), runs=len(runs), verdict=_shown(claim.shown_by, runs), values=named)
+    values = _values(expect.reference(claim.metric), runs)
+    if not values:
+        return unmeasured(claim)
+    middle = median(values)
+    verdict = _compared(claim, middle) if claim.figure else _bounded(claim, runs)
+    return replace(
+        unmeasured(claim), measured=middle, low=min(values), high=max(values), runs=len(values), verdict=verdict
     )
 
 
@@ -96,10 +128,14 @@ def _shown(line: str, runs: Sequence[tuple[Plan, Summary]]) -> Word:
     return "unjudged" if holds == "unknown" else "holds" if holds else "disagrees"
 
 
-def _compared(claim: ClaimPlan, measured: float | None) -> Word:
+def _bounded(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> Word:
+    """The verdict of bounds. They have no tolerance, and one run beyond them is enough."""
+    bounds = {">=": claim.at_least, "<=": claim.at_most}
+    return combined(_shown(f"{claim.metric} {sign} {bound}", runs) for sign, bound in bounds.items() if bound)
+
+
+def _compared(claim: ClaimPlan, measured: float) -> Word:
     """The verdict of a figure."""
-    if measured is None:
-        return "unjudged"
     figure = expect.quantity(claim.figure)
     off = abs(expect.reference(claim.metric).in_base_units(measured) - figure.value)
     return "holds" if off <= claim.within * abs(figure.value) else "disagrees"

@@ -43,7 +43,7 @@ class ServicePlan(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ClaimPlan(msgspec.Struct, frozen=True, kw_only=True):
-    """A claim of a text, to be compared with the median over the group's runs, or shown by an expectation."""
+    """A statement: a figure for the median of the group's runs, bounds for each run, or an expectation."""
 
     id: str
     says: str
@@ -53,6 +53,17 @@ class ClaimPlan(msgspec.Struct, frozen=True, kw_only=True):
     within: float = 0.1
     verdict: Literal["holds", "disagrees", "unjudged"] = "holds"  # the verdict that the file expects
     because: str = ""
+    at_least: str = ""  # with its unit; one bound or both, in place of the figure
+    at_most: str = ""
+    kind: Literal["text", "beyond", "other-inputs"] = "text"
+    headline: bool = False  # whether it decides the headline of its claim
+    measures: str = ""  # what the value is a value of
+    input: str = ""  # the settings that determine the value, or that differ from the text's
+
+    @property
+    def figures(self) -> tuple[str, ...]:
+        """The figure, or the bounds from the lower to the upper; empty with `shown_by`."""
+        return tuple(filter(None, (self.figure, self.at_least, self.at_most)))
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):

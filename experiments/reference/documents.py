@@ -237,7 +237,8 @@ def _default(key: Key) -> str:
     return text if text in ("required", "none") else f"`{text}`"
 
 
-_CLAIM = "A figure from a text, compared with the median over the runs. The computed verdict must be the declared one."
+_CLAIM = """A statement, and what measures it. A figure is compared with the median over the runs, a bound with every
+run. The computed verdict must be the declared one. [Claims](claims.md) explains the kinds and the headline."""
 
 _SIZE = "The resources a system needs, computed by `splitbrain size`; see [sizing.md](sizing.md). A run ignores it."
 

@@ -1,9 +1,17 @@
 """What was measured of a claim, as text: the same in the terminal, in reports and in the course."""
 
 from splitbrain.experiments import expect
-from splitbrain.experiments.expect.grammar import VerdictIs
-from splitbrain.experiments.judge.claims import JudgedClaim, Measured
+from splitbrain.experiments.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
+from splitbrain.experiments.judge.claims import JudgedClaim, Kind, Measured
 from splitbrain.experiments.report.words import figure
+
+KINDS: dict[Kind, str] = {
+    "text": "What the text says",
+    "beyond": "What we check beyond the text",
+    "other-inputs": "With other inputs than the text's",
+}
+BOUNDS = {">=": "{} or more", "<=": "{} or less", ">": "above {}", "<": "below {}", "==": "{}", "!=": "not {}"}
+ORDINALS = ("first", "second", "third", "fourth", "fifth")
 
 
 class OwnStatement(JudgedClaim, frozen=True, kw_only=True):
@@ -34,3 +42,61 @@ def with_range(one: Measured) -> str:
     """A metric's median, followed by its range if the runs differ."""
     middle, low, high = (str(figure(one.metric, value)) for value in (one.median, one.low, one.high))
     return middle if low == high else f"{middle} ({low} to {high})"
+
+
+def subject_text(claim: JudgedClaim) -> str:
+    """What the measured value is a value of: in the file's words, or else its metrics and variants."""
+    if claim.measures or isinstance(claim, OwnStatement):
+        return claim.measures
+    line = expect.parse(claim.shown_by) if claim.shown_by else None
+    references = dict.fromkeys(line.references) if line else (expect.reference(claim.metric),)
+    names = [one.name + one.labels + (f" of {one.variant}" if one.variant else "") for one in references]
+    subject = (" against " if len(names) == 2 else ", ").join(names) or "the history"
+    return f"{subject} of {', '.join(line.variants)}" if line and line.variants else subject
+
+
+def condition_text(claim: JudgedClaim) -> str:
+    """What the value must be for the statement to hold: `90ms ±10%`, `1 or more`, `first <= 0.8 * second`.
+
+    Empty for a checker's verdict, which needs no explanation.
+    """
+    if claim.at_least and claim.at_most:
+        return claim.at_least if claim.at_least == claim.at_most else f"{claim.at_least} to {claim.at_most}"
+    if claim.at_least or claim.at_most:
+        return "0" if claim.at_most == "0" else BOUNDS[">=" if claim.at_least else "<="].format(claim.figure)
+    if isinstance(claim, OwnStatement):
+        return claim.figure
+    if claim.figure:
+        has_tolerance = claim.within and expect.quantity(claim.figure).value
+        return f"{claim.figure} ±{claim.within * 100:.3g}%" if has_tolerance else claim.figure
+    line = expect.parse(claim.shown_by)
+    if isinstance(line.claim, VerdictIs):
+        return ""
+    names = dict(zip(dict.fromkeys(line.references), ORDINALS, strict=False))
+    left, right = _written(line.claim.left, names), _written(line.claim.right, names)
+    is_bound = isinstance(line.claim.left, Reference) and isinstance(line.claim.right, Number)
+    text = BOUNDS[line.claim.operator].format(right) if is_bound else f"{left} {line.claim.operator} {right}"
+    return text if line.share is None else f"{text} in {line.share * 100:.3g}% of runs"
+
+
+def _written(expression: Expression, names: dict[Reference, str]) -> str:
+    """An expression with these names for its metrics."""
+    if isinstance(expression, Number):
+        return f"{expression.value / UNITS[expression.unit][0]:.12g}{expression.unit}"
+    if isinstance(expression, Reference):
+        return names.get(expression, expression.name)
+    left, right = (
+        f"({_written(side, names)})" if isinstance(side, Arithmetic) else _written(side, names)
+        for side in (expression.left, expression.right)
+    )
+    return f"{left} {expression.operator} {right}"
+
+
+def notes(claim: JudgedClaim) -> list[str]:
+    """The statement's inputs, and the reason that its file gives, each with its label."""
+    return [f"{label}: {text}" for label, text in (("input", claim.input), ("because", claim.because)) if text]
+
+
+def verdict_text(claim: JudgedClaim) -> str:
+    """The verdict, and the declared one if that differs."""
+    return claim.verdict if claim.as_declared else f"{claim.verdict}, not {claim.declared}"

@@ -60,7 +60,7 @@ def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
         return
     claims = dict.fromkeys(claim for plan, _ in runs for claim in plan.claims if claim.metric)
     lines = dict.fromkeys(text for plan, _ in runs for text in (*plan.expect, *plan.group_expect))
-    claimed = [(expect.reference(claim.metric), expect.quantity(claim.figure).value) for claim in claims]
+    claimed = [(expect.reference(one.metric), expect.quantity(text).value) for one in claims for text in one.figures]
     named = [one for one, _ in claimed] + [one for text in lines for one in references(text)]
     for name in dict.fromkeys(one.name + one.labels for one in named):
         meant = [(one, value) for one, value in claimed if one.name + one.labels == name]

@@ -99,7 +99,8 @@ def _judges(plan: Plan) -> Iterator[str]:
             expect.parse(claim.shown_by)
             continue
         expect.reference(claim.metric)
-        expect.quantity(claim.figure)
+        for figure in claim.figures or (claim.figure,):  # a claim without any is refused too
+            expect.quantity(figure)
 
 
 def _unknown_checkers(names: Iterable[str]) -> Iterator[str]:

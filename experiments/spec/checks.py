@@ -15,6 +15,7 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
+from splitbrain.experiments.expect.grammar import Number
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.recording.services import caller
@@ -243,34 +244,50 @@ def _missing_metrics(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
+    written = {"figure": claim.figure, "at_least": claim.at_least, "at_most": claim.at_most}
+    figures = {name: expect.quantity(text) for name, text in written.items() if text is not None}
+    if claim.kind == "other-inputs" and not claim.input:
+        yield path, "say how the inputs differ from the text's: input: ..."
+    if claim.kind != "text" and claim.verdict == "disagrees":
+        yield (*path, "verdict"), "only a statement of the text can disagree; reword this one to say what the run shows"
     if claim.shown_by:
+        if claim.metric or figures:
+            yield path, "shown_by replaces metric and figure; leave them out"
         yield from _shown(path, claim, file)
         return
-    if not claim.metric or claim.figure is None:
-        yield path, "say what measures it: metric and figure, or shown_by"
+    if not claim.metric or not figures:
+        yield path, "say what measures it: metric and figure, metric and at_least or at_most, or shown_by"
         return
     try:
         reference = expect.reference(claim.metric)
     except expect.MalformedExpectation as error:
         yield (*path, "metric"), str(error)
         return
-    variant, figure = reference.variant, expect.quantity(claim.figure)
+    variant = reference.variant
     if variant is not None and variant not in variants:
         yield (*path, "metric"), f"there is no variant {variant!r}; {did_you_mean(variant, variants)}"
     if variant is None and len(variants) > 1:
         yield (*path, "metric"), f"name the variant: {variants[0]}.{claim.metric}"
-    if figure.dimension != reference.dimension:
-        yield (*path, "figure"), f"{reference.name} is {reference.dimension}, and the figure is {figure.dimension}"
-    if is_share(reference):
-        yield from (((*path, "figure"), message) for message in beyond_shares(figure))
+    yield from _figures(path, figures, reference)
     if claim.verdict == "disagrees" and not claim.because:
         yield path, "say why it disagrees: because: ..."
     yield from _labels((*path, "metric"), reference, file)
 
 
+def _figures(path: Path, figures: dict[str, Number], reference: expect.Reference) -> Iterator[Finding]:
+    """Problems of a claim's figure or bounds, which are given by their keys."""
+    for name, figure in figures.items():
+        if figure.dimension != reference.dimension:
+            yield (*path, name), f"{reference.name} is {reference.dimension}, and the figure is {figure.dimension}"
+        if is_share(reference):
+            yield from (((*path, name), message) for message in beyond_shares(figure))
+    if "figure" in figures and len(figures) > 1:
+        yield (*path, "figure"), "at_least and at_most replace the figure; leave it out"
+    elif len(figures) > 1 and figures["at_least"].value > figures["at_most"].value:
+        yield (*path, "at_least"), "at_least is above at_most, so no value can hold; swap them"
+
+
 def _shown(path: Path, claim: ClaimFile, file: ExperimentFile) -> Iterator[Finding]:
-    if claim.metric or claim.figure is not None:
-        yield path, "shown_by replaces metric and figure; leave them out"
     if claim.shown_by not in file.expect:
         yield (*path, "shown_by"), "no line of expect says that; write it there too"
     if claim.verdict != "holds":

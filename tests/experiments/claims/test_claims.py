@@ -23,7 +23,7 @@ def claimed(name, tmp_path):
 
 
 def test_each_file_with_a_claim_stands_in_its_row(tmp_path):
-    rows = {name: claim.id for claim in CLAIMS for name in (claim.experiment, *claim.more) if not claim.statements}
+    rows = {name: claim.id for claim in CLAIMS for name in claim.experiments if not claim.statements}
     for name in names_of_experiments():
         assert claimed(name, tmp_path) == ({rows[name]} if name in rows else set()), name
 

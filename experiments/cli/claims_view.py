@@ -1,0 +1,76 @@
+"""Claims in the terminal: each with its statements by kind, then a table of the headlines."""
+
+from collections.abc import Mapping, Sequence
+
+from rich.console import Console
+from rich.padding import Padding
+from rich.table import Table
+from rich.text import Text
+
+from splitbrain.experiments.claims.judged import JudgedRow
+from splitbrain.experiments.cli.output import plain_table
+from splitbrain.experiments.judge.claims import JudgedClaim, combined
+from splitbrain.experiments.report.claim_words import KINDS, condition_text, measured_text, notes, subject_text
+
+STYLES = {"holds": "green", "disagrees": "yellow", "unjudged": "red"}
+VERDICT_WIDTH = len("disagrees *")
+
+
+def print_rows(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
+    """Print the statements of all claims, and their headlines.
+
+    Args:
+        total: how many claims were requested; more than the rows after an interrupt.
+    """
+    for row in rows:
+        out.print(Text.assemble((f"{row.id} {row.says}", "bold"), ": ", _verdict(row)))
+        for kind, title in KINDS.items():
+            if statements := row.of_kind(kind):
+                out.print(f"  {title}")
+                out.print(Padding(_statements(statements), (0, 0, 0, 4), expand=False))
+        out.print()
+    if len(rows) > 1:
+        table = plain_table("claim", "says", "verdict", "text")
+        for row in rows:
+            table.add_row(row.id, row.says, _verdict(row), row.text_words)
+        out.print(table)
+        out.print()
+    for row in rows:
+        if not row.ok:
+            out.print(Text(f"{row.id} is not ok: {row.because}"), soft_wrap=True)
+    if any(one.headline for row in rows for found in row.statements.values() for one in found):
+        out.print("* decides the verdict of the headline")
+    judged = sum(row.verdict != "unjudged" and not row.lost for row in rows)
+    out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} with the expected verdict")
+
+
+def _verdict(row: JudgedRow) -> Text:
+    word = row.headline_verdict
+    return Text(word, style=STYLES[word]) if row.ok else Text(f"{word}, not ok", style="red")
+
+
+def _statements(statements: Sequence[Mapping[str, JudgedClaim]]) -> Table:
+    """Each statement beside its verdict, and below it what was measured."""
+    grid = Table.grid(padding=(0, 1, 0, 0))
+    grid.add_column(width=VERDICT_WIDTH, no_wrap=True)
+    grid.add_column(overflow="fold")
+    for same in statements:
+        first = next(iter(same.values()))
+        word = combined(one.verdict for one in same.values())
+        style = STYLES[word] if all(one.as_declared for one in same.values()) else "red"
+        grid.add_row(Text(f"{word} *" if first.headline else word, style=style), Text(first.says))
+        for line in (_measurement(same), *notes(first)):
+            grid.add_row("", Text(line, style="dim"))
+    return grid
+
+
+def _measurement(same: Mapping[str, JudgedClaim]) -> str:
+    """One statement on each fabric, as `median latency: 91 ms on sim, 93 ms on ray; holds if 90ms ±10%`."""
+    first = next(iter(same.values()))
+    differ = len({one.verdict for one in same.values()}) > 1
+    values = [
+        measured_text(one) + (f" on {fabric}" if len(same) > 1 else "") + (f" ({one.verdict})" if differ else "")
+        for fabric, one in same.items()
+    ]
+    measured = ": ".join(filter(None, (subject_text(first), ", ".join(values))))
+    return "; holds if ".join(filter(None, (measured, condition_text(first))))
