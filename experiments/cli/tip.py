@@ -1,5 +1,6 @@
 """`splitbrain tip`: find the smallest trigger after which a service does not recover."""
 
+import json
 import shlex
 import signal
 import sys
@@ -29,8 +30,9 @@ from splitbrain.experiments.cli.output import (
 )
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near
+from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.store import StoreError
-from splitbrain.experiments.tip.outcome import Outcome, map_head, map_line
+from splitbrain.experiments.tip.outcome import MEANINGS, Outcome, first_tipping, longest_text, map_head, map_line
 from splitbrain.experiments.tip.page import tip_page
 from splitbrain.experiments.tip.tipping import Tipping, tipping_of
 
@@ -38,6 +40,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.tip.confirm import Confirmed
 
 TOLD_EVERY_S = 5.0
+_RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=True))
 
 
 @click.command
@@ -58,6 +61,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
 
     The trigger is a step of the file's `chaos:`. Its length there is the largest that is tried. Each value of the
     file's `matrix:` is tried by itself, and the change that moves the tipping point most is named.
+    The result holds for the sizes, seeds and durations that were run; the map shows which sizes those are.
 
     \b
     splitbrain tip tipping-point
@@ -93,7 +97,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         code, failed = FABRIC_FAILED, {"error": str(error)}
     except KeyboardInterrupt:
         return refusal(["interrupted; the same command continues from here"], code=INTERRUPTED)
-    commands = _commands(outcome, near(file))
+    commands = _commands(outcome, file, options["sets"])
     page = (store / f"tip-{outcome.experiment}.html").absolute()
     try:
         page.write_text(tip_page(outcome, commands).html(), encoding="utf-8")
@@ -107,8 +111,10 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         _view(out, outcome)
         for one in confirmed:
             word = "as" if one.on_ray == one.simulated else "unlike"
-            came = "comes" if one.on_ray else "does not come"
-            out.print(f"on Ray it {came} back from {one.size}, {word} on the simulator: {one.run}", soft_wrap=True)
+            came = "is" if one.on_ray else "is not"
+            out.print(
+                f"on Ray it {came} back in time from {one.size}, {word} on the simulator: {one.run}", soft_wrap=True
+            )
         out.print()
         for command in commands.values():
             out.print(f"look:   {command}", soft_wrap=True)
@@ -117,14 +123,22 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     return Answer(document, view, code)
 
 
-def _commands(outcome: Outcome, file: str) -> dict[str, str]:
-    """The follow-up command: run the unchanged file with the smallest trigger that it does not recover from."""
+def _commands(outcome: Outcome, file: Path, sets: tuple[str, ...]) -> dict[str, str]:
+    """The follow-up command, which repeats the run that shows the first case's point."""
     base = outcome.cases[0]
-    if base.is_down or base.place == len(outcome.sizes):
+    if not base.found():
         return {}
-    variant = ["--variant", base.variant] if base.variant else []
-    size = f"{outcome.trigger}={outcome.size(base.place)}"
-    return {"Run what it does not come back from": shlex.join(["splitbrain", "run", file, *variant, "--set", size])}
+    number = base.places.index(base.place)
+    written = read_extended(file).plain()
+    words = ["splitbrain", "run", near(file), *(["--variant", base.variant] if base.variant else [])]
+    words += ["--seed", str(outcome.seeds[number]), *(["--repeat", "1"] if "repeat" in written else [])]
+    if "matrix" in written or any(one.startswith("matrix") for one in sets):
+        sets += ("matrix=null", *(f"{path}={json.dumps(value)}" for path, value in base.changes.items()))
+    sets += (f"{outcome.trigger}={outcome.size(base.place)}",)
+    if not base.is_late:
+        sets += (f"duration={base.longest_ns[number] / 1e9:.12g}s",)
+    title = "Run what it comes back late from" if base.is_late else "Run what it does not come back from"
+    return {title: shlex.join([*words, *(word for one in sets for word in ("--set", one))])}
 
 
 class Progress:
@@ -149,7 +163,7 @@ def _confirmed(tipping: Tipping, outcome: Outcome, store: Path) -> "list[Confirm
         raise BadRequest(
             "--confirm: there is no tipping point, because clients are not served without the trigger either"
         )
-    return confirm(tipping, outcome.cases[0].place, store)
+    return confirm(tipping, first_tipping(outcome.cases[0].tried[0], len(outcome.sizes)), store)
 
 
 def _document(outcome: Outcome) -> dict[str, Any]:
@@ -163,6 +177,10 @@ def _document(outcome: Outcome) -> dict[str, Any]:
             "back_above": [sizes[place] for place in case.exceptions()],
             "is_down": case.is_down,
             "is_late": case.is_late,
+            "is_rising": case.is_rising,
+            "late_from": None if (late := case.late_from()) is None else sizes[late],
+            "longest_runs_s": [duration_ns / 1e9 for duration_ns in case.longest_ns],
+            "tried": [{sizes[place]: _RESULTS[sign] for place, sign in one.items()} for one in case.signs()],
         }
         for case in outcome.cases
     ]
@@ -177,17 +195,24 @@ def _document(outcome: Outcome) -> dict[str, Any]:
 
 
 def _view(out: Console, outcome: Outcome) -> None:
-    table = plain_table("", "point of no return", map_head(outcome))
+    table = plain_table("", "not back from", "longest runs", map_head(outcome))
     for case in outcome.cases:
-        table.add_row(case.name, outcome.words(case), map_line(outcome, case))
+        table.add_row(case.name, outcome.words(case), longest_text(case), map_line(outcome, case))
     out.print(table)
+    shown = {sign for case in outcome.cases for sign in map_line(outcome, case)}
+    legend = [f"{sign} {meaning}" for sign, meaning in MEANINGS.items() if sign in shown]
+    if legend:
+        out.print(f"worst seed of each size tried:  {'  '.join(legend)}", soft_wrap=True)
     for case in outcome.cases:
-        if above := case.exceptions():
-            sizes = ", ".join(map(outcome.size, above))
-            out.print(f"not monotonic: {case.name} comes back from {sizes}", soft_wrap=True)
+        if remarks := outcome.remarks(case):
+            out.print(f"{case.name}: {'; '.join(remarks)}", soft_wrap=True)
     out.print()
     if moved := outcome.moved_most():
         names = " or ".join(one.name for one in moved)
-        was, now = outcome.words(outcome.cases[0]), outcome.words(moved[0])
+        was, now = outcome.words(outcome.cases[0]), " or ".join(dict.fromkeys(map(outcome.words, moved)))
         out.print(f"moves it most: {names}, from {was} to {now}", soft_wrap=True)
-    out.print(f"{outcome.runs:,} runs with seeds {outcome.seeds[0]} to {outcome.seeds[-1]}", soft_wrap=True)
+    first, last = outcome.seeds[0], outcome.seeds[-1]
+    seeds = f"seed {first}" if first == last else f"seeds {first} to {last}"
+    out.print(
+        f"{outcome.runs:,} runs with {seeds}, of sizes from {outcome.sizes[0]} to {outcome.sizes[-1]}", soft_wrap=True
+    )

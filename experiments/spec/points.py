@@ -95,7 +95,7 @@ def _variant_problems(tree: Tree, name: str, over: Tree) -> Iterator[Problem]:
 def _matrix(tree: Tree, problems: list[Problem]) -> list[tuple[str, list[Tree]]]:
     """Dotted paths with their values. Adds what is wrong to `problems`."""
     given = _value(tree, "matrix")
-    if given is None:
+    if given is None or given.value is None:  # `--set matrix=null` removes it
         return []
     if not isinstance(given.value, dict):
         message = "a matrix is a mapping: a dotted path, and the values that it takes: system.raft.batch: [1, 128]"

@@ -65,7 +65,7 @@ def _one_by_one(tree: Tree) -> Iterator[Place]:
     assert isinstance(tree.value, dict)
     assert isinstance(base.value, dict)
     matrix = tree.value.get("matrix")
-    if matrix is None:
+    if matrix is None or matrix.value is None:
         return
     axes = [{key: values} for key, values in matrix.value.items()] if isinstance(matrix.value, dict) else [matrix.value]
     for axis in axes:

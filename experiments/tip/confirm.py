@@ -9,7 +9,8 @@ from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import new_group
-from splitbrain.experiments.tip.served import is_back, served
+from splitbrain.experiments.tip.probes import Probe
+from splitbrain.experiments.tip.served import is_back, is_well, served
 from splitbrain.experiments.tip.tipping import Tipping
 
 APART = 7  # steps of size, about a factor of 2, because a busy machine shifts a tipping point
@@ -19,7 +20,7 @@ class Confirmed(NamedTuple):
     """What a size of the trigger did on both fabrics."""
 
     size: str
-    simulated: bool  # whether the service came back
+    simulated: bool  # whether the service came back, in a run of the file's length
     on_ray: bool
     run: str  # the folder
 
@@ -33,11 +34,10 @@ def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
     Raises: FabricError, StoreError, KeyboardInterrupt.
     """
     last = len(tipping.trigger.sizes) - 1
-    sides = [max(0, place - APART), min(last, place + APART)]
-    tips = {side: side >= place for side in sides}  # only one side if the point is at an end
-    plans = [
-        msgspec.structs.replace(tipping.plan(0, side), seed=tipping.seeds[0], fabric="ray") for side in (None, *tips)
-    ]
+    sides = sorted({max(0, place - APART), min(last, place + APART)})
+    probes = {side: Probe(tipping.plan(0, side), tipping.stretches[0]) for side in (None, *sides)}
+    simulated = tipping.probes.answers(probes)
+    plans = [msgspec.structs.replace(probe.plan, fabric="ray") for probe in probes.values()]
     batch = Batch(plans=plans, store=store, group=new_group())
     found = []
     for _, ended in run_batch(batch, unwatched):
@@ -47,7 +47,9 @@ def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
             raise FabricError(f"a run was lost: {ended if isinstance(ended, Exception) else ended.summary.failed}")
         found.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
     (calm, _), *others = found
+    if not is_well(calm):
+        raise FabricError("on Ray clients are not served even without the trigger; is the machine too small or busy?")
     return [
-        Confirmed(tipping.trigger.sizes[side], not tips[side], is_back(now, calm), str(path))
-        for side, (now, path) in zip(tips, others, strict=True)
+        Confirmed(tipping.trigger.sizes[side], is_back(simulated[side], simulated[None]), is_back(now, calm), str(path))
+        for side, (now, path) in zip(sides, others, strict=True)
     ]

@@ -5,18 +5,28 @@ from splitbrain.experiments.report.figures import Key, key_entry
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.page import Page, Section
 from splitbrain.experiments.report.words import table
-from splitbrain.experiments.tip.outcome import Outcome, Tipped, is_round
+from splitbrain.experiments.tip.outcome import (
+    BACK,
+    GONE,
+    LATE,
+    MEANINGS,
+    UNSETTLED,
+    Outcome,
+    Tipped,
+    is_round,
+    longest_text,
+)
 
 BAR_PX = 18
+_COLOURS = {BACK: "--share-ok", LATE: "--share-info", UNSETTLED: "--faint", GONE: "--bad"}
 KEYS = (
-    Key("box", "--share-ok", "comes back"),
-    Key("box", "--share-info", "comes back late"),
-    Key("box", "--bad", "does not come back"),
-    Key("point", "--ink", "comes back, although not from a smaller size"),
+    *(Key("box", colour, MEANINGS[sign]) for sign, colour in _COLOURS.items()),
+    Key("point", "--ink", "back with a seed that is not back from a smaller size"),
 )
 ABOUT = (
     "A service has come back if, in the last part of a run, its clients get at least 90% of the answers that they get "
-    "without the trigger, with the same seed. Each bar goes over all sizes of the trigger, a tenth apart."
+    "without the trigger, with the same seed. Each bar goes over all sizes of the trigger, a tenth apart. A size that "
+    "was tried has the colour of its worst seed; the others are blank."
 )
 
 
@@ -25,9 +35,8 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
     cases = outcome.cases
     bars = [_bar(outcome, case) for case in cases]
     seeds = [f"seed {seed}" for seed in outcome.seeds]
-    rows: list[list[Child]] = [
-        [case.name, *([outcome.size(place) for place in case.places] or ["down"] * len(seeds))] for case in cases
-    ]
+    rows: list[list[Child]] = [[case.name, *_by_seed(outcome, case), longest_text(case)] for case in cases]
+    by_seed = table(["case", *seeds, "longest runs"], rows, figures=1)
     sections = [
         Section(
             "map",
@@ -41,7 +50,7 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
                 verdicts.command_list(commands),
             ),
         ),
-        Section("seeds", "By seed", h("div", h("h2", "By seed"), table(["case", *seeds], rows, figures=1))),
+        Section("seeds", "By seed", h("div", h("h2", "By seed"), by_seed)),
     ]
     facts = [outcome.trigger, f"{len(outcome.seeds)} seeds", f"{outcome.runs:,} runs on the simulator"]
     head = h(
@@ -56,34 +65,42 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
 
 def _banner(outcome: Outcome) -> Markup:
     base, moved = outcome.cases[0], outcome.moved_most()
-    most = f"It moves most with {' or '.join(one.name for one in moved)}: {outcome.words(moved[0])}." if moved else ""
-    reasons = [h("p", most)] if most else []
+    most = "; ".join(f"{one.name}: {outcome.words(one)}" for one in moved)
+    reasons = [h("p", f"Of the changes tried, it moves most with {most}.")] if moved else []
+    words, longest = outcome.words(base), longest_text(base)
     if base.is_down:
-        return verdicts.banner(
-            "bad", "Down without a trigger", "Clients are not served even without the trigger.", reasons
-        )
-    if base.place == len(outcome.sizes):
-        return verdicts.banner("ok", "It comes back", f"From every {outcome.fault} up to {outcome.sizes[-1]}.", reasons)
+        return verdicts.banner("bad", "Down without a trigger", "Clients are not served even without it.", reasons)
+    if outcome.has_point(base):
+        said = f"From a size of {words}, not by the end of runs of {longest}."
+        if base.is_rising:
+            return verdicts.banner("unsure", "Not back yet", f"{said} The point rises with more time.", reasons)
+        return verdicts.banner("bad", "It does not come back", said, reasons)
     if base.is_late:
-        return verdicts.banner("unsure", "It comes back late", f"From {outcome.size(base.place)} on.", reasons)
-    return verdicts.banner("bad", "A point of no return", f"It lies at {outcome.words(base)}.", reasons)
+        return verdicts.banner("unsure", "It comes back late", f"It is {words}, within runs of {longest}.", reasons)
+    said = f"It comes back from the {len(base.worst())} sizes that were tried, of {len(outcome.sizes)} up to "
+    return verdicts.banner("ok", "No tipping point found", f"{said}{outcome.sizes[-1]}.", reasons)
 
 
 def _bar(outcome: Outcome, case: Tipped) -> Markup:
     """A case: its name and its point in words, and below them the sizes from the smallest to the largest."""
-    sizes = len(outcome.sizes)
-    first = 0 if case.is_down else case.place
-    edge = f"{100 * first / sizes:.2f}%"
-    parts: list[Child] = [h("rect", width=edge, height=BAR_PX, cls="back")] if first else []
-    if first < sizes:
-        rest = f"{100 * (1 - first / sizes):.2f}%"
-        parts.append(h("rect", x=edge, width=rest, height=BAR_PX, cls="late" if case.is_late else "gone"))
+    step = 100 / len(outcome.sizes)
+    parts: list[Child] = [h("rect", width="100%", height=BAR_PX, cls="untried")]
+    for place, sign in case.worst().items():
+        title, fill = h("title", f"{outcome.size(place)}: {MEANINGS[sign]}"), f"fill:var({_COLOURS[sign]})"
+        parts.append(h("rect", title, x=f"{step * place:.2f}%", width=f"{step:.2f}%", height=BAR_PX, style=fill))
     for place in case.exceptions():
         title = h("title", f"comes back from {outcome.size(place)}")
-        parts.append(h("circle", title, cx=f"{100 * (place + 0.5) / sizes:.2f}%", cy=BAR_PX / 2, r=4))
-    words = outcome.words(case)
+        parts.append(h("circle", title, cx=f"{step * (place + 0.5):.2f}%", cy=BAR_PX / 2, r=4))
+    words = "; ".join((outcome.words(case), *outcome.remarks(case)))
     drawn = h("svg", parts, height=BAR_PX, role="img", aria_label=f"{case.name}: {words}")
     return h("div", h("div", h("span", case.name), h("strong", words)), drawn)
+
+
+def _by_seed(outcome: Outcome, case: Tipped) -> list[str]:
+    if case.is_down:
+        return ["not searched"] * len(outcome.seeds)
+    late = "late from " if case.is_late else ""
+    return [(late if place < len(outcome.sizes) else "") + outcome.size(place) for place in case.places]
 
 
 def _axis(outcome: Outcome) -> Markup:

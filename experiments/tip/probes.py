@@ -14,9 +14,11 @@ import msgspec
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.own_class import loaded_sources
+from splitbrain.cluster.own_modules import imported_beside
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.hunt.trial import run_in_memory
 from splitbrain.experiments.plan import Plan, encode
+from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.pool import ProcessDied, in_pools
 from splitbrain.experiments.store import StoreError
@@ -34,11 +36,12 @@ class Probe(NamedTuple):
 
     plan: Plan
     stretch: Stretch
+    trigger: str = ""  # the label of the step that must have been injected and healed before the stretch
 
     @property
     def name(self) -> str:
         """The cache key: equal for the same run of the same code, the user's own code included."""
-        identity = (encode(self.plan), repr(self.stretch), repr(loaded_sources()), repr(commit()))
+        identity = (encode(self.plan), self.stretch, loaded_sources(), sorted(imported_beside().items()), commit())
         return blake2b("".join(map(str, identity)).encode(), digest_size=12).hexdigest()
 
 
@@ -92,12 +95,28 @@ class Probes:
 
 
 def _carried_out(probe: Probe) -> Answer:
-    """Simulate a plan. Raises BadRequest if its code fails."""
+    """Simulate a plan. Raises BadRequest if its code fails, or if the run can't show a recovery."""
     plan = msgspec.structs.replace(probe.plan, record="history")
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True)
     if ran.failure is not None:
         raise BadRequest(f"a run with seed {plan.seed} failed: {ran.failed}")
+    if probe.trigger:
+        _check_trigger(probe, ran.recording)
     return served(plan, ran.recording, probe.stretch)
+
+
+def _check_trigger(probe: Probe, recording: Recording) -> None:
+    """Raises BadRequest unless the trigger was injected, and was over when the measured stretch began."""
+    run = f"in a run with seed {probe.plan.seed}"
+    ends_ns = [recording.fault_end_ns(fault) for fault in recording.faults if fault.step == probe.trigger]
+    if not ends_ns:
+        why = "; ".join(dict.fromkeys(one.reason for one in recording.skipped)) or "the run ended first"
+        raise BadRequest(f"the trigger was not injected {run} ({why}); change its step so that it always is")
+    if max(ends_ns) > probe.stretch.since_ns:
+        raise BadRequest(
+            f"the trigger lasts until {max(ends_ns) / 1e9:g} s {run}, and recovery is measured from "
+            f"{probe.stretch.since_ns / 1e9:g} s on; give the run more time: --set duration=..."
+        )
 
 
 def _recalled(path: Path) -> dict[str, Answer]:

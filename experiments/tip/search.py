@@ -4,17 +4,24 @@ Each search is a generator. It yields the index of a size to try, and is sent Tr
 that size. It returns the first index that tips, or the number of sizes if none does.
 """
 
-from collections.abc import Generator
+from collections.abc import Generator, Mapping
 from typing import TypeAlias
 
 Search: TypeAlias = Generator[int, bool, int]
+DOUBLING = 7  # steps of size that make a factor of about 2
 
 
 def first_that_tips(sizes: int) -> Search:
-    """Try the largest size first, because many services recover even from that; then bisect."""
-    if not (yield sizes - 1):
-        return sizes
-    return (yield from between(-1, sizes - 1))
+    """Double the size from the smallest on until one tips, then bisect.
+
+    A bisection over all sizes would miss a service that recovers from a large trigger, but not from a smaller one.
+    """
+    back = -1
+    for place in range((sizes - 1) % DOUBLING, sizes, DOUBLING):
+        if (yield place):
+            return (yield from between(back, place))
+        back = place
+    return sizes
 
 
 def every_size(sizes: int) -> Search:
@@ -65,4 +72,28 @@ def looked_at(found: int, sizes: int, share: float) -> Search:
     above = found + 1 + int((sizes - found - 1) * share)
     if above < sizes:
         yield above
+    return found
+
+
+def with_more_time(before: Mapping[int, bool], sizes: int, *, every_size: bool = False) -> Search:
+    """Search again with longer runs, in which a service may recover late, or collapse late.
+
+    The sizes on both sides of the earlier point are tried, and the largest that tipped. So is each size above the new
+    point from which the service recovered, because it will be reported as an exception.
+
+    Args:
+        before: place -> whether it tipped, in the shorter runs.
+        every_size: try all that tipped.
+    """
+    tipped = sorted(place for place, tips in before.items() if tips)
+    now = {}
+    for place in sorted({min(tipped, default=sizes) - 1, *(tipped if every_size else tipped[:1] + tipped[-1:])} - {-1}):
+        now[place] = yield place
+    found = min((place for place, tips in now.items() if tips), default=sizes)
+    if found < sizes:
+        back = [place for place in now if place < found]
+        found = yield from between(max(back), found) if back else near(found, sizes)
+    for place in sorted(before.keys() - {*tipped, *now}):
+        if place > found:
+            yield place
     return found

@@ -1,6 +1,7 @@
 """The definition of recovery: the service serves its clients again as it does without the trigger."""
 
 from collections.abc import Mapping
+from math import sqrt
 
 import msgspec
 
@@ -10,6 +11,7 @@ from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.tip.trigger import Stretch
 
 ENOUGH = 0.9  # of the answers that clients get without the trigger
+_DEVIATIONS = 3  # by which the answers of a single workload may fall short of that by chance
 
 
 class Served(msgspec.Struct, frozen=True, array_like=True):
@@ -39,15 +41,17 @@ def is_back(now: Mapping[str, Served], calm: Mapping[str, Served]) -> bool:
     """Whether clients get ENOUGH of the answers that they get without the trigger.
 
     Where operations come at a rate, their number varies by chance, so their share is compared, not their number.
+    Each workload must be back too, or a large one would hide a small one that gets no answers.
 
     Args:
         calm: the same stretch of a run with the same seed and without the trigger.
     """
-    expected = 0.0
+    expected = {}
     for name, before in calm.items():
         drawn = now[name].asked / before.asked if before.by_rate and before.asked else 1.0
-        expected += before.answered * drawn
-    return sum(one.answered for one in now.values()) >= ENOUGH * expected
+        expected[name] = ENOUGH * before.answered * drawn
+    each = all(now[name].answered >= least - _DEVIATIONS * sqrt(least) for name, least in expected.items())
+    return each and sum(one.answered for one in now.values()) >= sum(expected.values())
 
 
 def is_well(calm: Mapping[str, Served]) -> bool:

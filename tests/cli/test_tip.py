@@ -36,7 +36,7 @@ def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_mad
     assert [case["name"] for case in document["cases"]] == ["as the file has it", "attempts=1"], "2 is no change"
     assert document["moves_it_most"] == ["attempts=1"]
     runs = kept_runs(tmp_path / "s")
-    assert runs == document["runs"] <= 2 * (2 * 73) / 5
+    assert runs == document["runs"] <= 2 * (2 * 73) / 4, "of a full grid, the longer runs included"
     assert "attempts=1" in Path(document["page"]).read_text()
     shown = splitbrain(*asked, store=tmp_path / "s")
     assert "moves it most: attempts=1" in shown.out
@@ -45,16 +45,16 @@ def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_mad
 
 
 def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
-    file = write(tmp_path, QUEUE.replace("rate: 30/s", "rate: 31/s"), "queue.yaml")
+    file = write(tmp_path, QUEUE.replace("rate: 30/s", "rate: 31/s").partition("matrix")[0], "queue.yaml")
     store = tmp_path / "s"
-    process = start("tip", file, store=store)
+    process = start("tip", file, "--seeds", 2, store=store)
     until(lambda: (store / "tips/queue.jsonl").exists() and kept_runs(store) >= 3)
     os.killpg(process.pid, signal.SIGINT)
     _, err = process.communicate(timeout=PATIENCE_S)
     assert process.returncode == 130
     assert "continues from here" in err
     before = (store / "tips/queue.jsonl").read_text()
-    splitbrain("tip", file, store=store)
+    splitbrain("tip", file, "--seeds", 2, store=store)
     after = (store / "tips/queue.jsonl").read_text()
     assert after.startswith(before)
     names = [json.loads(line)[0] for line in after.splitlines()]
@@ -73,6 +73,9 @@ def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
         (QUEUE, ("--trigger", "chaos.0.for=3s"), "write a range behind the path, such as 10ms..3s"),
         (QUEUE, ("--trigger", "chaos.0.for=3s..1s"), "there is nothing to search between 3s and that"),
         (QUEUE, ("--trigger", "chaos.0.surge.factor=1ms..6"), "write both ends in the same unit"),
+        (QUEUE.replace("for: 2s", "for: 2s, probability: 0.1%"), (), "the trigger was not injected"),
+        (QUEUE.replace("for: 2s", "for: 2s, repeat: 3"), ("--trigger", "chaos.0.surge.factor"), "lasts until 6.5 s"),
+        (QUEUE.replace("rate: 30/s", "phases: [{for: 3s, rate: 30/s}, {for: 1s, rate: 0.0001/s}]"), (), "no operation"),
         (QUEUE.replace("[1, 2]", "1"), (), "write the values that it takes as a list"),
         (QUEUE.replace("attempts: [1", "attemps: [1"), (), "did you mean attempts?"),
     ],
@@ -109,6 +112,8 @@ def test_what_was_found_is_told_though_ray_fails(tmp_path, monkeypatch):
 
     monkeypatch.setattr(confirm, "run_batch", fail)
     file = write(tmp_path, QUEUE.partition("matrix")[0], "queue.yaml")
-    said = splitbrain("tip", file, "--seeds", 1, "--confirm", "--json", store=tmp_path / "s")
+    said = splitbrain(
+        "tip", file, "--seeds", 1, "--trigger", "chaos.0.for=1800ms..2s", "--confirm", "--json", store=tmp_path / "s"
+    )
     assert (said.code, said.document["error"]) == (3, "no room")
     assert said.document["cases"][0]["tips_at"]

@@ -32,4 +32,4 @@ def test_the_answer_that_is_shown_has_the_cases_of_the_file_that_is_shown(tmp_pa
     file.write_text(re.search(r"```yaml\n# shop.yaml\n(.*?)```", PAGE, flags=re.S)[1])
     tree = read_extended(file)
     assert trigger_of(tree, None).path == "chaos.0.for"
-    assert [case.name for case in cases_of(tree, file, {})] == re.findall(r"^(\S.*?)  .*[·█]$", PAGE, flags=re.M)
+    assert [case.name for case in cases_of(tree, file, {})] == re.findall(r"^(\S.*?)  .* s  .*[·█]$", PAGE, flags=re.M)

@@ -48,7 +48,7 @@ def test_without_repetitions_the_line_always_ends_at_the_rate_that_capacity_leav
     assert 0.85 * most_s <= tips_at_s <= 1.15 * most_s
 
 
-@pytest.mark.parametrize(("attempts", "returns"), [(3, True), (5, False)])
+@pytest.mark.parametrize(("attempts", "returns"), [pytest.param(3, True, marks=pytest.mark.long), (5, False)])
 def test_there_is_a_point_of_no_return_only_if_all_attempts_together_are_too_many(tmp_path, attempts, returns):
     """At 60 operations a second three attempts make 180 requests, and five make 300."""
     text = QUEUE.replace("RATE", "60").replace("ATTEMPTS", f"{attempts}, backoff: 1.0").replace("500ms", "300ms")
@@ -57,8 +57,8 @@ def test_there_is_a_point_of_no_return_only_if_all_attempts_together_are_too_man
     assert (case["tips_at"] is None or case["is_late"]) == returns
 
 
-@pytest.mark.slow
-def test_a_tenth_of_the_runs_finds_what_a_look_at_every_size_finds(tmp_path):
+@pytest.mark.long
+def test_a_fifth_of_the_runs_finds_what_a_look_at_every_size_finds(tmp_path):
     """Two seeds, 72 sizes a tenth apart: no seed's tipping point is off by more than one size."""
     text = QUEUE.replace("RATE", "120").replace("ATTEMPTS", "2").replace("duration: 13s", "duration: 12s")
     path = write(tmp_path, text, "queue.yaml")

@@ -3,7 +3,15 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.tip.search import Search, between, first_that_tips, looked_at, near
+from splitbrain.experiments.tip.search import (
+    DOUBLING,
+    Search,
+    between,
+    first_that_tips,
+    looked_at,
+    near,
+    with_more_time,
+)
 
 PLACES = st.integers(1, 200).flatmap(lambda sizes: st.tuples(st.just(sizes), st.integers(0, sizes)))
 
@@ -25,11 +33,11 @@ def row(sizes: int, first: int) -> list[bool]:
 
 
 @given(PLACES)
-def test_bisection_finds_what_a_look_at_every_size_finds(place):
+def test_the_search_finds_what_a_look_at_every_size_finds(place):
     sizes, first = place
     found, asked = carried_out(first_that_tips(sizes), row(sizes, first))
     assert found == first
-    assert len(asked) <= 1 + sizes.bit_length()
+    assert len(asked) <= 1 + sizes // DOUBLING + DOUBLING.bit_length()
     assert len(asked) == len(set(asked)), "no size is tried twice"
 
 
@@ -61,3 +69,19 @@ def test_in_any_order_the_place_found_tips_and_the_one_below_does_not(tips, shar
 
 def test_bisection_between_neighbours_asks_for_nothing():
     assert carried_out(between(3, 4), row(9, 4)) == (4, [])
+
+
+@given(st.integers(0, 60), st.integers(DOUBLING, 30), st.integers(0, 60))
+def test_sizes_that_tip_over_a_factor_of_two_are_found_though_larger_ones_recover(below, tipping, above):
+    tips = [False] * below + [True] * tipping + [False] * above
+    assert carried_out(first_that_tips(len(tips)), tips)[0] == below
+
+
+@given(PLACES, st.integers(0, 200))
+def test_longer_runs_find_their_own_point_above_or_below_the_earlier_one(place, later):
+    sizes, first = place
+    later, short = min(later, sizes), row(sizes, first)
+    before = {place: short[place] for place in (*carried_out(first_that_tips(sizes), short)[1], sizes - 1)}
+    found, asked = carried_out(with_more_time(before, sizes), row(sizes, later))
+    assert found == later
+    assert {place for place, tips in before.items() if place > found and not tips} <= set(asked)
