@@ -2,8 +2,8 @@
 
 A write goes from the client to the leader and back, and the leader waits for its nearest peers until a majority has it.
 So only the leader and its nearest voters matter, and the best placement for a leader takes the nearest regions.
-Checking one placement per leader therefore finds the same optimum as checking all. This holds for any protocol in which
-a leader commits by a majority.
+Checking one placement per leader therefore finds the same optimum as checking all. It is no bound for protocols that
+relay messages through a third region, or whose followers answer the client.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -53,9 +53,23 @@ def placements(
         yield Placement((leader, *chosen), commit_ms, writes_ms)
 
 
+def in_one_region(
+    regions: Sequence[str], clients: Sequence[str], voters: int, round_trip_ms: RoundTripMs
+) -> Iterator[Placement]:
+    """For each region, the placement with all voters in it."""
+    for leader in regions:
+        commit_ms = round_trip_ms(leader, leader) if voters > 1 else 0.0
+        writes_ms = {client: round_trip_ms(client, leader) + commit_ms for client in clients}
+        yield Placement((leader,) * voters, commit_ms, writes_ms)
+
+
 def measured(profile: Profile) -> RoundTripMs:
-    """The round trips of a profile."""
-    return lambda one, other: profile.inside_ms(one) if one == other else profile.rtt_ms[one][other]
+    """The round trips of a profile, as both fabrics emulate them.
+
+    A profile has a value from each end of a link, and they may differ. Each direction takes half of its own.
+    """
+    rtt_ms = profile.rtt_ms
+    return lambda one, other: profile.inside_ms(one) if one == other else (rtt_ms[one][other] + rtt_ms[other][one]) / 2
 
 
 def fibre_floor(one: str, other: str) -> float:

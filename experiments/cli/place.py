@@ -1,5 +1,6 @@
 """`splitbrain place`: where to put the voters of a replicated log."""
 
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -7,7 +8,7 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, load_profile
-from splitbrain.cluster.models.placement import Placement, fibre_floor, has_place, measured, placements
+from splitbrain.cluster.models.placement import Placement, fibre_floor, has_place, in_one_region, measured, placements
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
 from splitbrain.experiments.near_words import did_you_mean
@@ -31,8 +32,9 @@ CONFIRMED = 2  # placements that are run
 def place(*, clients: str, voters: int, by: str, latency: str, among: str | None, no_run: bool, store: Path) -> Answer:
     """Find the regions for the voters of a Raft group, and for its leader, where writes take the least time.
 
-    All placements with one voter per region are tried. The best time is a lower bound: no protocol in which a leader
-    commits by a majority does better over these round trips. Then the best two are run on the simulator.
+    A write takes the client's round trip to the leader, and the leader's to a majority. The table has the best
+    placement for each leader, with at most one voter per region, and the first two are run on the simulator. Voters
+    that share a region commit faster, but fail together; that time is shown too.
 
     \b
     splitbrain place --clients us-east-1,eu-west-1,ap-southeast-1
@@ -41,14 +43,19 @@ def place(*, clients: str, voters: int, by: str, latency: str, among: str | None
     profile = _profile(latency)
     asking, allowed = _regions(clients, profile), _regions(among, profile) if among else list(profile.regions)
     if voters > len(allowed):
-        raise BadRequest(f"{voters} voters need {voters} regions; to choose from: {', '.join(allowed)}")
+        raise BadRequest(f"{voters} voters need {voters} regions, one each; to choose from: {', '.join(allowed)}")
     found = sorted(placements(allowed, asking, voters, measured(profile)), key=BY[by])
     runs = [] if no_run else [_simulated(one, asking, profile.name, store) for one in found[:CONFIRMED]]
     floor = None
     if all(map(has_place, (*asking, *allowed))):
         floor = min(BY[by](one) for one in placements(allowed, asking, voters, fibre_floor))
+    together = min(in_one_region(allowed, asking, voters, measured(profile)), key=BY[by])
     document = {
         "by": by,
+        "latency": profile.name,
+        "statistic": profile.statistic,
+        "among": allowed,
+        "one_region": {"region": together.voters[0], "write_ms": BY[by](together)},
         "bound_ms": BY[by](found[0]),
         "fibre_floor_ms": floor,
         "placements": [
@@ -116,16 +123,30 @@ def _show(out: Console, document: dict[str, Any], clients: list[str]) -> None:
             *(leader, ", ".join(others), _figure(one["commit_ms"]), *writes, simulated_text)[: len(table.columns)]
         )
     out.print(table)
-    out.print(
-        "median writes in ms, by the client's region; commit: the leader's round trip to a majority, included in each"
-    )
+    trips = f"the round trips of {document['latency']} ({document['statistic']})"
+    out.print(f"writes by the client's region, calculated from {trips}, without disks", soft_wrap=True)
+    run = "; simulated: the median of one run" if document["placements"][0]["simulated_ms"] else ""
+    out.print(f"commit: the leader's round trip to a majority, included in each{run}", soft_wrap=True)
     out.print()
+    for line in _conclusions(document):
+        out.print(line, soft_wrap=True)
+
+
+def _conclusions(document: dict[str, Any]) -> Iterator[str]:
+    """The best times, each with the placements that it is the best of."""
     word = "slowest client's" if document["by"] == "worst" else "mean"
-    out.print(
-        f"No placement makes the {word} write faster than {_figure(document['bound_ms'])} ms over these round trips."
+    yield (
+        f"With at most one voter per region, among {len(document['among'])}, the {word} write with Raft takes at best "
+        f"{_figure(document['bound_ms'])} ms over these round trips."
     )
     if document["fibre_floor_ms"] is not None:
-        out.print(f"With straight fibres between these regions it would be {_figure(document['fibre_floor_ms'])} ms.")
+        yield f"Over straight fibres, the best such placement would take {_figure(document['fibre_floor_ms'])} ms."
+    if len(document["placements"][0]["voters"]) > 1:
+        together = document["one_region"]
+        yield (
+            f"With all voters in {together['region']} it takes {_figure(together['write_ms'])} ms, "
+            "but the group does not survive the loss of that region."
+        )
 
 
 def _figure(value: float | None) -> str:

@@ -15,7 +15,15 @@ def test_the_best_placement_is_calculated_and_confirmed(tmp_path):
 def test_the_table_names_leaders_and_the_bound(tmp_path):
     told = splitbrain("place", "--clients", "eu-west-1", "--voters", "5", "--no-run", store=tmp_path).out
     assert "eu-west-1" in told
-    assert "No placement makes" in told
+    assert "With at most one voter per region" in told
+    assert "With all voters in eu-west-1 it takes 1.0 ms" in told
+
+
+def test_a_link_whose_ends_report_different_round_trips_is_calculated_as_it_is_run(tmp_path):
+    """From us-west-2 to me-south-1 and back the profile's values are 48 ms apart."""
+    words = ("--clients", "us-west-2", "--among", "me-south-1", "--voters", 1)
+    (only,) = splitbrain("place", *words, "--json", store=tmp_path).document["placements"]
+    assert 0 < only["simulated_ms"]["us-west-2"] - only["worst_ms"] < 4, "the disk's part"
 
 
 @pytest.mark.parametrize(

@@ -1,13 +1,13 @@
 """Where voters should be, held against all placements, and against what is known of the world."""
 
-from itertools import combinations
+from itertools import combinations, combinations_with_replacement
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.cluster.models.latency import load_profile, profile_names
-from splitbrain.cluster.models.placement import fibre_floor, has_place, measured, placements
+from splitbrain.cluster.models.placement import fibre_floor, has_place, in_one_region, measured, placements
 
 REGIONS = "abcdef"
 
@@ -32,6 +32,22 @@ def test_one_placement_a_leader_finds_what_looking_at_all_does(data):
 
     best = min(one.worst_ms for one in placements(REGIONS, sorted(clients), voters, round_trip))
     assert best == min(all_placements(clients, voters, round_trip))
+
+
+@given(st.data())
+def test_no_placement_with_several_voters_in_a_region_beats_the_best_single_region(data):
+    profile = load_profile(data.draw(st.sampled_from([name for name in profile_names() if "-20" in name])))
+    regions, clients = (
+        sorted(data.draw(st.sets(st.sampled_from(profile.regions), min_size=1, max_size=4))) for _ in "ab"
+    )
+    voters, round_trip = data.draw(st.integers(2, 5)), measured(profile)
+    writes = [
+        max(round_trip(client, leader) for client in clients)
+        + sorted(round_trip(leader, other) for other in others)[voters // 2 - 1]
+        for leader in regions
+        for others in combinations_with_replacement(regions, voters - 1)
+    ]
+    assert min(one.worst_ms for one in in_one_region(regions, clients, voters, round_trip)) == min(writes)
 
 
 @pytest.mark.parametrize("name", [name for name in profile_names() if "-20" in name])
