@@ -118,11 +118,15 @@ class Mailboxes(ABC):
 
     # the CPU: each core takes one after another
 
-    def record_loads(self) -> None:
-        """Record the load of the modelled CPUs since the last call: how long a core was busy, on average."""
+    def record_loads(self, *, idle: bool = True) -> None:
+        """Record the load of the modelled CPUs since the last call: how long a core was busy, on average.
+
+        Args:
+            idle: also of CPUs that had no message, so that their next record covers no time before this one.
+        """
         for node, most in enumerate(self._queue_max):
-            if most:
-                cpu = self._cpus[node]
+            cpu = self._cpus[node]
+            if most or (idle and node in self.nodes and (cpu is not None or self.machine is not None)):
                 self.publish(node, ServerLoad(self._busy_ns[node] // (1 if cpu is None else cpu.cores), most))
                 self._busy_ns[node] = self._queue_max[node] = 0
 

@@ -128,8 +128,7 @@ def run_loop(loop: SimLoop, director: Director, watch: Callable[[Progress], None
         loop.start(node)
     with loop.interrupts:
         try:
-            loop.run_until(setup.duration_ns, watch)
-            loop.record_loads()  # the load of the workload, apart from the drain time
+            run_workload(loop, setup.duration_ns, watch)
         except KeyboardInterrupt:
             interrupted = True
         finally:
@@ -140,11 +139,24 @@ def run_loop(loop: SimLoop, director: Director, watch: Callable[[Progress], None
                 loop.interrupts.look()
             except KeyboardInterrupt:
                 interrupted = True
-    loop.record_loads()
+    loop.record_loads(idle=False)
     loop.record(loop.traffic())
     for driven in loop.nodes.values():
         driven.end()
     return interrupted
+
+
+def run_workload(loop: SimLoop, until_ns: int, watch: Callable[[Progress], None]) -> None:
+    """Run until that time or the workload's end, and record the CPUs' load: that of the warm-up separately."""
+    setup = loop.setup
+    if 0 < setup.warm_up_ns < min(until_ns, setup.duration_ns):
+        loop.run_until(setup.warm_up_ns, watch)
+        loop.record_loads()
+        if loop.now_ns < setup.warm_up_ns:  # the director has ended the run
+            return
+    loop.run_until(min(until_ns, setup.duration_ns), watch)
+    if loop.now_ns < until_ns or until_ns >= setup.duration_ns:
+        loop.record_loads(idle=False)
 
 
 def code_that_failed(error: Exception, loop: SimLoop) -> str | None:

@@ -20,7 +20,7 @@ from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.named import Names, named
-from splitbrain.cluster.sim.fabric import SimControl
+from splitbrain.cluster.sim.fabric import SimControl, run_workload
 from splitbrain.cluster.sim.trace import TracedLoop, TraceLine
 
 LAST = 12  # lines of each node that are kept, and those about a moment on either side
@@ -187,10 +187,11 @@ def replay(loop: ReplayLoop, director: Director, *, until_ns: int | None) -> Non
     try:
         for node in range(len(setup.topology.regions)):
             loop.start(node)
-        loop.run_until(min(end_ns, setup.duration_ns), lambda _: None)
+        run_workload(loop, end_ns, lambda _: None)
         if end_ns > setup.duration_ns or director.over:
             director.finish(loop.now_ns)
             loop.run_until(min(end_ns, loop.now_ns + setup.drain_ns), lambda _: None)
+            loop.record_loads(idle=False)
             loop.record(loop.traffic())
     except Seen:
         pass

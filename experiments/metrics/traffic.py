@@ -6,11 +6,17 @@ from collections.abc import Callable, Iterable, Iterator
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import MessageSent, ServerLoad
-from splitbrain.experiments.metrics.sample import MS, Metric, Sample
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.metrics.outages import Span, measured
+from splitbrain.experiments.metrics.sample import MS, Metric, NoValue, Sample
+from splitbrain.experiments.recording import Recording, of_kinds
 
 BY = ("type",)
 COMMITS = (Committed,)
+MEAN_LOAD = (
+    "Utilisation is a mean over the measured time. If two servers are saturated one after the other, as when a hot key "
+    "moves, neither shows 100%; `queue_depth_max` shows the overload. The work on a message counts when it begins. On "
+    "Ray hosts report their load once a second, so up to a second of the warm-up is mixed in."
+)
 
 
 def _commits(sample: Sample) -> int | None:
@@ -40,7 +46,7 @@ def _bytes_between_regions(sample: Sample) -> int | None:
         for seen in sample.recording.messages
         if isinstance(seen.event, MessageSent) and regions[seen.node] != regions[seen.event.target]
     )
-    return sum(crossing) or None
+    return sum(crossing) if sample.recording.messages else None
 
 
 def _messages_per_commit(sample: Sample) -> float | None:
@@ -48,26 +54,40 @@ def _messages_per_commit(sample: Sample) -> float | None:
     return sample.recording.traffic.sent / commits if commits else None
 
 
-def _loads(sample: Sample) -> Iterator[tuple[int, NodeId, ServerLoad]]:
-    for seen in of_kinds(sample.recording.events, ServerLoad):
-        if isinstance(seen.event, ServerLoad):
-            yield seen.time_ns, seen.node, seen.event
+def _loads(sample: Sample) -> Iterator[tuple[NodeId, Span, ServerLoad]]:
+    """Each server's load reports with their periods. Raises NoValue if one mixes the warm-up with all the rest."""
+    run, span = sample.recording, measured(sample.recording)
+    reported_ns: dict[NodeId, int] = defaultdict(int)
+    for seen in of_kinds(run.events, ServerLoad):
+        if isinstance(seen.event, ServerLoad) and seen.node in run.topology.servers:
+            period = Span(reported_ns[seen.node], seen.time_ns)
+            reported_ns[seen.node] = seen.time_ns
+            if seen.event.queue_max and period.begin_ns < span.begin_ns < span.end_ns <= period.end_ns:
+                raise NoValue("the load of the CPUs was recorded together with that of the warm-up")
+            yield seen.node, period, seen.event
 
 
 def _utilisation(sample: Sample, pick: Callable[[Iterable[float]], float]) -> float | None:
-    """A load report whose period ends after clients stopped asking counts only up to that moment."""
-    until_ns = sample.recording.asked_until_ns
-    busy_ns: dict[NodeId, float] = defaultdict(float)
-    reported_ns: dict[NodeId, int] = defaultdict(int)
-    for now_ns, node, load in _loads(sample):
-        since_ns, reported_ns[node] = reported_ns[node], now_ns
-        if since_ns < until_ns:
-            busy_ns[node] += load.busy_ns * min(1.0, (until_ns - since_ns) / max(1, now_ns - since_ns))
-    return pick(busy_ns.values()) / until_ns if busy_ns else None
+    """A report counts by the share of its period that is measured; a server without any was idle."""
+    run, span = sample.recording, measured(sample.recording)
+    busy_ns = dict.fromkeys(_with_cpu(run), 0.0)
+    for node, period, load in _loads(sample):
+        share = span.cut(*period) / max(1, period.end_ns - period.begin_ns)
+        busy_ns[node] = busy_ns.get(node, 0) + load.busy_ns * share
+    if not busy_ns or span.end_ns <= span.begin_ns:
+        return None
+    return min(1.0, pick(busy_ns.values()) / (span.end_ns - span.begin_ns))  # the last message's work may end later
+
+
+def _with_cpu(run: Recording) -> list[NodeId]:
+    modelled = {service for service, known in run.known_of.items() if known.has_cpu}
+    return [node for node in run.topology.servers if run.topology.service_of(node) in modelled]
 
 
 def _queue_depth_max(sample: Sample) -> int | None:
-    return max((load.queue_max for _, _, load in _loads(sample)), default=None)
+    run = sample.recording
+    depths = [load.queue_max for _, period, load in _loads(sample) if period.end_ns > run.warm_up_ns]
+    return max(depths, default=0 if _with_cpu(run) else None)
 
 
 TRAFFIC = (
@@ -83,7 +103,7 @@ TRAFFIC = (
     Metric(
         "messages_sent",
         "count",
-        "messages given to links; by type with record: messages",
+        "messages given to links, warm-up included; by type with record: messages",
         _sent,
         labels=BY,
         of_run=True,
@@ -91,7 +111,7 @@ TRAFFIC = (
     Metric(
         "messages_dropped",
         "count",
-        "messages lost to faults or to nodes that were down",
+        "messages that a fault dropped, or that arrived at a node that was down",
         lambda sample: sample.recording.traffic.dropped,
         of_run=True,
     ),
@@ -134,11 +154,12 @@ TRAFFIC = (
     Metric(
         "utilisation_max",
         "share",
-        "time that the busiest server's modelled CPU worked / time, from the start until clients stopped asking; with "
-        "cluster.cpu",
+        "time that the busiest server's modelled CPU worked / time, from the end of the warm-up until clients stopped "
+        "asking; with cluster.cpu",
         lambda sample: _utilisation(sample, max),
         "lower",
         0.05,
+        more=MEAN_LOAD,
     ),
     Metric(
         "utilisation_min",
@@ -149,7 +170,7 @@ TRAFFIC = (
     Metric(
         "queue_depth_max",
         "count",
-        "most messages that waited for one server's modelled CPU; with cluster.cpu",
+        "most messages waiting or in work at one server's modelled CPU after the warm-up; with cluster.cpu",
         _queue_depth_max,
         "lower",
         0.1,

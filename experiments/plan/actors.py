@@ -130,6 +130,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             longest_timeout_ns=max(_timeouts_ns(msgspec.to_builtins(settings)), default=0),
             has_invariants=is_replicated or bool(invariant_hooks(kind)),
             unchecked=_unchecked(kind, is_replicated=is_replicated),
+            has_cpu=part.cpu is not None or plan.cluster.cpu_message_ns is not None,
         )
         first += part.servers
     return found

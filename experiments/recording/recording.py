@@ -85,6 +85,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     longest_timeout_ns: int = 0  # of its settings that say how long it waits for a server or a client
     has_invariants: bool = True  # whether its class states any, or runs inside a replica, which has those of Raft
     unchecked: str = ""  # why some of them are never checked
+    has_cpu: bool = False  # whether its servers' CPUs are modelled
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):
