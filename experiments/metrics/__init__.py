@@ -19,7 +19,7 @@ import msgspec
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.logs import Committed
-from splitbrain.actors.history import Operation
+from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.metrics.caches import CACHES
 from splitbrain.experiments.metrics.clocks import CLOCKS
@@ -117,10 +117,7 @@ def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> di
         recording = _with_sums(recording, views)
     whole = Sample(recording, counted, unsent, shared=shared)
     figures = {name: metric.outcome(whole) for name, metric in METRICS.items()}
-    places = recording.topology.regions
     for label, sample in _labels(recording, counted, shared):
-        # The functions of unsent operations are unknown.
-        sample.unsent = [one for one in unsent if label == f"region={places[one.node]}"]
         figures |= _labelled(sample, label)
     for kind, messages in sorted(_by_type(recording.messages).items()):
         figures |= _labelled(Sample(recording, counted, messages=messages, shared=shared), f"type={kind}")
@@ -180,8 +177,11 @@ def _of_service(view: Recording, label: str) -> dict[str, Outcome]:
     shared = SharedCounts(view)
     whole = Sample(view, counted, unsent, shared=shared)
     figures = {f"{name}[{label}]": metric.outcome(whole) for name, metric in METRICS.items() if not metric.of_run}
+    if CallBegan in view.unrecorded and not view.history:
+        unseen = NoValue("only other services can call it, and record: history does not keep their calls")
+        figures |= {f"{metric.name}[{label}]": unseen for metric in (*OPERATIONS, *FAULTS) if not metric.of_run}
     for function in shared.functions():
-        sample = Sample(view, _those(view, counted, None, function), function=function, shared=shared)
+        sample = _part(view, counted, shared, region=None, function=function)
         figures |= _labelled(sample, f"op={function}", f",{label}")
     return figures | _of_workloads(by_workload(view), f",{label}") | _of_groups(view, f",{label}")
 
@@ -228,11 +228,20 @@ def _labels(recording: Recording, counted: Sequence[Operation], shared: SharedCo
     for region in (*_client_regions(recording), None):
         for function in (None, *functions):
             if region is not None or function is not None:
-                those = _those(recording, counted, region, function)
-                yield (
-                    _label(region, function),
-                    Sample(recording, those, region=region, function=function, shared=shared),
-                )
+                yield _label(region, function), _part(recording, counted, shared, region=region, function=function)
+
+
+def _part(
+    recording: Recording,
+    counted: Sequence[Operation],
+    shared: SharedCounts,
+    *,
+    region: str | None,
+    function: str | None,
+) -> Sample:
+    unsent = [one for one in shared.unsent(region, function) if one.intended_ns >= recording.warm_up_ns]
+    those = _those(recording, counted, region, function)
+    return Sample(recording, those, unsent, region=region, function=function, shared=shared)
 
 
 def _those(

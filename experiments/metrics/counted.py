@@ -11,6 +11,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from splitbrain.experiments.metrics.columns import NEVER, OUTCOMES, Columns, is_rejection
+from splitbrain.experiments.metrics.outages import Span
 from splitbrain.experiments.metrics.percentiles import percentile, rank_of
 from splitbrain.experiments.recording.long_history import LongHistory
 
@@ -46,7 +47,11 @@ class Counted(Protocol):
 
     @property
     def open_ns(self) -> int:
-        """The total time that they were open, without those that never ended."""
+        """The total time that they were open inside the span; without a span, that of those that ended."""
+
+    @property
+    def latency_mean_ns(self) -> float | None:
+        """The mean latency of answered ones; None if there are none."""
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
         """A percentile of the latencies of answered ones; see `metrics/percentiles.py`."""
@@ -55,8 +60,9 @@ class Counted(Protocol):
 class CountedColumns:
     """The figures of operations in memory."""
 
-    def __init__(self, operations: Columns) -> None:
+    def __init__(self, operations: Columns, span: Span | None = None) -> None:
         self._operations = operations
+        self._span = span
 
     @property
     def total(self) -> int:
@@ -90,6 +96,8 @@ class CountedColumns:
     def open_ns(self) -> int:
         """See `Counted.open_ns`."""
         those = self._operations
+        if self._span is not None:
+            return int((those.ended_ns.clip(*self._span) - those.invoke_ns.clip(*self._span)).sum())
         ended = those.ended_ns != NEVER
         return int((those.ended_ns[ended] - those.invoke_ns[ended]).sum())
 
@@ -100,6 +108,11 @@ class CountedColumns:
         those = self._operations
         known = those.answered & (those.return_ns != NEVER)
         return np.sort(those.return_ns[known] - those.intended_ns[known])
+
+    @property
+    def latency_mean_ns(self) -> float | None:
+        """See `Counted.latency_mean_ns`."""
+        return int(self._latencies_ns.sum()) / len(self._latencies_ns) if len(self._latencies_ns) else None
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
         """See `Counted.latency_ns`."""
@@ -116,14 +129,19 @@ class Cell(NamedTuple):
 class Grid:
     """A long history counted once, by region and function; `group` gives the figures of some of its cells."""
 
-    def __init__(self, history: LongHistory) -> None:
+    def __init__(self, history: LongHistory, span: Span | None = None) -> None:
         self.history = history
         self.ends: dict[Cell, Counter[tuple[str, str | None, bool]]] = {}  # (outcome, error, answered)
         self._groups: dict[tuple[Cell, ...], CountedGroup] = {}  # cached by their cells
-        query = "SELECT region, function, outcome, error, answered, count(*) FROM history GROUP BY ALL"
-        for region, function, outcome, error, answered, count in self.history.ask(query):
+        self._open_ns: Counter[Cell] = Counter()
+        self._latencies_ns: Counter[Cell] = Counter()  # the sum for answered operations
+        query = f"""SELECT region, function, outcome, error, answered, count(*), sum({_open_sql(span)}),
+                           sum(return_ns - intended_ns) FROM history GROUP BY ALL"""
+        for region, function, outcome, error, answered, count, open_ns, took_ns in self.history.ask(query):
             cell = Cell(region, function)
             self.ends.setdefault(cell, Counter())[outcome, error, answered] += count
+            self._open_ns[cell] += int(open_ns or 0)
+            self._latencies_ns[cell] += int(took_ns or 0) if answered else 0
 
     def group(self, region: str | None, function: str | None) -> "CountedGroup":
         """The figures of one region, of one function, of both or of all."""
@@ -133,6 +151,14 @@ class Grid:
             given = {text: name for text, name in conditions.items() if name is not None}
             self._groups[cells] = CountedGroup(self, cells, " AND ".join(given) or "true", tuple(given.values()))
         return self._groups[cells]
+
+
+def _open_sql(span: Span | None) -> str:
+    """The time for which an operation was open, as `Counted.open_ns` counts it."""
+    if span is None:
+        return "ended_ns - invoke_ns"
+    until = f"least(coalesce(ended_ns, {NEVER}), {span.end_ns})"
+    return f"greatest(0, {until} - greatest(invoke_ns, {span.begin_ns}))"
 
 
 class CountedGroup:
@@ -145,6 +171,8 @@ class CountedGroup:
         self._ends: Counter[tuple[str, str | None, bool]] = Counter()
         for cell in cells:
             self._ends.update(grid.ends[cell])
+        self._open_ns = sum(grid._open_ns[cell] for cell in cells)
+        self._latencies_ns = sum(grid._latencies_ns[cell] for cell in cells)
         self._histogram = cache(self._count_latencies)
 
     @property
@@ -183,12 +211,15 @@ class CountedGroup:
             most, before = max(most, before + int(more or 0)), before + int(change or 0)
         return most
 
-    @cached_property
+    @property
     def open_ns(self) -> int:
         """See `Counted.open_ns`."""
-        query = f"SELECT sum(ended_ns - invoke_ns) FROM history WHERE ended_ns IS NOT NULL AND {self._where}"
-        ((open_ns,),) = self._history.ask(query, *self._values)
-        return int(open_ns or 0)
+        return self._open_ns
+
+    @property
+    def latency_mean_ns(self) -> float | None:
+        """See `Counted.latency_mean_ns`."""
+        return self._latencies_ns / self.answered if self.answered else None
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
         """See `Counted.latency_ns`."""

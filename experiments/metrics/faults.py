@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from splitbrain.experiments.metrics.percentiles import percentile
-from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 
 BY = ("fault",)
 RECOVERY = "time from the start of a fault until operations go well again and stay so"
@@ -13,6 +13,7 @@ STAYING = (
     "or more and none is answered, or half of ten or more operations of a second get no answer, those that were never "
     "sent included. Such an operation is trouble until it is given up: when it has waited for a free client for its "
     "time-out, or when clients stop asking. Trouble that begins after the next fault counts for that one. "
+    "A kind of fault that came only during the trouble of another kind has no recovery time of its own. "
     "If operations do not go well by the time when clients stop asking, the "
     "time until then counts, so the true value is larger. `unrecovered` counts such faults. A second or more in "
     "which clients send nothing is left out, unless it is part of an outage. A client waits for a server that does not "
@@ -23,11 +24,18 @@ STAYING = (
 
 
 def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
-    return lambda sample: in_ms(percentile(sample.recoveries_ns, per_mille))
+    return lambda sample: in_ms(percentile(_of_its_own(sample).recoveries_ns, per_mille))
+
+
+def _of_its_own(sample: Sample) -> Sample:
+    """Raises NoValue for a kind of fault whose recoveries are all those of another kind."""
+    if sample.fault is not None and sample.recoveries and all(row.amid for row in sample.recoveries):
+        raise NoValue(f"{sample.fault} came only while operations were already failing after another kind of fault")
+    return sample
 
 
 def _unrecovered(sample: Sample) -> int | None:
-    return sum(row.open for row in sample.recoveries) if sample.recoveries else None
+    return sum(row.open for row in _of_its_own(sample).recoveries) if sample.recoveries else None
 
 
 def _injected(sample: Sample) -> int:

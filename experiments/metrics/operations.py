@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from splitbrain.experiments.metrics.outages import measured
-from splitbrain.experiments.metrics.sample import SECOND, Metric, Sample, in_ms
+from splitbrain.experiments.metrics.sample import MS, SECOND, Metric, Sample, in_ms
 
 P99_NEEDS = 100  # operations; with fewer the 99th percentile is the largest value
 P99_9_NEEDS = 1_000
@@ -20,7 +20,9 @@ OUTAGES = (
     "the warm-up until clients stop asking; of an outage that goes beyond, only the part between counts. "
     "With a rate operations arrive whatever the system does, and uptime and availability are close. A Raft "
     "that had no majority for 10 s of 18 was available to 99.6% of the operations without a rate and to 46% with one, "
-    "and up for 44% and 45% of the time."
+    "and up for 44% and 45% of the time. "
+    "An operation that was never sent has no function yet. For the label `op`, those of each client node are divided "
+    "among the functions in the proportions in which it sent them."
 )
 LATENCY = "of answered operations, from the intended start to the return"
 LEFT_OUT = (
@@ -37,7 +39,12 @@ def _throughput(sample: Sample) -> float | None:
 
 def _in_flight_mean(sample: Sample) -> float | None:
     seconds = sample.measured_s()
-    return sample.counted.open_ns / SECOND / seconds if seconds > 0 else None
+    return sample.of_all.in_flight(sample.region, sample.function).open_ns / SECOND / seconds if seconds > 0 else None
+
+
+def _latency_mean_ms(sample: Sample) -> float | None:
+    mean_ns = sample.counted.latency_mean_ns
+    return None if mean_ns is None else mean_ns / MS
 
 
 def _latency_ms(per_mille: int, at_least: int = 1) -> Callable[[Sample], float | None]:
@@ -50,10 +57,7 @@ def _availability(sample: Sample) -> float | None:
 
 
 def _uptime(sample: Sample) -> float | None:
-    recording, whole = sample.recording, sample.function is None  # the functions of unsent operations are unknown
-    places = recording.topology.regions
-    unsent = [one for one in recording.abandoned if whole and sample.region in (None, places[one.node])]
-    return sample.served.uptime(unsent, measured(recording))
+    return sample.served.uptime(sample.of_all.unsent(sample.region, sample.function), measured(sample.recording))
 
 
 def _longest_outage_ms(sample: Sample) -> float | None:
@@ -75,7 +79,8 @@ OPERATIONS = (
     Metric(
         "rejected",
         "count",
-        "operations that a server refused: they had no effect, and show nothing about the state",
+        "operations that a server turned away, as with Busy but not Refused: they had no effect, and show nothing "
+        "about the state",
         lambda sample: sample.counted.rejected,
         "lower",
         0.1,
@@ -110,8 +115,8 @@ OPERATIONS = (
     Metric(
         "in_flight_max",
         "count",
-        "most operations that were open at once",
-        lambda sample: sample.counted.in_flight_max,
+        "most operations that were open at once after the warm-up",
+        lambda sample: sample.of_all.in_flight(sample.region, sample.function).in_flight_max,
         "lower",
         0.1,
         labels=("workload",),
@@ -119,7 +124,8 @@ OPERATIONS = (
     Metric(
         "in_flight_mean",
         "count",
-        "mean number of operations that were open at once, and so of connections in use",
+        "mean number of open operations, and so of connections in use, from the end of the warm-up until clients "
+        "stopped asking",
         _in_flight_mean,
         "lower",
         0.05,
@@ -134,6 +140,7 @@ OPERATIONS = (
         0.05,
         labels=BY,
     ),
+    Metric("latency_mean_ms", "ms", f"mean time {LATENCY}", _latency_mean_ms, "lower", 0.05, labels=BY, more=LEFT_OUT),
     Metric("latency_p50_ms", "ms", f"median {LATENCY}", _latency_ms(500), "lower", 0.05, labels=BY, more=LEFT_OUT),
     Metric(
         "latency_p90_ms", "ms", f"90th percentile {LATENCY}", _latency_ms(900), "lower", 0.05, labels=BY, more=LEFT_OUT
@@ -164,7 +171,8 @@ OPERATIONS = (
     Metric(
         "unanswered",
         "count",
-        "operations without an answer in time, those that were never sent included; latencies leave them out",
+        "operations that timed out, were never sent, or ended with an error that shows nothing about the state, such "
+        "as busy or call-failed; latencies leave them out",
         lambda sample: sample.counted.total - sample.counted.answered + len(sample.unsent),
         "lower",
         0.1,

@@ -30,6 +30,7 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     recovery_ns: int
     open: bool  # no recovery before clients stopped asking; recovery_ns is the time until then
     asked: bool = True  # False: no operation was meant to start afterwards, so the recovery is unknown
+    amid: bool = False  # it ends with trouble that began earlier, and counts for an earlier fault of another kind
 
 
 class Downtime(NamedTuple):
@@ -73,11 +74,14 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
     last_ns = _last_meant_ns(clients, span, recording.abandoned)
     unasked = list(_outside(clients.unasked(span), clients.outages(span)))
     rows = []
+    first: dict[Downtime, FaultRecord] = {}  # the first fault that each trouble counts for
     for fault in recording.faults:
         at_ns = fault.injected_ns
-        its = [one for one in troubles if one.end_ns > at_ns and _is_before(one, next_ns[at_ns])]
+        its = [one for one in troubles if one.end_ns > at_ns and _is_before(one, at_ns, next_ns[at_ns])]
         well_ns = _well_ns(fault, returns[at_ns], its, span.end_ns)
         until_ns = span.end_ns if well_ns is None else well_ns
+        last = [one for one in its if (one.open if well_ns is None else one.end_ns == well_ns)]
+        earlier = [(one, first.setdefault(one, fault)) for one in last]
         rows.append(
             Recovery(
                 number=fault.number,
@@ -87,6 +91,9 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
                 recovery_ns=max(0, until_ns - at_ns - _within(unasked, Span(at_ns, until_ns))),
                 open=well_ns is None,
                 asked=well_ns is not None or bool(its) or (last_ns is not None and last_ns >= at_ns),
+                amid=any(
+                    other.fault != fault.fault and _is_before(one, other.injected_ns, at_ns) for one, other in earlier
+                ),
             )
         )
     return rows
@@ -115,9 +122,13 @@ def _within(stretches: Sequence[Span], span: Span) -> int:
     return sum(span.cut(*one) for one in inside)
 
 
-def _is_before(trouble: Downtime, next_ns: int) -> bool:
-    """Whether it began well before the next fault: a wait that had only just begun may be the next fault's effect."""
-    return trouble.end_ns <= next_ns or next_ns - trouble.begin_ns >= outages.LONG_NS
+def _is_before(trouble: Downtime, at_ns: int, next_ns: int) -> bool:
+    """Whether it began well before the next fault: a wait that had only just begun may be the next fault's effect.
+
+    That is a second before, or nearer to this fault than to the next.
+    """
+    before_ns = next_ns - trouble.begin_ns
+    return trouble.end_ns <= next_ns or before_ns >= outages.LONG_NS or before_ns > abs(trouble.begin_ns - at_ns)
 
 
 def _well_ns(fault: FaultRecord, first_ns: int | None, troubles: Sequence[Downtime], stop_ns: int) -> int | None:

@@ -78,7 +78,12 @@ class Sample:
     @cached_property
     def served(self) -> Served:
         """When these clients were answered, from the start of the run on."""
-        return (self.shared or SharedCounts(self.recording)).served(self.region, self.function)
+        return self.of_all.served(self.region, self.function)
+
+    @cached_property
+    def of_all(self) -> SharedCounts:
+        """The counts of the whole recording."""
+        return self.shared or SharedCounts(self.recording)
 
     @cached_property
     def recoveries(self) -> list[Recovery]:

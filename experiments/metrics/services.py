@@ -13,7 +13,9 @@ def _p99_ms(times_ns: Iterable[int]) -> float | None:
     return in_ms(percentile(sorted_ns(times_ns), 990, at_least=P99_NEEDS))
 
 
-WORKERS = "for services that set `workers`; needs at least 100 requests"
+WORKERS = (
+    "by the server's clock; of those finished after the warm-up, in services that set `workers`; needs 100 of them"
+)
 SERVICES = (
     Metric(
         "calls_made",

@@ -1,15 +1,17 @@
 """Counts of a run's operations by client region and function, computed once and shared by all metrics."""
 
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from functools import cached_property
 from typing import TypeAlias
 
 from splitbrain.actors.history import Operation
+from splitbrain.actors.message import NodeId
 from splitbrain.experiments.metrics.columns import columns_of
 from splitbrain.experiments.metrics.counted import Counted, CountedColumns, Grid
-from splitbrain.experiments.metrics.outages import Served, ServedColumns
+from splitbrain.experiments.metrics.outages import Served, ServedColumns, measured
 from splitbrain.experiments.metrics.outages_in_sql import ServedTable
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording import Recording, Unsent
 from splitbrain.experiments.recording.long_history import LongHistory
 
 Part: TypeAlias = tuple[str | None, str | None]
@@ -36,7 +38,15 @@ class SharedCounts:
     def _grid(self) -> Grid:
         history = after_warm_up(self._recording)
         assert isinstance(history, LongHistory), "any other has columns"
-        return Grid(history)
+        return Grid(history, measured(self._recording))
+
+    @cached_property
+    def _open_grid(self) -> Grid:
+        history, span = self._recording.history, measured(self._recording)
+        assert isinstance(history, LongHistory), "any other has columns"
+        if not span.begin_ns:
+            return self._grid
+        return Grid(history.only("ended_ns IS NULL OR ended_ns > ?", span.begin_ns), span)
 
     @cached_property
     def _regions(self) -> set[str]:
@@ -76,6 +86,42 @@ class SharedCounts:
             return self._grid.group(region, function)
         those = self._columns.of(self._recording.topology, region, function)
         return CountedColumns(those.since(self._recording.warm_up_ns))
+
+    def in_flight(self, region: str | None, function: str | None) -> Counted:
+        """The counts of a part's operations that were open after the warm-up, whenever they began."""
+        if self._columns is None:
+            return self._open_grid.group(region, function)
+        those, span = self._columns.of(self._recording.topology, region, function), measured(self._recording)
+        return CountedColumns(those.where(those.ended_ns > span.begin_ns), span)
+
+    def unsent(self, region: str | None, function: str | None) -> list[Unsent]:
+        """A part's operations that were never sent, warm-up included.
+
+        A client draws an operation's function when it sends it. So a function gets every n-th unsent operation of a
+        client node, by its share of those that the node did send.
+        """
+        places = self._recording.topology.regions
+        those = [one for one in self._recording.abandoned if region in (None, places[one.node])]
+        if function is None or not those:
+            return those
+        sent: Counter[NodeId] = Counter()
+        for (node, _), count in self._sent.items():
+            sent[node] += count
+        found, due = [], {node: count // 2 for node, count in sent.items()}
+        for one in (one for one in those if sent[one.node]):
+            is_due, due[one.node] = divmod(due[one.node] + self._sent[one.node, function], sent[one.node])
+            if is_due:
+                found.append(one)
+        return found
+
+    @cached_property
+    def _sent(self) -> Counter[tuple[NodeId, str]]:
+        """The number of operations by client node and function."""
+        history = self._recording.history
+        if not isinstance(history, LongHistory):
+            return Counter((one.node, one.function) for one in history)
+        rows = history.ask("SELECT node, function, count(*) FROM history GROUP BY ALL")
+        return Counter({(node, function): count for node, function, count in rows})
 
     def functions(self) -> tuple[str, ...]:
         """The functions that clients called, sorted; warm-up included."""

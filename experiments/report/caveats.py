@@ -3,12 +3,13 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.actors.workload import Workload
-from splitbrain.experiments.metrics import METRICS, Recovery
+from splitbrain.experiments.metrics import METRICS, SERVICE, Recovery
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.report.words import duration, references
 
 SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
 """Metrics in which too few clients look like a cluster that does not answer."""
+NAMED = 4  # metrics in a line
 
 
 def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
@@ -40,14 +41,23 @@ def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) ->
     """A line for each reason why metrics have no value, with their names.
 
     Args:
-        labelled: also name the labelled forms, except those that have the same reason as their metric.
+        labelled: name all labelled forms, not only those of a whole service; but none with its metric's own reason.
     """
     by_reason: dict[str, list[str]] = {}
     for name, reason in no_value.items():
-        metric = name.partition("[")[0]
-        if name == metric or (labelled and no_value.get(metric) != reason):
+        metric, _, labels = name.partition("[")
+        is_shown = labelled or (labels.startswith(f"{SERVICE}=") and "," not in labels)
+        if name == metric or (is_shown and no_value.get(metric) != reason):
             by_reason.setdefault(reason, []).append(name)
-    return [f"no value for {', '.join(names)}: {reason}" for reason, names in by_reason.items()]
+    return [f"no value for {_first_of(names)}: {reason}" for reason, names in by_reason.items()]
+
+
+def _first_of(names: Sequence[str]) -> str:
+    return (
+        ", ".join(names)
+        if len(names) <= NAMED
+        else f"{', '.join(names[: NAMED - 1])} and {len(names) - NAMED + 1} more"
+    )
 
 
 def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery], hits: Sequence[Hit]) -> str:

@@ -66,8 +66,15 @@ def test_counts_throughput_and_availability(history: list[Operation], unsent: li
     came = sum(WARM_UP_MS * MS <= (ended_ns or 0) < DURATION_MS * MS for ended_ns in ended)
     assert found[f"throughput_ops_s{label}"] == pytest.approx(came / seconds)
     lost = [one for one in unsent if one.intended_ns >= WARM_UP_MS * MS]
-    lost = [one for one in lost if "op=" not in label and label in ("", f"[region={TOPOLOGY.regions[one.node]}]")]
-    intended = len(mine) + len(lost)
+    lost = [one for one in lost if "region=" not in label or TOPOLOGY.regions[one.node] in label]
+    its_lost = found[f"unanswered{label}"] - sum(not answered(one) for one in mine)
+    if "op=" in label:  # its share of each client node's, rounded to whole operations
+        sent, its = ([one.node for one in counted(history, part, after_ms=0)] for part in ("", label))
+        shares = [its.count(one.node) / max(1, sent.count(one.node)) for one in lost]
+        assert abs(its_lost - sum(shares)) < max(1, len({one.node for one in lost}))
+    else:
+        assert its_lost == len(lost)
+    intended = len(mine) + its_lost
     assert found[f"availability{label}"] == (sum(map(answered, mine)) / intended if intended else None)
     if "op=" not in label:
         assert found[f"unsent{label}"] == len(lost)
@@ -77,6 +84,7 @@ def test_counts_throughput_and_availability(history: list[Operation], unsent: li
 def test_latency_counts_from_the_intended_start_of_what_was_answered(history: list[Operation], label: str) -> None:
     found, mine = figures(history), counted(history, label)
     times = sorted((one.return_ns or 0) - one.intended_ns for one in mine if answered(one))
+    assert found.get(f"latency_mean_ms{label}") == (pytest.approx(sum(times) / len(times) / MS) if times else None)
     for name, share, needs in (
         ("p50", 0.5, 1),
         ("p90", 0.9, 1),
@@ -213,12 +221,15 @@ def test_what_it_took() -> None:
 @pytest.mark.parametrize(
     ("told", "share"),
     [
-        ([(1000, 400), (1050, 50)], 0.4),  # the simulator: when clients stop to ask, and at the end
-        ([(1050, 420)], 0.4),  # once at the end, as earlier releases did
-        ([(500, 100), (1500, 600)], 0.4),  # a host tells in its own time
+        ([(100, 100), (1000, 360), (1050, 50)], 0.4),  # the simulator: after the warm-up, the workload and the run
+        ([(1000, 400), (1050, 50)], None),  # earlier releases did not record the warm-up separately
+        ([(1050, 420)], None),
+        ([(500, 100), (1500, 600)], (80 + 300) / 900),  # a host reports in its own time
     ],
 )
-def test_the_utilisation_is_that_of_the_time_in_which_clients_asked(told: list[tuple[int, int]], share: float) -> None:
+def test_the_utilisation_is_that_of_the_time_in_which_clients_asked(
+    told: list[tuple[int, int]], share: float | None
+) -> None:
     events = [Observed(at_ms * MS, 1, ServerLoad(busy_ms * MS, 1)) for at_ms, busy_ms in told]
     assert figures(events=events)["utilisation_max"] == pytest.approx(share)
 
