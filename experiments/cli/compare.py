@@ -12,6 +12,7 @@ from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, sto
 from splitbrain.experiments.compare import Runs, by_point, compare_sides, grouped
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
+from splitbrain.experiments.compare.sentence import result
 from splitbrain.experiments.compare.view import print_comparison
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.store import find_runs
@@ -79,7 +80,7 @@ def compare(
 
     failed = {"worse": comparison.worse, "change": comparison.changed, None: False}[fail_on]
     failed = failed or (fail_on is not None and bool(comparison.lost))
-    return Answer(comparison.to_json(), view, NOT_OK if failed else OK)
+    return Answer(comparison.to_json() | {"result": result(comparison)}, view, NOT_OK if failed else OK)
 
 
 def _lost(store: Path, names: Sequence[str], sides: Sequence[Runs]) -> list[str]:

@@ -55,7 +55,8 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
     lost = [line for name, runs in zip(names, found, strict=True) for line in lost_runs(runs, name)]
     path = (_place(sides, store) if out is None else out).absolute()
     try:
-        path.write_text(_page(sides, path, lost).html(), encoding="utf-8")
+        page = _comparison(sides, names, lost) if len(sides) > 1 else _page(sides[0], path)
+        path.write_text(page.html(), encoding="utf-8")
     except OSError as error:
         raise BadRequest(f"{path} can't be written: {error.strerror or error}") from error
     if show:
@@ -89,16 +90,19 @@ def _place(sides: Sequence[Runs], store: Path) -> Path:
     return store / f"report-{first.name}.html" if _is_group(first) else first.runs[0].path / REPORT
 
 
-def _page(sides: Sequence[Runs], path: Path, lost: Sequence[str]) -> Page:
-    """Build the requested page, which will be written to `path`."""
-    first = sides[0]
-    if len(sides) > 1:
-        command = {"The same in a terminal": shlex.join(["splitbrain", "compare", *(side.name for side in sides)])}
-        return comparison_page(compare_sides(sides).with_lost(lost), command)
-    if _is_group(first):
-        command = {"Compare its variants": shlex.join(["splitbrain", "compare", first.name])}
-        return group_page(first.runs, command, _run_pages(first.runs, path))
-    return _run_page(first.runs[0])
+def _comparison(sides: Sequence[Runs], names: Sequence[str], lost: Sequence[str]) -> Page:
+    """The page of a comparison. A tag or an experiment keeps its name, which says more than an id."""
+    named = [side if name[0] == "@" else Runs(name, side.runs) for side, name in zip(sides, names, strict=True)]
+    command = {"The same in a terminal": shlex.join(["splitbrain", "compare", *(side.name for side in named)])}
+    return comparison_page(compare_sides(named).with_lost(lost), command)
+
+
+def _page(side: Runs, path: Path) -> Page:
+    """The page of a run or a group, which will be written to `path`."""
+    if _is_group(side):
+        command = {"Compare its variants": shlex.join(["splitbrain", "compare", side.name])}
+        return group_page(side.runs, command, _run_pages(side.runs, path))
+    return _run_page(side.runs[0])
 
 
 def _run_page(stored: StoredRun) -> Page:

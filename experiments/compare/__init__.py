@@ -1,10 +1,12 @@
 """Compare runs: what differs, by how much, and whether it is more than noise. Start with whole.py.
 
 whole.py        the entry point: sides -> Comparison (defined in comparison.py)
-sides.py        assigns runs to sides, and pairs them by seed
+sides.py        assigns runs to sides, and finds their partners (titles.py names the sides)
+seeds.py        reduces a side's runs to one value for each seed
 parameters.py   the settings that differ between the sides
 estimate.py     a change with its confidence interval (student.py: the t distribution)
-rows.py         classifies each metric and verdict: worse, better, ...
+rows.py         classifies each metric: worse, better, ... (verdicts.py: each checker and expectation)
+sentence.py     the result in one sentence
 shift.py        the change at each percentile of the latency
 words.py        formats figures for view.py (the terminal, with picture.py), markdown.py and junit.py
 """

@@ -1,8 +1,7 @@
 """The shape of a comparison: what `compare` computes, and what `--json`, the terminal, Markdown and a report show.
 
-Sides are lettered: `a` is the baseline, and each other side is compared with it. With two sides `to_json` is the
-document of the command's contract; with more, each metric has a row for each side but the first (`of`), and a
-difference has a value for each side.
+People read the sides' titles; in the data they are lettered: `a` is the baseline, and each other side is compared with
+it. Each metric has a row for each side but the first (`of`), and a difference has a value for each side.
 """
 
 from collections.abc import Iterable
@@ -29,10 +28,10 @@ Word = Literal[
 
 worse, better          it changed by at least what matters, and chance alone would seldom do that
 changed                the same, for a metric where neither direction is better
-no detectable change   the interval leaves no room for a change that matters; people read "small change" if it
-                       excludes zero too (`words.assessment`)
-too few runs to say    the interval leaves room for one; `needed` says how many runs per side are enough
-no noise estimate      one run against one: there is a ratio, but its noise is unknown
+no detectable change   the interval leaves no room for a change that matters; people read "small change" if the
+                       change is significant too (`words.assessment`)
+too few runs to say    the interval leaves room for one; `needed` says how many seeds per side are enough
+no noise estimate      a side has one seed: there is a ratio, but its noise is unknown
 identical              the same digest: the same run, bit for bit
 unknown                the machine was too small for the runs, so their performance figures are meaningless
 not comparable         a side has no value
@@ -63,6 +62,7 @@ class Side(msgspec.Struct, frozen=True, kw_only=True):
     seeds: tuple[int, ...]  # of the runs, in the same order
     left_out: tuple[str, ...] = ()  # the reason for each named run that was excluded
     too_small: int = 0  # runs on a machine that was too small: they say nothing of performance
+    title: str = ""  # what people read in place of the letter: see `titles.py`
 
 
 class Difference(msgspec.Struct, frozen=True, kw_only=True):
@@ -76,9 +76,9 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
 class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     """A metric on side a and on one other side.
 
-    `ratio` is always b / a. By the method "logs" `a` and `b` are geometric means over the runs; by "differences",
-    used for shares and values that may be zero or negative, they are means, and `low` and `high` are the interval of
-    the difference as a ratio to a's mean.
+    `ratio` is always b / a. By the method "logs" `a` and `b` are geometric means over the seeds; by "differences",
+    used for shares and values that may be zero or negative, they are means, and the ratio has an interval only if a's
+    mean is clearly above zero.
     """
 
     name: str
@@ -92,9 +92,11 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     low: float | None  # of the ratio, 95%
     high: float | None
     word: Word
-    pairs: int  # runs of the same seed behind the figures; 0: the sides share no seed
+    pairs: int  # seeds that both sides ran, behind the values; 0: the sides are not paired
     runs_a: int = 0  # runs behind a
     runs_b: int = 0
+    seeds_a: int = 0  # seeds behind a: the observations that the interval rests on
+    seeds_b: int = 0
     method: Literal["logs", "differences", ""] = ""
     difference: float | None = None  # b - a in the metric's unit, by the method "differences"
     difference_low: float | None = None
@@ -103,7 +105,7 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     p_holm: float | None = None  # corrected over all shown metrics
     least: float = 0.0  # the least difference that matters
     least_is: Literal["share", "absolute"] = "share"
-    needed: int | None = None  # runs per side that would detect the least difference in 4 of 5 tries
+    needed: int | None = None  # seeds per side that would detect the least difference in 4 of 5 tries
     note: str = ""
 
 
@@ -118,6 +120,8 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     word: JudgedWord
     counts_a: dict[str, int]  # "true", "false", "unknown" -> runs
     counts_b: dict[str, int]
+    p: float | None = None  # of the change in the seeds with a violation; None: it needs no test
+    note: str = ""
 
 
 class ShiftRow(msgspec.Struct, frozen=True, kw_only=True):
@@ -125,12 +129,12 @@ class ShiftRow(msgspec.Struct, frozen=True, kw_only=True):
 
     per_mille: int  # 500 is the median
     of: str
-    a: float  # geometric mean over the runs, in ms
+    a: float  # geometric mean over the seeds, in ms
     b: float
     ratio: float
-    low: float | None  # 95%, of this percentile alone; None: no noise estimate
+    low: float | None  # 95%, of this percentile alone; None: too few seeds
     high: float | None
-    pairs: int  # 0: the sides share no seed
+    pairs: int  # seeds that both sides ran; 0: the sides are not paired
 
 
 class Comparison(msgspec.Struct, frozen=True, kw_only=True):
@@ -149,6 +153,10 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         """The same, with these lost runs named."""
         lines = tuple(dict.fromkeys(lost))
         return msgspec.structs.replace(self, lost=lines, notes=(*(f"lost: {line}" for line in lines), *self.notes))
+
+    def title(self, letter: str) -> str:
+        """The name that people read for the side with this letter."""
+        return next(side.title or side.name for side in self.sides if side.letter == letter)
 
     @property
     def shown(self) -> tuple[MetricRow, ...]:

@@ -1,8 +1,8 @@
-"""By how much a metric differs between two sides, with an interval. The unit is the run, never the operation.
+"""By how much a metric differs between two sides, with an interval. The unit is the seed (`seeds.py`).
 
-Runs of the same seed are pairs: a one-sample t interval on the log ratio of each pair. Sides that share no seed fall
-back to Welch's t on the logs. Where a log makes no sense (shares near 1, values that are zero or negative) the same is
-done with plain differences.
+Sides with the same seeds give a one-sample t interval on the log ratio of each seed. Other sides fall back to a
+two-sample t interval on the logs. Where a log makes no sense (shares near 1, values that are zero or negative) the same
+is done with plain differences.
 
 Pooled operations would call 85 of 100 differences between equal systems significant, because a run's operations are
 correlated; a bootstrap of five runs is too narrow (13 of 100).
@@ -12,13 +12,15 @@ Biometrika 34, 1947; Georges, Buytaert and Eeckhout, "Statistically rigorous Jav
 """
 
 from collections.abc import Sequence
-from math import exp, fsum, inf, log, sqrt
+from math import exp, fsum, inf, isfinite, log, sqrt
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.student import quantile, two_sided_p
 
 ALPHA = 0.05  # the significance level, so intervals are 95%
 POWER = 0.8  # the chance to detect the smallest change that matters, with `needed` runs
+FEWEST = 3  # seeds per side for an interval: that of two misses 1 time in 8 if a metric has two modes
+ROUNDING = 1e-12  # differences below this share of the values are rounding errors
 MOST_RUNS = 10_000  # a larger number of runs is not worth suggesting
 
 MOST_LOG = 700.0  # exp() overflows not far above this
@@ -27,11 +29,17 @@ Method = Literal["logs", "differences"]
 
 
 class Values(NamedTuple):
-    """A metric's values on both sides; if `paired`, runs of the same seed have the same index."""
+    """A metric's value for each seed of both sides; if `paired`, the same seed has the same index."""
 
     a: Sequence[float]
     b: Sequence[float]
     paired: bool
+    fewest: tuple[int, int] | None = None  # of each side, the seeds of its place that has fewest; None: all seeds
+
+    @property
+    def counts(self) -> tuple[int, int]:
+        """The number of seeds that each side's noise is estimated from."""
+        return self.fewest or (len(self.a), len(self.b))
 
 
 class Estimate(NamedTuple):
@@ -41,9 +49,9 @@ class Estimate(NamedTuple):
     a: float  # geometric means by "logs", means by "differences"
     b: float
     change: float
-    low: float  # of the change, 95%; infinite where runs are too few for an interval
+    low: float  # of the change, 95%; infinite where seeds are too few for an interval
     high: float
-    p: float | None  # None: no noise estimate
+    p: float | None  # None: too few seeds
     spread: float | None  # the standard deviation of `change` with one pair, or one run per side
     df_a_run: float  # degrees of freedom that one more run per side adds
     paired: bool
@@ -53,40 +61,85 @@ class Estimate(NamedTuple):
 def estimate(values: Values, *, method: Method) -> Estimate:
     """The change from a to b. Needs at least one value per side; for "logs" all must be positive."""
     a, b = (list(map(log, side)) if method == "logs" else list(side) for side in (values.a, values.b))
-    found = _paired(a, b, method) if values.paired else _welch(a, b, method)
+    rounding = ROUNDING * max(1.0, *map(abs, a), *map(abs, b))
+    change = _mean(b) - _mean(a)
+    change = change if abs(change) > rounding else 0.0
+    found = Estimate(method, _mean(a), _mean(b), change, -inf, inf, None, None, 2 - values.paired, values.paired)
+    if min(values.counts) >= FEWEST:
+        noise = _paired(a, b, values.counts) if values.paired else _unpaired(a, b, values.counts)
+        found = _tested(found, noise) if noise.spread > rounding else _constant(found, values.counts)
     return found._replace(a=exp(found.a), b=exp(found.b)) if method == "logs" else found
 
 
-def _paired(a: list[float], b: list[float], method: Method) -> Estimate:
-    changes = [after - before for before, after in zip(a, b, strict=True)]
-    mean, count = _mean(changes), len(changes)
-    bare = Estimate(method, _mean(a), _mean(b), mean, -inf, inf, None, None, df_a_run=1, paired=True)
-    if count < 2:
-        return bare
-    spread = sqrt(_variance(changes))
-    if spread <= 1e-12 * max(1.0, abs(mean)):
-        p = 2.0 ** (1 - count) if abs(mean) > 1e-12 else 1.0  # no variance, so use the sign test
-        return bare._replace(low=mean, high=mean, p=p, spread=0.0, same=True)
-    error = spread / sqrt(count)
-    half = quantile(1 - ALPHA / 2, count - 1) * error
-    p = two_sided_p(mean / error, count - 1)
-    return bare._replace(low=mean - half, high=mean + half, p=p, spread=spread)
+class _Noise(NamedTuple):
+    spread: float  # see Estimate
+    errors: list[tuple[float, float]]  # (standard error of the change, degrees of freedom); the most cautious counts
 
 
-def _welch(a: list[float], b: list[float], method: Method) -> Estimate:
-    change = _mean(b) - _mean(a)
-    bare = Estimate(method, _mean(a), _mean(b), change, -inf, inf, None, None, df_a_run=2, paired=False)
-    if min(len(a), len(b)) < 2:
-        return bare
-    parts = [_variance(side) / len(side) for side in (a, b)]
-    error = sqrt(sum(parts))
-    if error <= 1e-12 * max(1.0, abs(change)):
-        p = _exact_p(len(a), len(b)) if abs(change) > 1e-12 else 1.0
-        return bare._replace(low=change, high=change, p=p, spread=0.0, same=True)
-    df = sum(parts) ** 2 / sum(part**2 / (len(side) - 1) for part, side in zip(parts, (a, b), strict=True))
-    half = quantile(1 - ALPHA / 2, df) * error
-    spread = sqrt(_variance(a) + _variance(b))
-    return bare._replace(low=change - half, high=change + half, p=two_sided_p(change / error, df), spread=spread)
+def _paired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
+    spread = sqrt(_variance([after - before for before, after in zip(a, b, strict=True)]))
+    return _Noise(spread, [(spread / sqrt(len(a)), min(counts) - 1)])
+
+
+def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
+    """Welch's t and Student's pooled t. They differ where one side has fewer seeds.
+
+    Welch's alone is too narrow if these few happen to agree, as they often do for a count or a skewed metric.
+    """
+    variances, dfs = (_variance(a), _variance(b)), (counts[0] - 1, counts[1] - 1)
+    parts = (variances[0] / len(a), variances[1] / len(b))
+    if not sum(parts):
+        return _Noise(0.0, [])
+    welch_df = 1 / sum((part / sum(parts)) ** 2 / df for part, df in zip(parts, dfs, strict=True))
+    pooled = (variances[0] * dfs[0] + variances[1] * dfs[1]) / sum(dfs)
+    errors = [(sqrt(sum(parts)), welch_df), (sqrt(pooled / len(a) + pooled / len(b)), sum(dfs))]
+    return _Noise(sqrt(sum(variances)), errors)
+
+
+def _tested(found: Estimate, noise: _Noise) -> Estimate:
+    half = max(quantile(1 - ALPHA / 2, df) * error for error, df in noise.errors)
+    p = max(two_sided_p(found.change / error, df) for error, df in noise.errors)
+    return found._replace(low=found.change - half, high=found.change + half, p=p, spread=noise.spread)
+
+
+def _constant(found: Estimate, counts: tuple[int, int]) -> Estimate:
+    """There is no variance, so the sign test or the permutation test takes the place of t."""
+    p = 2.0 ** (1 - min(counts)) if found.paired else _exact_p(*counts)
+    return found._replace(low=found.change, high=found.change, p=p if found.change else 1.0, spread=0.0, same=True)
+
+
+def ratio_bounds(values: Values, found: Estimate) -> tuple[float, float] | None:
+    """The 95% interval of b / a for an estimate by "differences"; None unless the mean of a is clearly positive.
+
+    The interval of the difference, divided by a, ignores the noise of a; Fieller's interval does not, but shrinks to a
+    point if b is always 0. The result spans both.
+
+    Source: Fieller, "Some problems in interval estimation", Journal of the Royal Statistical Society B 16, 1954.
+    """
+    if found.a <= 0 or not isfinite(found.low):
+        return None
+    ends = [1 + found.low / found.a, 1 + found.high / found.a]
+    of_a, of_b = (_variance(side) / len(side) for side in (values.a, values.b))
+    of_change = (found.spread or 0) ** 2 / len(values.a) if values.paired else of_a + of_b
+    if not found.same:
+        half = (found.high - found.change) / found.a
+        scale = half * half / of_change  # t squared over a squared
+        ratio, lead = found.b / found.a, 1 - scale * of_a
+        if not lead > 0:
+            return None
+        middle = ratio - scale * (of_a + of_b - of_change) / 2
+        half = sqrt(max(0.0, middle * middle - lead * (ratio * ratio - scale * of_b)))
+        ends += [(middle - half) / lead, (middle + half) / lead]
+    return min(ends), max(ends)
+
+
+def two_modes_p(seeds_a: int, seeds_b: int) -> float:
+    """The most that the chance can be that all seeds of a fall into one of two modes, and all of b into the other.
+
+    Latencies have such modes, by the region of the leader. The t test takes this event for a certain change.
+    """
+    share = seeds_a / (seeds_a + seeds_b)
+    return 2 * share**seeds_a * (1 - share) ** seeds_b
 
 
 def _exact_p(runs_a: int, runs_b: int) -> float:
@@ -107,7 +160,7 @@ def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int |
     if found.spread is None or least <= 0:
         return None
     if found.spread == 0:
-        count = 2
+        count = FEWEST
         while _sure_p(count, found.paired) > alpha:
             count += 1
         return count

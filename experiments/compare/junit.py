@@ -15,10 +15,11 @@ def junit(comparison: Comparison) -> bytes:
     root = ElementTree.Element("testsuites", name="splitbrain compare")
     for side in comparison.sides[1:]:
         suite = ElementTree.SubElement(root, "testsuite", name=_text(f"{side.name} against {comparison.sides[0].name}"))
+        titles = (comparison.title("a"), comparison.title(side.letter))
         for judged in (row for row in comparison.judged if row.of == side.letter):
-            _judged(suite, judged)
+            _judged(suite, judged, titles)
         for metric in (row for row in comparison.shown if row.of == side.letter):
-            _metric(suite, metric)
+            _metric(suite, metric, titles)
         if comparison.lost:
             case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name="all runs finished")
             ElementTree.SubElement(case, "failure", message=_text("; ".join(comparison.lost)))
@@ -29,15 +30,15 @@ def junit(comparison: Comparison) -> bytes:
     return data + b"\n"
 
 
-def _judged(suite: ElementTree.Element, row: JudgedRow) -> None:
+def _judged(suite: ElementTree.Element, row: JudgedRow, titles: tuple[str, str]) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname=f"compare.{row.kind}", name=_text(row.name))
-    message = f"{words.judgement(row, 'a')} before, {words.judgement(row, 'b')} now"
-    _ended(case, row.word, message)
+    message = f"{words.judgement(row, 'a')} on {titles[0]}, {words.judgement(row, 'b')} on {titles[1]}"
+    _ended(case, row.word, ", ".join(filter(None, (message, row.note))))
 
 
-def _metric(suite: ElementTree.Element, row: MetricRow) -> None:
+def _metric(suite: ElementTree.Element, row: MetricRow, titles: tuple[str, str]) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_text(row.name))
-    figures = f"{words.figure(row.a, row.unit)} before, {words.figure(row.b, row.unit)} now"
+    figures = f"{words.figure(row.a, row.unit)} on {titles[0]}, {words.figure(row.b, row.unit)} on {titles[1]}"
     message = ", ".join(filter(None, (figures, words.change(row), words.interval(row), words.remark(row))))
     _ended(case, words.assessment(row), message)
 

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.sentence import headline, result
 
 DIFFERENCES_SHOWN = 10
 MEANING = re.compile(r"[\\`*\[\]<>|]|(?<!\w)_|_(?!\w)")  # an underscore inside a word needs no escape
@@ -17,12 +18,14 @@ def markdown(comparison: Comparison) -> str:
 
 
 def _lines(comparison: Comparison) -> Iterator[str]:
+    yield f"**{_text(result(comparison))}**"
+    yield ""
     for side in comparison.sides:
-        yield f"- **{side.letter}** {_text(words.side_text(side))}"
+        yield f"- {_text(words.side_text(side))}"
     for side in comparison.sides[1:]:
-        yield ""
-        against = f"{side.letter} against a: " if len(comparison.sides) > 2 else ""
-        yield f"**{against}{_text(words.headline(comparison, side.letter))}**"
+        if len(comparison.sides) > 2:
+            yield ""
+            yield f"**{_text(headline(comparison, side.letter))}**"
         yield ""
         yield from _table(comparison, side.letter)
         foot = words.footnote(comparison, side.letter)
@@ -32,7 +35,7 @@ def _lines(comparison: Comparison) -> Iterator[str]:
     if comparison.differs:
         letters = [side.letter for side in comparison.sides]
         yield ""
-        yield _row("what differs", *letters)
+        yield _row("what differs", *map(comparison.title, letters))
         yield _row(*["---"] * (len(letters) + 1))
         for one in comparison.differs[:DIFFERENCES_SHOWN]:
             yield _row(one.path, *(words.value_text(one.path, one.values[letter]) for letter in letters))
@@ -46,12 +49,12 @@ def _lines(comparison: Comparison) -> Iterator[str]:
 
 def _table(comparison: Comparison, of: str) -> Iterator[str]:
     """Verdicts that changed, then the metrics."""
-    yield _row("", "a", of, "change", "95% interval", "")
+    yield _row("", comparison.title("a"), comparison.title(of), "change", "95% interval", "")
     yield "|---|--:|--:|--:|:-:|---|"
     for row in comparison.judged:
         if row.of == of and row.word not in ("same", "not comparable"):
             cells = (words.judgement(row, "a"), words.judgement(row, "b"))
-            yield _row(row.name, *cells, "", "", _strong(row.word))
+            yield _row(row.name, *cells, "", "", _strong(words.verdict_word(row)))
     for metric in comparison.shown:
         if metric.of == of:
             figures = (words.figure(metric.a, metric.unit), words.figure(metric.b, metric.unit))

@@ -7,6 +7,8 @@ from splitbrain.experiments.compare.comparison import Difference, Kind
 from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.store import StoredRun
 
+NO_SETTINGS = ("seed", "variant", "experiment")  # paths that tell runs apart, but don't change the system
+
 
 def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, ...]:
     """The settings that differ between sides. Where the runs of one side differ too, its value is a list."""

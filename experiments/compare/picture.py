@@ -7,12 +7,13 @@ from splitbrain.experiments.compare.comparison import ShiftRow
 from splitbrain.experiments.compare.words import figure, relative
 
 COLUMNS = 36  # of the scale
+TITLE_WIDTH = 11  # of a side's column; longer titles get a line of their own
 LEAST_SPAN = log(1.05)  # to either side, so that 1% of noise does not look large
 WIDEST_SPAN = log(100)
 
 
-def picture(rows: Sequence[ShiftRow], of: str) -> Iterator[str]:
-    """The lines of the picture; none without rows."""
+def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a") -> Iterator[str]:
+    """The lines of the picture, under the titles of the two sides; none without rows."""
     if not rows:
         return
     span = _span(rows)
@@ -20,11 +21,14 @@ def picture(rows: Sequence[ShiftRow], of: str) -> Iterator[str]:
     left, right = f"{low} ", f" {high}"
     half = COLUMNS // 2
     axis = left.ljust(half, ".") + "0" + right.rjust(COLUMNS - half - 1, ".")
-    yield f"{'latency':<8} {'a':>9} {of:>9} {'change':>8}  {axis}"
+    if max(len(baseline), len(of)) > TITLE_WIDTH:
+        yield f"from {baseline} to {of}:"
+        baseline, of = "from", "to"
+    yield f"{'latency':<8} {baseline:>{TITLE_WIDTH}} {of:>{TITLE_WIDTH}} {'change':>8}  {axis}"
     for row in rows:
         name = "median" if row.per_mille == 500 else f"p{row.per_mille / 10:g}"
-        figures = f"{figure(row.a, 'ms'):>9} {figure(row.b, 'ms'):>9} {relative(row.ratio):>8}"
-        yield f"{name:<8} {figures}  {_bar(row, span)}".rstrip()
+        figures = " ".join(figure(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
+        yield f"{name:<8} {figures} {relative(row.ratio):>8}  {_bar(row, span)}".rstrip()
 
 
 def _span(rows: Sequence[ShiftRow]) -> float:

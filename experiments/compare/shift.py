@@ -1,7 +1,7 @@
 """How the whole distribution of latencies moved: a change with its interval at each percentile.
 
 This reveals a worse tail behind a better median at a glance. Each run gives its own percentiles, and the
-interval at each is made over runs, as for any metric: a hierarchical shift function. Here changes are log ratios where
+interval at each is made over seeds, as for any metric: a hierarchical shift function. Here changes are log ratios where
 the paper has differences, because latencies are compared by ratio throughout.
 
 Source: Rousselet and Wilcox, "Reaction times and other skewed distributions", Meta-Psychology 4, 2020 (preprint 2019),
@@ -17,6 +17,7 @@ import duckdb
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.compare.comparison import ShiftRow
 from splitbrain.experiments.compare.estimate import Values, as_ratio, estimate
+from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.metrics.percentiles import percentile
 from splitbrain.experiments.recording import parquet
@@ -43,9 +44,11 @@ def shift_rows(sides: Mapping[str, Matched]) -> tuple[ShiftRow, ...]:
         for run in (*matched.a, *matched.b):
             if run.origin.run not in known:
                 known[run.origin.run] = percentiles_ms(run)
+        by_seed = BySeed(matched)
         for per_mille in PER_MILLE:
-            row = _row(letter, per_mille, matched, known)
-            rows += [row] if row is not None else []
+            a, b = (_values(runs, per_mille, known) for runs in (matched.a, matched.b))
+            values = by_seed.reduce(a, b, method="logs").values
+            rows += [_row(letter, per_mille, values)] if values.a and values.b else []
     return tuple(rows)
 
 
@@ -73,15 +76,7 @@ def _latencies_ns(path: str, warm_up_ns: int) -> "NDArray[np.int64]":
     return np.asarray(column, dtype=np.int64)
 
 
-def _row(letter: str, per_mille: int, matched: Matched, known: Mapping[str, Mapping[int, float]]) -> ShiftRow | None:
-    a, b = (_values(runs, per_mille, known) for runs in (matched.a, matched.b))
-    if matched.paired:
-        pairs = [(x, y) for x, y in zip(a, b, strict=True) if x and y]
-        values = Values([x for x, _ in pairs], [y for _, y in pairs], paired=True)
-    else:
-        values = Values([x for x in a if x], [y for y in b if y], paired=False)
-    if not values.a or not values.b:
-        return None
+def _row(letter: str, per_mille: int, values: Values) -> ShiftRow:
     found = estimate(values, method="logs")
     return ShiftRow(
         per_mille=per_mille,

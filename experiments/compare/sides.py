@@ -1,6 +1,6 @@
 """Assigns runs to the sides of a comparison, and pairs the runs of two sides."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from string import ascii_lowercase
 from typing import Any, NamedTuple
 
@@ -13,6 +13,8 @@ from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.store import StoredRun
 
 MOST_SIDES = len(ascii_lowercase)
+OF_SEEDS = ("seed", "repeat")  # settings that only choose seeds
+PAIR_WORTH = 2  # the few seeds that sides share are given up if each has more than this many times as many others
 
 
 class Runs(NamedTuple):
@@ -126,43 +128,66 @@ def label(plans: Sequence[Plan]) -> str:
 
 
 class Matched(NamedTuple):
-    """Runs of two sides: pairs of the same seed, or all of both if they share no seed."""
+    """The runs of two sides that have a partner: a run of the same place and, if `paired`, of the same seed."""
 
     a: Sequence[StoredRun]
     b: Sequence[StoredRun]
     paired: bool
     alone: int  # runs of either side without a partner, left out
+    shared: tuple[str, ...] = ()  # the coordinates in which partners agree
+
+
+class Place(NamedTuple):
+    """What a run has in common with the other seeds of its variant and its place in the matrix."""
+
+    shared: tuple[str, ...]  # the coordinates that its partners on the other side have too
+    own: str  # all that tells it from other places of its side
+
+
+def place_of(run: StoredRun, shared: Sequence[str]) -> Place:
+    """A run's place, given the names of the coordinates that partners share."""
+    found = _coordinates(run)
+    changed = {path: plain_text(value) for path, value in run.plan.params.items() if path not in OF_SEEDS}
+    return Place(tuple(found.get(name, "") for name in shared), repr(sorted((changed | found).items())))
 
 
 def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
-    """Pair the runs of two sides by seed, and by variant and place in the matrix if the sides have any in common.
+    """Find the runs of two sides that can be compared, in the order of their seeds and places.
 
-    Where a seed was run several times on a side, as is useful on Ray, the runs are paired in order.
+    Partners agree in experiment, variant, fabric and each axis of the matrix, except where the sides have no value in
+    common: that is what is being compared. They have the same seed too, unless the sides share few seeds or none.
     """
-    by_point = not _points(a).isdisjoint(_points(b))
-    left, right = _keyed(a, by_point), _keyed(b, by_point)
-    keys = [key for key in left if key in right]
-    if not keys:
-        return Matched(a, b, paired=False, alone=0)
-    alone = len(left) + len(right) - 2 * len(keys)
-    return Matched([left[key] for key in keys], [right[key] for key in keys], paired=True, alone=alone)
+    shared = _shared(a, b)
+    left, right = ([(run.plan.seed, place_of(run, shared).shared, run) for run in runs] for runs in (a, b))
+    cells = {one[:2] for one in left} & {one[:2] for one in right}
+    seeds = {seed for seed, _ in cells}
+    own = [[one for one in side if one[0] not in seeds] for side in (left, right)]
+    places = {one[1] for one in own[0]} & {one[1] for one in own[1]}
+    unpaired = [[one for one in side if one[1] in places] for side in own]
+    paired = bool(seeds) and min(len({one[0] for one in side}) for side in unpaired) <= PAIR_WORTH * len(seeds)
+    kept = [[one for one in side if one[:2] in cells] for side in (left, right)] if paired else unpaired
+    first, second = ([one[2] for one in sorted(side, key=lambda one: one[:2])] for side in kept)
+    return Matched(first, second, paired, alone=len(a) + len(b) - len(first) - len(second), shared=shared)
 
 
 def unmatched(runs: Sequence[StoredRun], paired: Sequence[StoredRun]) -> list[str]:
     """The variants and places in the matrix of a side that have no run among the paired ones, in the file's order."""
-    kept = _points(paired)
+    kept = {point_name(run.plan) for run in paired}
     return [point.name for point in by_point(runs) if point.name not in kept]
 
 
-def _points(runs: Sequence[StoredRun]) -> set[str]:
-    return {point_name(run.plan) for run in runs}
+def _coordinates(run: StoredRun) -> dict[str, str]:
+    plan = run.plan
+    axes = {path: plain_text(value) for path, value in plan.matrix.items() if path not in OF_SEEDS}
+    return {"experiment": plan.experiment, "variant": plan.variant or "", "fabric": plan.fabric, **axes}
 
 
-def _keyed(runs: Sequence[StoredRun], by_point: bool) -> Mapping[tuple[Any, ...], StoredRun]:
-    keyed: dict[tuple[Any, ...], StoredRun] = {}
-    times: dict[tuple[Any, ...], int] = {}
-    for run in runs:
-        key = (run.plan.seed, point_name(run.plan) if by_point else "")
-        times[key] = times.get(key, -1) + 1
-        keyed[(*key, times[key])] = run
-    return keyed
+def _shared(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> tuple[str, ...]:
+    """The most coordinates, taken in order, in which some run of a agrees with some run of b."""
+    left, right = ([_coordinates(run) for run in runs] for runs in (a, b))
+    shared: tuple[str, ...] = ()
+    for name in dict.fromkeys(name for found in (*left, *right) for name in found):
+        names = (*shared, name)
+        here, there = ({tuple(found.get(one, "") for one in names) for found in side} for side in (left, right))
+        shared = shared if here.isdisjoint(there) else names
+    return shared

@@ -9,18 +9,24 @@ from rich.text import Text
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.picture import picture
+from splitbrain.experiments.compare.sentence import headline, result
 from splitbrain.experiments.text_table import TextTable
 
 STYLES = {"worse": "red", "better": "green", "changed": "cyan", "too few runs to say": "yellow", "unknown": "yellow"}
 DIFFERENCES_SHOWN = 20
+HEAD_WIDTH = 14  # a longer title takes a line for each word
 
 
 def print_comparison(out: Console, comparison: Comparison) -> None:
-    """Print the sides, then each of them against the first."""
+    """Print the result, the sides, then each of them against the first."""
+    out.print(Text(result(comparison), style="bold"), soft_wrap=True)
+    out.print()
     for side in comparison.sides:
-        out.print(f"{side.letter}  {words.side_text(side)}")
+        out.print(words.side_text(side))
     for side in comparison.sides[1:]:
-        out.print()
+        if len(comparison.sides) > 2:
+            out.print()
+            out.print(Text(headline(comparison, side.letter), style="bold"), soft_wrap=True)
         _print_pair(out, comparison, side.letter)
     out.print()
     _print_differences(out, comparison)
@@ -29,45 +35,44 @@ def print_comparison(out: Console, comparison: Comparison) -> None:
 
 
 def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
-    """One side against side a."""
-    line = Text(f"{of} against a: " if len(comparison.sides) > 2 else "", style="bold")
-    line.append(words.headline(comparison, of), style="bold")
-    out.print(line)
+    """One side against the baseline."""
+    titles = (comparison.title("a"), comparison.title(of))
     judged = [row for row in comparison.judged if row.of == of]
     changed = [row for row in judged if row.word not in ("same", "not comparable")]
     if changed:
         out.print()
-        out.print(_judged(changed, of))
+        out.print(_judged(changed, titles))
     rows = [row for row in comparison.shown if row.of == of]
     if rows:
         out.print()
-        out.print(_metrics(rows, of))
+        out.print(_metrics(rows, titles))
         for row in rows:
             if words.remark(row):
                 out.print(f"{row.name}: {words.remark(row)}")
     points = [row for row in comparison.shift if row.of == of]
     if points and not comparison.identical:
         out.print()
-        for text in picture(points, of):
+        for text in picture(points, titles[1], baseline=titles[0]):
             out.print(text, soft_wrap=True)
     out.print()
     same = [row for row in judged if row not in changed]
-    for remark in (*_same(same), words.footnote(comparison, of), _hidden(comparison, of)):
+    for remark in (*_same(same, titles), words.footnote(comparison, of), _hidden(comparison, of)):
         if remark:
             out.print(remark)
 
 
-def _judged(rows: Sequence[JudgedRow], of: str) -> Table:
-    table = TextTable("verdict", "a", of, "")
+def _judged(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Table:
+    table = TextTable("verdict", *titles, "")
     for row in rows:
         cells = (words.judgement(row, "a"), words.judgement(row, "b"))
-        table.add_row(row.name, *cells, Text(row.word, style=STYLES.get(row.word, "")))
+        table.add_row(row.name, *cells, Text(words.verdict_word(row), style=STYLES.get(row.word, "")))
     return table
 
 
-def _metrics(rows: Sequence[MetricRow], of: str) -> Table:
+def _metrics(rows: Sequence[MetricRow], titles: tuple[str, str]) -> Table:
     """The metrics under their words."""
-    table = TextTable("metric", "a", of, "change", "95% interval", right=1)
+    heads = (title if len(title) <= HEAD_WIDTH else title.replace(" ", "\n") for title in titles)
+    table = TextTable("metric", *heads, "change", "95% interval", right=1)
     table.columns[0].no_wrap = True
     for word, those in words.by_word(rows):
         table.add_row(Text(word, style=f"bold {STYLES.get(word, '')}".strip()))
@@ -77,16 +82,14 @@ def _metrics(rows: Sequence[MetricRow], of: str) -> Table:
     return table
 
 
-def _same(rows: Sequence[JudgedRow]) -> Iterator[str]:
-    """The unchanged verdicts, one line per outcome."""
-    for row in rows:
-        if row.word == "not comparable":
-            yield f"{row.name}: {words.judgement(row, 'a')} on a, {words.judgement(row, 'b')} on {row.of}"
+def _same(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Iterator[str]:
+    """The unchanged verdicts, one line per outcome; with each side's count if only some runs have a violation."""
     still: dict[str, list[str]] = {}
     for row in rows:
-        if row.word == "same":
-            outcome = words.judgement(row, "b").partition(" in ")[0]
-            still.setdefault(outcome, []).append(row.name)
+        if row.word == "not comparable" or row.p is not None:
+            yield f"{row.name}: {words.judgement(row, 'a')} on {titles[0]}, {words.judgement(row, 'b')} on {titles[1]}"
+        else:
+            still.setdefault(words.judgement(row, "b").partition(" in ")[0], []).append(row.name)
     for outcome, names in still.items():
         yield f"{outcome} on both: {', '.join(names)}"
 
@@ -107,7 +110,7 @@ def _print_differences(out: Console, comparison: Comparison) -> None:
         out.print("nothing differs: the same settings, versions, machine and commit")
         return
     letters = [side.letter for side in comparison.sides]
-    table = TextTable("what differs", *letters)
+    table = TextTable("what differs", *map(comparison.title, letters))
     for one in comparison.differs[:DIFFERENCES_SHOWN]:
         table.add_row(one.path, *(words.value_text(one.path, one.values[letter]) for letter in letters))
     out.print(table)

@@ -9,13 +9,16 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.parameters import differences
-from splitbrain.experiments.compare.rows import is_identical, matched_rows, metric_rows
+from splitbrain.experiments.compare.rows import is_identical, metric_rows
 from splitbrain.experiments.compare.shift import shift_rows
-from splitbrain.experiments.compare.sides import Matched, Ready, Runs, match, ready, unmatched
+from splitbrain.experiments.compare.sides import Matched, Ready, Runs, by_point, match, ready, unmatched
+from splitbrain.experiments.compare.titles import titled
+from splitbrain.experiments.compare.verdicts import matched_rows
 from splitbrain.experiments.metrics import METRICS, measure
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.actors import workload_of
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, load_recording
 from splitbrain.experiments.store.origin import versions
 
@@ -47,14 +50,19 @@ def compare_sides(
     first, others = checked[0], checked[1:]
     matched = {other.side.letter: match(first.runs, other.runs) for other in others}
     runs = [run for one in checked for run in one.runs]
+    differs = differences({one.side.letter: one.runs for one in checked})
+    named = titled(checked, differs)
+    verdict_tests = sum(row.p is not None for row in matched_rows(matched))
+    shown, titles = _shown(runs, metrics, every=every, labelled=labelled), {side.letter: side.title for side in named}
+    rows = metric_rows(matched, shown=shown, other_tests=verdict_tests, titles=titles)
     return Comparison(
         identical=all(map(is_identical, matched.values())),
-        sides=tuple(one.side for one in checked),
-        differs=differences({one.side.letter: one.runs for one in checked}),
-        judged=tuple(matched_rows(matched)),
-        metrics=metric_rows(matched, shown=_shown(runs, metrics, every=every, labelled=labelled)),
+        sides=named,
+        differs=differs,
+        judged=tuple(matched_rows(matched, other_tests=sum(row.shown and row.p is not None for row in rows))),
+        metrics=rows,
         shift=shift_rows(matched) if with_shift else (),
-        notes=(*anew, *_notes(checked, matched)),
+        notes=(*anew, *_notes([Ready(side, one.runs) for side, one in zip(named, checked, strict=True)], matched)),
     )
 
 
@@ -112,25 +120,36 @@ def _waits(run: StoredRun) -> bool:
 
 def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]:
     """Notes on what limits the figures."""
-    for ready_side in sides:
-        side = ready_side.side
-        yield from (f"left out of {side.letter}: {reason}" for reason in side.left_out)
+    for side, _ in sides:
+        yield from (f"left out of {side.title}: {reason}" for reason in side.left_out)
         if side.too_small:
             yield (
-                f"{side.letter}: the machine was too small for {side.too_small} of {len(side.runs)} runs; "
+                f"{side.title}: the machine was too small for {side.too_small} of {len(side.runs)} runs; "
                 "what they say of performance is left out"
             )
-    runs = {one.side.letter: one.runs for one in sides}
-    for letter, pairs in matched.items():
-        if not pairs.paired and max(len(pairs.a), len(pairs.b)) > 1:
-            yield f"a and {letter} share no seed, so runs can't be paired; with the same seeds fewer would do"
-        named = 0  # runs of the variants that a note names
-        for own, other, paired in (("a", letter, pairs.a), (letter, "a", pairs.b)):
-            if names := unmatched(runs[own], paired):
-                named += sum(point_name(run.plan) in names for run in runs[own])
-                yield f"left out of {own}, with no partner in {other}: {', '.join(names)}"
-        if pairs.alone > named:
-            yield f"{pairs.alone - named} run(s) of a and {letter} have no partner of their seed and variant: left out"
+    yield from dict.fromkeys(
+        note for other in sides[1:] for note in _notes_on_pair(sides[0], other, matched[other.side.letter])
+    )
     commits = {run.origin.commit for one in sides for run in one.runs}
     if any(commit and commit.endswith("-dirty") for commit in commits):
         yield "a run's code had uncommitted changes, so equal commits need not mean equal code"
+
+
+def _notes_on_pair(a: Ready, b: Ready, matched: Matched) -> Iterator[str]:
+    both = f"{a.side.title} and {b.side.title}"
+    if not matched.paired and max(len(set(one.side.seeds)) for one in (a, b)) > 1:
+        shared = "no seed" if set(a.side.seeds).isdisjoint(b.side.seeds) else "too few seeds"
+        yield f"{both} share {shared}, so runs can't be paired; with the same seeds fewer would do"
+    named = 0  # runs of the variants that a note names
+    for own, other, kept in ((a, b, matched.a), (b, a, matched.b)):
+        if names := unmatched(own.runs, kept):
+            named += sum(point_name(run.plan) in names for run in own.runs)
+            yield f"left out of {own.side.title}, with no partner in {other.side.title}: {', '.join(names)}"
+        if len(points := by_point(kept)) > 1:
+            yield f"values are means over {len(points)} variants or places of a matrix; each may change differently"
+    if matched.alone > named:
+        why = "no partner of their seed and variant" if matched.paired else "a shared seed or no partner"
+        yield f"left out of {both}: {counted(matched.alone - named, 'run')} with {why}"
+    groups = [{run.origin.group for run in runs if run.plan.fabric == "ray"} for runs in (matched.a, matched.b)]
+    if all(groups) and groups[0].isdisjoint(groups[1]):
+        yield f"{both} ran on Ray at different times; the intervals don't allow for a change in the machine's load"

@@ -6,21 +6,18 @@ from typing import Any
 
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Side
 from splitbrain.experiments.compare.estimate import ALPHA
-from splitbrain.experiments.plurals import counted, plural
+from splitbrain.experiments.plurals import plural
 
 COMMIT_SHOWN = 10  # digits of a commit
 SMALL = "small change"
-NAMED = ("worse", "better", "changed", SMALL)  # the words whose metrics the headline names
 
 
 def assessment(row: MetricRow) -> str:
-    """A metric's word for people: "small change" where the interval excludes both zero and a change that matters.
+    """A metric's word for people: "small change" if it is significant, but too small to matter.
 
     `MetricRow.word`, which programs read, is "no detectable change" then.
     """
-    of_differences = row.method == "differences"
-    low, high, none = (row.difference_low, row.difference_high, 0) if of_differences else (row.low, row.high, 1)
-    differs = low is not None and high is not None and not low <= none <= high
+    differs = row.p_holm is not None and row.p_holm <= ALPHA
     return SMALL if differs and row.word == "no detectable change" else row.word
 
 
@@ -38,19 +35,25 @@ def figure(value: float | None, unit: str) -> str:
 
 def change(row: MetricRow) -> str:
     """The change from side a to side b, as text."""
-    if row.method == "differences" and (row.unit == "share" or row.ratio is None):
+    if _in_units(row):
         return _difference(row.difference, row.unit)
     return "" if row.ratio is None else relative(row.ratio)
 
 
 def interval(row: MetricRow) -> str:
     """The 95% interval of the change."""
-    if row.method == "differences" and (row.unit == "share" or row.ratio is None):
+    if _in_units(row):
         low, high = (_difference(value, row.unit) for value in (row.difference_low, row.difference_high))
     else:
         bounds = (row.low, row.high)  # an interval of differences may go below zero, but no metric does
         low, high = ("" if value is None else relative(max(0.0, value)) for value in bounds)
     return f"{low} to {high}" if low and high else ""
+
+
+def _in_units(row: MetricRow) -> bool:
+    """Whether a change is given as a difference: for shares, and where only the difference has an interval."""
+    no_ratio = row.ratio is None or (row.low is None and row.difference_low is not None)
+    return row.method == "differences" and (row.unit == "share" or no_ratio)
 
 
 def relative(ratio: float) -> str:
@@ -69,16 +72,22 @@ def _signed(value: float, digits: str) -> str:
 def _difference(value: float | None, unit: str) -> str:
     if value is None:
         return ""
-    return f"{_signed(value * 100, '.2f')} pt" if unit == "share" else _signed(value, ".3g")
+    if unit == "share":
+        return f"{_signed(value * 100, '.2f')} pt"
+    return ("+" if value > 0 else "") + figure(value or 0.0, unit)
 
 
 def remark(row: MetricRow) -> str:
     """A remark on a metric: what would help, or what limits its figure."""
     if row.word == "too few runs to say" and row.needed is not None:
-        return "; ".join(filter(None, (f"needs {row.needed:,} runs each", row.note)))
-    if assessment(row) == SMALL and row.p_holm is not None and row.p_holm > ALPHA:
-        return "; ".join(filter(None, ("too small to matter, and it may be chance", row.note)))
+        needs = f"needs {'at least ' if row.p is None else ''}{row.needed:,} seeds each"
+        return "; ".join(filter(None, (needs, row.note)))
     return row.note
+
+
+def verdict_word(row: JudgedRow) -> str:
+    """A verdict's word for people: why it is unknown, if the verdicts themselves are known."""
+    return row.note or row.word
 
 
 def judgement(row: JudgedRow, side: str) -> str:
@@ -94,30 +103,16 @@ def judgement(row: JudgedRow, side: str) -> str:
     return ""
 
 
-def headline(comparison: Comparison, of: str) -> str:
-    """The answer in a line: what got worse by name, and how many of the rest there are."""
-    metrics = [row for row in comparison.shown if row.of == of]
-    judged = [row for row in comparison.judged if row.of == of]
-    if metrics and all(row.word == "identical" for row in metrics) and not any(row.word != "same" for row in judged):
-        return "identical: the same runs, bit for bit"
-    parts = []
-    for word in NAMED:
-        names = [row.name for row in judged if row.word == word]
-        names += [f"{row.name} {change(row)}" for row in metrics if assessment(row) == word]
-        if names:
-            parts.append(f"{word}: {', '.join(names)}")
-    if metrics and all(row.word == "no noise estimate" for row in metrics):
-        return "; ".join(
-            (*parts, "one run on each side can't show whether a change is chance: run both with --repeat 8")
-        )
-    quiet = [f"{word} ({counted(len(rows), 'metric')})" for word, rows in by_word(metrics) if word not in NAMED]
-    return "; ".join((*parts, *quiet)) or "there is nothing to compare"
-
-
 def side_text(side: Side) -> str:
     """A side in a line."""
+    return f"{side.title or side.name}: {side_facts(side)}"
+
+
+def side_facts(side: Side) -> str:
+    """What a side consists of, and the name that it was requested by unless that is its title."""
     count = f"{len(side.runs)} runs" if len(side.runs) > 1 else f"run {side.runs[0]}"
-    return f"{side.name}: {side.label}, {count}, {seeds_text(side.seeds)}"
+    requested = "" if side.name in (side.title or side.name, side.runs[0]) else f" ({side.name})"
+    return f"{side.label}, {count}, {seeds_text(side.seeds)}{requested}"
 
 
 def seeds_text(seeds: Sequence[int]) -> str:
@@ -155,12 +150,14 @@ def by_word(rows: Sequence[MetricRow]) -> list[tuple[str, list[MetricRow]]]:
 
 
 def footnote(comparison: Comparison, of: str) -> str:
-    """How the figures were made."""
+    """What the intervals rest on."""
     rows = [row for row in comparison.shown if row.of == of and row.p is not None]
     if not rows:
         return ""
-    pairs = max(row.pairs for row in rows)
-    unit = f"{pairs} pairs by seed" if pairs else f"{rows[0].runs_a} runs against {rows[0].runs_b}"
-    family = len([row for row in comparison.shown if row.p is not None])
-    among = f"; Holm over {family} tests" if family > 1 else ""
-    return f"{unit}; 95% intervals{among}; means, geometric where there is a ratio; docs/compare.md explains it"
+    most = max(rows, key=lambda row: row.seeds_a + row.seeds_b)
+    seeds = f"the {most.pairs} seeds of both sides" if most.pairs else f"{most.seeds_a} seeds against {most.seeds_b}"
+    once = "; the runs of one seed count once" if most.runs_a + most.runs_b > most.seeds_a + most.seeds_b else ""
+    return (
+        f"The intervals rest on {seeds}{once}. Equal systems are called different in at most {ALPHA:.0%} of "
+        "comparisons (docs/compare.md)."
+    )

@@ -161,11 +161,9 @@ TERMS: dict[str, str] = {
     "in-flight": "The largest number of requests that were open at one time.",
     "calls": "How often the service called other services.",
     # comparisons
-    "a": "The first side of a comparison: the baseline that the others are compared with.",
-    "side": "A run, a group or a variant in a comparison, under a letter.",
-    "on-a": "The value on side a, the baseline.",
-    "on-the-side": "The value on the side that is compared with a.",
-    "change": "By how much the other side differs from side a. `pt` are percentage points, `x2` is twice as much.",
+    "a": "In a comparison's JSON, the first side: the baseline that the others are compared with.",
+    "side": "A run, a group or a variant in a comparison.",
+    "change": "By how much a side differs from the baseline. `pt` are percentage points, `x2` is twice as much.",
     "95%-interval": (
         "Where the true change lies, as far as these runs can show. If the experiment were repeated many times, 95 of "
         "100 such intervals would hold it."
@@ -177,7 +175,8 @@ TERMS: dict[str, str] = {
     "changed": "The metric changed by more than chance explains, but the change is neither clearly good nor bad.",
     "no-detectable-change": "The 95% interval rules out a change that is large enough to matter.",
     "too-few-runs-to-say": "The runs neither show nor rule out a change that matters. Run more seeds with `--repeat`.",
-    "no-noise-estimate": "Each side has one run, so chance alone may explain the difference. Use `--repeat 8`.",
+    "no-noise-estimate": "A side has one seed, so chance alone may explain the difference. Use `--repeat 8`.",
+    "may-be-chance": "One side alone has a violation, but in so few seeds that equal systems can give the same.",
     "identical": "Both sides have the same digest: they are the same run, bit for bit.",
     "not-comparable": "One side has no value for this metric.",
     "Holm": (

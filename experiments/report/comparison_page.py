@@ -4,7 +4,8 @@ from collections.abc import Callable, Sequence
 from math import log
 
 from splitbrain.experiments.compare import words as said
-from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow, ShiftRow
+from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, ShiftRow
+from splitbrain.experiments.compare.sentence import headline, result
 from splitbrain.experiments.report import verdicts
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.page import Page, Section
@@ -28,90 +29,86 @@ def comparison_page(comparison: Comparison, commands: dict[str, str]) -> Page:
         Section("verdicts", "Verdicts", _judged(comparison)),
         Section("differences", "What differs", _differences(comparison)),
     ]
-    names = [side.name for side in comparison.sides]
-    title = f"{names[0]} against {', '.join(names[1:])}"
-    sides = [[side.letter, said.side_text(side)] for side in comparison.sides]
+    names = [comparison.title(side.letter) for side in comparison.sides]
+    title = f"{', '.join(names[1:])} against {names[0]}"
+    sides = zip(names, map(said.side_facts, comparison.sides), strict=True)
     head = h(
         "header",
         h("div", h("span", "comparison"), h("span", f"{len(comparison.sides)} sides"), cls="eyebrow"),
-        h("h1", _title(comparison)),
-        h("dl", [[h("dt", letter), h("dd", text)] for letter, text in sides], cls="pairs sides"),
+        h("h1", title),
         _outcome(comparison),
+        h("dl", [[h("dt", name), h("dd", text)] for name, text in sides], cls="pairs sides"),
         cls="head",
     )
     return Page(title=title, head=head, sections=sections, data={})
 
 
-def _title(comparison: Comparison) -> str:
-    """The two sides by their labels or, where those are the same, by the one setting that differs."""
-    first = comparison.sides[0]
-    settings = [one for one in comparison.differs if one.kind == "parameter"]
-    if len({side.label for side in comparison.sides}) > 1 or len(settings) != 1:
-        labels = [side.label.split() for side in comparison.sides]
-        common = [word for word in labels[0] if all(word in label for label in labels)]
-        own = [" ".join(word for word in label if word not in common) for label in labels]
-        if not all(own):
-            return f"{', '.join(side.label for side in comparison.sides[1:])} against {first.label}"
-        return f"{' '.join(common)}{': ' if common else ''}{', '.join(own[1:])} against {own[0]}"
-    values = [said.value_text(settings[0].path, settings[0].values.get(side.letter)) for side in comparison.sides]
-    return f"{first.label}: {settings[0].path} {', '.join(values[1:])} against {values[0]}"
-
-
 def _outcome(comparison: Comparison) -> Markup:
-    lines = [f"{side.letter}: {said.headline(comparison, side.letter)}." for side in comparison.sides[1:]]
-    rest = [h("p", line) for line in lines[1:]]
-    if comparison.identical:
-        return verdicts.banner("ok", "Identical", lines[0], rest)
-    better = "better" in {row.word for row in comparison.shown} | {row.word for row in comparison.judged}
+    others = comparison.sides[1:] if len(comparison.sides) > 2 else ()
+    state, words = _state(comparison)
+    return verdicts.banner(
+        state, words, result(comparison), [h("p", headline(comparison, one.letter)) for one in others]
+    )
+
+
+def _state(comparison: Comparison) -> tuple[State, str]:
+    """The colour and the few words above the result."""
+    metrics = {said.assessment(row) for row in comparison.shown}
+    better = "better" in metrics | {row.word for row in comparison.judged}
     if comparison.worse:
-        return verdicts.banner("bad", "Better and worse" if better else "Worse", lines[0], rest)
+        return "bad", "Better and worse" if better else "Worse"
     if comparison.changed:
-        return verdicts.banner("ok", "Better" if better else "Changed", lines[0], rest)
-    if all(row.word == "no noise estimate" for row in comparison.shown):
-        return verdicts.banner("unsure", "One run against one: no noise estimate", lines[0], rest)
-    surely = all(row.word in ("no detectable change", "identical") for row in comparison.shown)
-    if surely and any(said.assessment(row) == said.SMALL for row in comparison.shown):
-        return verdicts.banner("ok", "Only small changes", lines[0], rest)
-    return verdicts.banner("ok" if surely else "unsure", "No change found" if surely else "Not known", lines[0], rest)
+        return "ok", "Better" if better else "Changed"
+    if comparison.identical:
+        return "ok", "Identical"
+    if metrics - {"not comparable"} == {"no noise estimate"}:
+        return "unsure", "One seed: no noise estimate"
+    undecided = metrics - {"no detectable change", "identical", said.SMALL}
+    if undecided or not metrics or any(row.note for row in comparison.judged):
+        return "unsure", "Not known"
+    return "ok", "Only small changes" if said.SMALL in metrics else "No change found"
+
+
+def _against(comparison: Comparison, of: str) -> str:
+    return f"{comparison.title(of)} against {comparison.title('a')}"
 
 
 def _changes(comparison: Comparison, commands: dict[str, str]) -> Markup:
     """The changes of each side from the first: its metrics, grouped by their words."""
     parts: list[Child] = [h("h2", "Metrics")]
-    for side in comparison.sides[1:]:
-        rows = [row for row in comparison.shown if row.of == side.letter]
-        if len(comparison.sides) > 2:
-            parts.append(h("h3", f"{side.letter} against a", style="margin-top:24px"))
-        parts.append(_metrics(rows, side.letter))
-        note = said.footnote(comparison, side.letter)
+    letters = [side.letter for side in comparison.sides[1:]]
+    for letter in letters:
+        if len(letters) > 1:
+            parts.append(h("h3", _against(comparison, letter), style="margin-top:24px"))
+        parts.append(_metrics(comparison, comparison.shown, letter))
+        note = said.footnote(comparison, letter)
         parts.append(h("p", note, cls="note") if note else None)
     parts += [h("p", f"Note: {note}", cls="note") for note in comparison.notes]
     others = [row for row in comparison.metrics if not row.shown and "[" not in row.name]
     if others:
-        table_of = [
-            _metrics([row for row in others if row.of == side.letter], side.letter) for side in comparison.sides[1:]
-        ]
-        parts.append(h("details", h("summary", f"All other metrics ({len(others)})"), table_of))
+        tables = [_metrics(comparison, others, letter) for letter in letters]
+        parts.append(h("details", h("summary", f"All other metrics ({len(others)})"), tables))
     return h("div", parts, verdicts.command_list(commands))
 
 
-def _metrics(rows: Sequence[MetricRow], of: str) -> Markup:
-    """The metrics with their intervals, drawn on one axis."""
+def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str) -> Markup:
+    """One side's metrics with their intervals, drawn on one axis."""
+    rows = [row for row in among if row.of == of]
     edge = _edge(rows)
     cells: list[list[Child]] = [
         [
             row.name,
             [_word(said.assessment(row)), h("span", said.remark(row), cls="more") if said.remark(row) else None],
+            said.figure(row.a, row.unit),
+            said.figure(row.b, row.unit),
             said.change(row),
             said.interval(row),
             _forest(row, edge),
-            said.figure(row.a, row.unit),
-            said.figure(row.b, row.unit),
         ]
         for row in rows
     ]
-    head = ["metric", "", "change", "95% interval", f"{_round(1 / edge)} to {_round(edge)}", "a", of]
-    return table(head, cells, figures=2)
+    head = ["metric", "", comparison.title("a"), comparison.title(of), "change", "95% interval", ""]
+    return table(head, cells, figures=2, stack=True)
 
 
 def _word(text: str) -> Markup:
@@ -150,21 +147,23 @@ def _forest(row: MetricRow, edge: float) -> Markup | str:
 def _shift(comparison: Comparison) -> Markup:
     """The shift function: the change at each percentile of the latencies (Rousselet and others, 2017)."""
     about = (
-        "Each point is a percentile of the latency of answered operations: how much longer or shorter it is than on "
-        "side a, with its 95% interval. On a level line all operations changed alike, on a rising one the slow ones."
+        "Each point is a percentile of the latency of answered operations: how much longer or shorter it is than in "
+        f"{comparison.title('a')}, with its own 95% interval. On a level line all operations changed alike, on a "
+        "rising one the slow ones."
     )
-    pictures = []
+    pictures, tables = [], []
     for side in comparison.sides[1:]:
         rows = [row for row in comparison.shift if row.of == side.letter]
         if rows:
-            caption = h("figcaption", h("h3", f"{side.letter} against a"), h("span", said.side_text(side), cls="key"))
+            caption = h("figcaption", h("h3", _against(comparison, side.letter)))
             pictures.append(h("figure", caption, _shift_picture(rows)))
+            tables.append(_shift_table(comparison, side.letter))
     return h(
         "div",
         h("h2", "Shift of the latencies"),
         h("p", about, cls="lead"),
         pictures,
-        h("details", h("summary", "The same in figures"), _shift_table(comparison.shift)),
+        h("details", h("summary", "The same as a table"), tables),
     )
 
 
@@ -231,35 +230,35 @@ def _ms(value: float) -> str:
     return str(duration(value * 1e6))
 
 
-def _shift_table(rows: Sequence[ShiftRow]) -> Markup:
+def _shift_table(comparison: Comparison, of: str) -> Markup:
     cells: list[list[Child]] = [
         [
             _percentile(row.per_mille),
-            row.of,
             _ms(row.a),
             _ms(row.b),
             said.relative(row.ratio),
             "" if row.low is None or row.high is None else f"{said.relative(row.low)} to {said.relative(row.high)}",
         ]
-        for row in rows
+        for row in comparison.shift
+        if row.of == of
     ]
-    return table(["percentile", "side", "on a", "on the side", "change", "95% interval"], cells, figures=2)
+    head = ["percentile", comparison.title("a"), comparison.title(of), "change", "95% interval"]
+    return table(head, cells, figures=1)
 
 
 def _judged(comparison: Comparison) -> Markup:
-    """Verdicts and expectations, the changed ones first."""
+    """Verdicts and expectations of each side, the changed ones first."""
     if not comparison.judged:
         return h("div", h("h2", "Verdicts"), h("p", "Nothing was checked or expected of these runs.", cls="empty"))
-    others = [side.letter for side in comparison.sides[1:]]
-    rows: list[list[Child]] = [_judgement(row, named=len(others) > 1) for row in comparison.judged]
-    head = ["check or expectation", "", "a", others[0] if len(others) == 1 else "other side"]
-    return h("div", h("h2", "Verdicts"), table(head, rows))
+    tables = []
+    for side in comparison.sides[1:]:
+        head = ["check or expectation", "", comparison.title("a"), comparison.title(side.letter)]
+        tables.append(table(head, [_judgement(row) for row in comparison.judged if row.of == side.letter], stack=True))
+    return h("div", h("h2", "Verdicts"), tables)
 
 
-def _judgement(row: JudgedRow, *, named: bool) -> list[Child]:
-    changed = _word(row.word) if row.word in CHANGES else row.word
-    other = said.judgement(row, "b")
-    return [row.name, changed, said.judgement(row, "a"), f"{row.of}: {other}" if named else other]
+def _judgement(row: JudgedRow) -> list[Child]:
+    return [row.name, _word(said.verdict_word(row)), said.judgement(row, "a"), said.judgement(row, "b")]
 
 
 def _differences(comparison: Comparison) -> Markup:
@@ -272,4 +271,4 @@ def _differences(comparison: Comparison) -> Markup:
         [one.path, one.kind, *(said.value_text(one.path, one.values.get(letter)) for letter in letters)]
         for one in comparison.differs
     ]
-    return h("div", title, table(["setting", "kind", *letters], rows))
+    return h("div", title, table(["setting", "kind", *map(comparison.title, letters)], rows))

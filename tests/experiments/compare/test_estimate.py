@@ -9,7 +9,16 @@ import scipy  # its parts are imported at their first use
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.compare.estimate import ALPHA, POWER, Values, estimate, holm, runs_needed
+from splitbrain.experiments.compare.estimate import (
+    ALPHA,
+    POWER,
+    Values,
+    estimate,
+    holm,
+    ratio_bounds,
+    runs_needed,
+    two_modes_p,
+)
 from splitbrain.experiments.compare.student import incomplete_beta, quantile, two_sided_p
 
 DEGREES = st.one_of(st.integers(1, 400), st.floats(1, 400))
@@ -56,7 +65,7 @@ class TestPairs:
         found = estimate(Values([a for a, _ in pairs], [b for _, b in pairs], paired=True), method="logs")
         assert found.b / found.a == pytest.approx(exp(found.change))
 
-    @given(st.lists(st.tuples(POSITIVE, POSITIVE), min_size=2, max_size=8), st.floats(0.01, 100))
+    @given(st.lists(st.tuples(POSITIVE, POSITIVE), min_size=3, max_size=8), st.floats(0.01, 100))
     def test_the_unit_does_not_matter(self, pairs: list[tuple[float, float]], times: float) -> None:
         a, b = ([pair[place] for pair in pairs] for place in (0, 1))
         one = estimate(Values(a, b, paired=True), method="logs")
@@ -64,7 +73,7 @@ class TestPairs:
         if not one.same and not other.same:
             assert (one.change, one.low, one.high) == pytest.approx((other.change, other.low, other.high), abs=1e-6)
 
-    @given(st.lists(st.tuples(POSITIVE, POSITIVE), min_size=2, max_size=8))
+    @given(st.lists(st.tuples(POSITIVE, POSITIVE), min_size=3, max_size=8))
     def test_swapping_the_sides_turns_the_change_around(self, pairs: list[tuple[float, float]]) -> None:
         a, b = ([pair[place] for pair in pairs] for place in (0, 1))
         there = estimate(Values(a, b, paired=True), method="logs")
@@ -72,11 +81,12 @@ class TestPairs:
         assert (back.change, back.low, back.high) == pytest.approx((-there.change, -there.high, -there.low))
         assert back.p == pytest.approx(there.p)
 
-    def test_one_pair_has_no_noise_estimate(self) -> None:
-        found = estimate(Values([2.0], [3.0], paired=True), method="logs")
+    @pytest.mark.parametrize("pairs", [1, 2])
+    def test_fewer_than_three_pairs_have_no_interval(self, pairs: int) -> None:
+        found = estimate(Values([2.0, 2.1][:pairs], [3.0, 3.3][:pairs], paired=True), method="logs")
         assert (found.p, found.spread, found.low, found.high) == (None, None, float("-inf"), float("inf"))
 
-    @pytest.mark.parametrize("pairs", range(2, 9))
+    @pytest.mark.parametrize("pairs", range(3, 9))
     def test_the_same_change_in_every_pair_is_judged_by_the_sign_test(self, pairs: int) -> None:
         found = estimate(Values([2.0] * pairs, [4.0] * pairs, paired=True), method="logs")
         right = scipy.stats.binomtest(pairs, pairs, 0.5).pvalue
@@ -87,25 +97,49 @@ class TestPairs:
 
 
 class TestUnpaired:
-    @given(st.lists(POSITIVE, min_size=2, max_size=9), st.lists(POSITIVE, min_size=2, max_size=9))
-    def test_it_is_welchs_test_on_the_logs(self, a: list[float], b: list[float]) -> None:
+    @given(st.lists(POSITIVE, min_size=3, max_size=9), st.lists(POSITIVE, min_size=3, max_size=9))
+    def test_it_is_the_more_cautious_of_welchs_and_students_test(self, a: list[float], b: list[float]) -> None:
         found = estimate(Values(a, b, paired=False), method="logs")
         if found.same:
             return
-        right = scipy.stats.ttest_ind(list(map(log, b)), list(map(log, a)), equal_var=False)
-        interval = right.confidence_interval(1 - ALPHA)
-        assert found.p == pytest.approx(right.pvalue, rel=1e-5, abs=1e-12)
+        logs = list(map(log, b)), list(map(log, a))
+        tests = [scipy.stats.ttest_ind(*logs, equal_var=pooled) for pooled in (False, True)]
+        interval = min(test.confidence_interval(1 - ALPHA) for test in tests)
+        assert found.p == pytest.approx(max(test.pvalue for test in tests), rel=1e-5, abs=1e-12)
         assert (found.low, found.high) == pytest.approx((interval.low, interval.high), rel=1e-6, abs=1e-9)
 
     def test_one_run_against_several_has_no_noise_estimate_of_its_own(self) -> None:
         assert estimate(Values([2.0], [3.0, 4.0, 5.0], paired=False), method="logs").p is None
 
-    @pytest.mark.parametrize(("a", "b"), [(2, 2), (3, 3), (2, 5), (5, 4)])
+    @pytest.mark.parametrize(("a", "b"), [(3, 3), (3, 5), (5, 4)])
     def test_sides_without_any_spread_are_judged_by_the_permutations(self, a: int, b: int) -> None:
         found = estimate(Values([1.0] * a, [2.0] * b, paired=False), method="differences")
         ways = list(itertools.combinations(range(a + b), a))
         apart = sum(set(way) in (set(range(a)), set(range(b, a + b))) for way in ways)  # all of one kind on one side
         assert found.p == pytest.approx(2 / len(ways) if a != b else apart / len(ways))
+
+
+def test_the_bound_for_two_modes_is_the_worst_case() -> None:
+    for a, b in itertools.product(range(3, 9), repeat=2):
+        shares = [step / 200 for step in range(201)]
+        worst = max(q**a * (1 - q) ** b + (1 - q) ** a * q**b for q in shares)
+        assert worst <= two_modes_p(a, b) * (1 + 1e-9) <= 2.01 * worst
+
+
+@pytest.mark.parametrize("paired", [True, False])
+def test_the_ratio_of_two_means_has_an_interval_that_allows_for_the_noise_of_both(paired: bool) -> None:
+    """Fieller's definition: at the upper end r, b - r * a is just significantly below zero."""
+    a, b = [4.0, 0.0, 7.0, 5.0, 3.0, 6.0, 5.0], [13.0, 16.0, 12.0, 19.0, 15.0, 11.0, 17.0]
+    values = Values(a, b, paired)
+    found = estimate(values, method="differences")
+    bounds = ratio_bounds(values, found)
+    assert bounds is not None
+    test = scipy.stats.ttest_rel if paired else scipy.stats.ttest_ind
+    assert test(b, [bounds[1] * value for value in a]).statistic == pytest.approx(
+        test(b, a).statistic * (found.low - found.change) / found.change
+    )
+    noisy = Values([0.0, 0.0, 9.0], [5.0, 6.0, 7.0], paired)
+    assert ratio_bounds(noisy, estimate(noisy, method="differences")) is None
 
 
 class TestHolm:
@@ -142,12 +176,12 @@ class TestRunsNeeded:
     @pytest.mark.parametrize(("spread", "least"), [(0.14, log(1.1)), (0.1, log(1.25)), (0.3, log(1.5)), (0.05, 0.02)])
     def test_so_many_pairs_find_the_change_in_four_of_five_tries(self, spread: float, least: float) -> None:
         """The exact power, by the non-central t distribution, counting up; ours is off by a run at most."""
-        found = estimate(Values([1.0, 1.0], [1.0, 2.0], paired=True), method="logs")._replace(spread=spread)
+        found = estimate(Values([1.0, 1.0, 1.0], [1.0, 2.0, 3.0], paired=True), method="logs")._replace(spread=spread)
         exact = next(count for count in itertools.count(2) if power_of(count, least / spread) >= POWER)
         assert runs_needed(found, least) == pytest.approx(exact, abs=1)
 
     def test_more_noise_and_more_tests_need_more_runs(self) -> None:
-        found = estimate(Values([1.0, 1.0], [1.0, 2.0], paired=True), method="logs")
+        found = estimate(Values([1.0, 1.0, 1.0], [1.0, 2.0, 3.0], paired=True), method="logs")
         quiet, loud = (runs_needed(found._replace(spread=spread), 0.1) for spread in (0.1, 0.2))
         among_ten = runs_needed(found._replace(spread=0.1), 0.1, alpha=ALPHA / 10)
         assert quiet is not None
@@ -157,7 +191,7 @@ class TestRunsNeeded:
         assert 3 * quiet < loud <= 4 * quiet
 
     def test_what_no_sensible_number_finds_is_not_promised(self) -> None:
-        found = estimate(Values([1.0, 1.0], [1.0, 2.0], paired=True), method="logs")
+        found = estimate(Values([1.0, 1.0, 1.0], [1.0, 2.0, 3.0], paired=True), method="logs")
         assert runs_needed(found._replace(spread=10.0), 0.01) is None
         assert runs_needed(found, 0.0) is None
 

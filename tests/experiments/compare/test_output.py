@@ -5,6 +5,7 @@ import re
 import shutil
 from io import StringIO
 from pathlib import Path
+from typing import Any
 from xml.etree import ElementTree
 
 import pytest
@@ -21,6 +22,8 @@ from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.picture import COLUMNS, picture
 from splitbrain.experiments.compare.view import print_comparison
+from splitbrain.experiments.report.comparison_page import comparison_page
+from splitbrain.experiments.report.markup import join
 
 SLOWER = """\
 name: cost
@@ -42,7 +45,7 @@ def shown(comparison: Comparison, width: int = 80) -> str:
     return out.getvalue()
 
 
-def example() -> Comparison:
+def example(*names: str) -> Comparison:
     """A verdict and a metric that got worse, one that can't be told, and one that stayed."""
     rows = {
         "a": {
@@ -63,7 +66,7 @@ def example() -> Comparison:
                    verdicts={"linearizable": name == "a" or seed > 1}, commit=f"{name}" * 40)
             for seed in range(5)
         ]  # fmt: skip
-        sides.append(Runs(name, runs))
+        sides.append(Runs(names[len(sides)] if names else name, runs))
     return compare_sides(sides)
 
 
@@ -71,10 +74,10 @@ class TestTerminal:
     def test_the_answer_comes_first_then_verdicts_then_metrics_then_what_differs(self) -> None:
         text = shown(example())
         order = [text.index(part) for part in (
-            "worse: linearizable, latency_p99_ms +29.9%", "invalid in 2 of 5", "95% interval", "what differs",
+            "is worse in latency_p99_ms (+29.9%)", "invalid in 2 of 5", "95% interval", "what differs",
         )]  # fmt: skip
         assert order == sorted(order)
-        assert re.search(r"needs [\d,]+ runs each", " ".join(text.split()))
+        assert re.search(r"needs [\d,]+ seeds each", " ".join(text.split()))
 
     def test_it_fits_80_columns(self) -> None:
         assert max(map(len, shown(example()).splitlines()[2:])) <= 80
@@ -87,12 +90,46 @@ class TestTerminal:
 
     def test_several_sides_stand_one_after_another(self) -> None:
         sides = [
-            side(name, "latency_p99_ms", [5.0 * times, 5.1 * times, 5.2 * times * 1.01**times])
-            for name, times in zip("xyz", (1, 2, 3), strict=True)
+            side(name, "latency_p99_ms", [5.0 * times, 5.1 * times, 5.3 * times, 5.2 * times * 1.001**times])
+            for name, times in zip("xyz", (1, 2.01, 3), strict=True)
         ]
         text = shown(compare_sides(sides))
-        assert "b against a: worse: latency_p99_ms x2" in text
-        assert "c against a: worse: latency_p99_ms x3" in text
+        assert text.startswith("Compared with x: y and z are worse.\n")
+        assert "Compared with x, y is worse in latency_p99_ms (x2.01)." in text
+        assert "Compared with x, z is worse in latency_p99_ms (x3)." in text
+
+    def test_every_view_begins_with_the_result_and_has_names_for_letters(self) -> None:
+        comparison = example("old", "new")
+        sentence = (
+            "Compared with old, new fails the check linearizable in 2 of 5 runs and is worse in latency_p99_ms "
+            "(+29.9%); more seeds are needed for latency_p50_ms."
+        )
+        page = re.sub(r"<[^>]*>", " ", join(comparison_page(comparison, {}).head))
+        assert shown(comparison).splitlines()[0] == markdown(comparison).splitlines()[0].strip("*") == sentence
+        assert sentence in page
+        body = re.sub(r"(?s)<(script|style).*?</\1>|<[^>]*>", " ", comparison_page(comparison, {}).html())
+        for text in (shown(comparison), markdown(comparison), junit(comparison).decode(), body):
+            assert not re.search(r"\bb\b|\bHolm\b|geometric", text)
+
+
+class TestTitles:
+    @pytest.mark.parametrize(
+        ("names", "a", "b", "titles"),
+        [
+            (("@last~1", "@last"), {"variant": "raft"}, {"variant": "dynamo"}, ["raft", "dynamo"]),
+            (("@last~1", "@last"), {"fabric": "sim"}, {"fabric": "ray"}, ["sim", "ray"]),
+            (("@last~1", "@last"), {"seed": 1}, {"seed": 2}, ["seed 1", "seed 2"]),
+            (("@last~1", "@last"), {}, {"duration_ns": 10**9, "seed": 2}, ["duration=10s", "duration=1s"]),
+            (("main", "@last"), {"commit": "abc"}, {"commit": "def"}, ["main", "commit=def"]),
+            (("main", "@last"), {}, {}, ["main", "@last"]),
+            (("@last", "@last"), {}, {}, ["@last (1)", "@last (2)"]),
+        ],
+    )
+    def test_a_reference_gives_way_to_what_differs(
+        self, names: tuple[str, str], a: dict[str, Any], b: dict[str, Any], titles: list[str]
+    ) -> None:
+        comparison = compare_sides([Runs(names[0], [stored(**a)]), Runs(names[1], [stored(**b)])])
+        assert [(one.name, one.title) for one in comparison.sides] == list(zip(names, titles, strict=True))
 
 
 class TestFigures:
@@ -122,6 +159,12 @@ def test_no_interval_promises_less_than_nothing() -> None:
     """Differences from 3.6 to 0 have an interval that ends below zero, where no count can be."""
     (row,) = compared("unanswered", [3, 4, 3, 5, 3, 4, 3, 4], [0] * 8).shown
     assert (told.change(row), told.interval(row)) == ("-100.0%", "-100.0% to -82.8%")
+
+
+def test_a_change_from_almost_nothing_is_given_in_the_metrics_unit() -> None:
+    """The baseline's mean may be 0, so the ratio has no upper bound."""
+    (row,) = compared("unanswered", [0, 0, 1, 0, 0], [3, 4, 5, 5, 4]).shown
+    assert (row.low, told.change(row), told.interval(row)) == (None, "+4", "+3.12 to +4.88")
 
 
 class TestPicture:

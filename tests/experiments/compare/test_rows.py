@@ -5,6 +5,7 @@ from math import exp, inf, nan
 
 import msgspec
 import pytest
+import scipy
 from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.compared_runs import compared, side, stored
@@ -14,6 +15,7 @@ from splitbrain.experiments.compare import Runs, compare_sides, words
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
+from splitbrain.experiments.compare.sentence import headline
 from splitbrain.experiments.plan import WorkloadPlan
 
 BASE = [100.0, 104.0, 97.0, 101.0, 99.0, 103.0, 98.0, 102.0]
@@ -62,13 +64,22 @@ class TestWords:
         self, metric: str, before: list[float], after: list[float]
     ) -> None:
         found = compared(metric, before, after)
-        assert words.headline(found, "b") == f"small change: {metric} {words.change(row(found))}"
+        assert f"b differs too little to matter in {metric} ({words.change(row(found))})." in headline(found, "b")
         assert [word for word, _ in words.by_word(found.shown)] == ["small change"]
         assert "no detectable" not in markdown(found) + junit(found).decode()
         assert (found.to_json()["metrics"][0]["word"], found.changed) == ("no detectable change", False)
 
     def test_an_interval_around_zero_is_no_small_change(self) -> None:
-        assert words.headline(compared("latency_p99_ms", BASE, times(1.0)), "b") == "no detectable change (1 metric)"
+        assert headline(compared("latency_p99_ms", BASE, times(1.0)), "b").endswith("b shows no change that matters.")
+
+    def test_nor_is_one_that_may_be_chance_among_so_many_metrics(self) -> None:
+        a, b = (
+            Runs(name, [stored(seed, {"latency_p99_ms": value, "elections": 1}) for seed, value in enumerate(values)])
+            for name, values in (("a", BASE), ("b", times(1.01)))
+        )
+        found = row(compare_sides([a, b]), "latency_p99_ms")
+        assert (found.low or 0) > 1
+        assert words.assessment(found) == "no detectable change"
 
     def test_a_change_that_is_sure_but_may_be_greater_than_the_least_that_matters_is_not_called_none(self) -> None:
         """+3% to +15%, and 10% matters."""
@@ -128,6 +139,16 @@ class TestWords:
         found = row(compared("availability", [1.0, 1.0], [1.0, 1.0]))
         assert (found.word, found.needed) == ("too few runs to say", 3)
 
+    def test_two_seeds_have_no_interval_however_well_they_agree(self) -> None:
+        found = row(compared("latency_p99_ms", [70.0, 70.1], [180.0, 180.1]))
+        assert (found.word, found.low, found.needed) == ("too few runs to say", None, 3)
+
+    @pytest.mark.parametrize(("seeds", "word", "needed"), [(3, "too few runs to say", 4), (4, "worse", None)])
+    def test_among_many_sides_three_seeds_can_all_be_in_another_mode(self, seeds: int, word: str, needed: int) -> None:
+        others = [side(name, "latency_p99_ms", times(2.5, 0.001)[:seeds]) for name in "xyz"]
+        comparison = compare_sides([side("a", "latency_p99_ms", BASE[:seeds]), *others])
+        assert {(one.word, one.needed) for one in comparison.metrics} == {(word, needed)}
+
     def test_the_same_digests_are_identical(self) -> None:
         a, b = ([stored(seed, {"latency_p99_ms": 5.0}, digest=f"d{seed}") for seed in (1, 2)] for _ in "ab")
         comparison = compare_sides([Runs("a", a), Runs("b", b)])
@@ -154,14 +175,14 @@ class TestHonesty:
         metrics = {} if value is None else {"latency_p99_ms": value}
         b[0] = msgspec.structs.replace(b[0], summary=msgspec.structs.replace(b[0].summary, metrics=metrics))
         found = row(compare_sides([Runs("a", a), Runs("b", b)], metrics=["latency_p99_ms"]))
-        assert (found.word, found.pairs, found.note) == ("worse", 7, "no value in 1 pairs of 8")
+        assert (found.word, found.pairs, found.note) == ("worse", 7, "without 2 of 16 runs, for lack of values")
 
     def test_a_metric_of_one_side_alone_is_not_comparable(self) -> None:
         a, b = side("a", "latency_p99_ms", BASE), side("b", "recovery_max_ms", BASE)
         comparison = compare_sides([a, b], every=True)
         assert {one.name: (one.word, one.note) for one in comparison.metrics} == {
-            "latency_p99_ms": ("not comparable", "only side a has it"),
-            "recovery_max_ms": ("not comparable", "only side b has it"),
+            "latency_p99_ms": ("not comparable", "only one side has a value"),
+            "recovery_max_ms": ("not comparable", "only one side has a value"),
         }
 
     def test_zeros_are_compared_by_differences(self) -> None:
@@ -226,7 +247,7 @@ class TestPairing:
         a, b = side("a", "latency_p99_ms", BASE), side("b", "latency_p99_ms", times(1.25)[:5])
         comparison = compare_sides([a, b])
         assert row(comparison).pairs == 5
-        assert any("3 run(s) of a and b have no partner" in note for note in comparison.notes)
+        assert any("a and b: 3 runs with no partner" in note for note in comparison.notes)
 
     def test_the_order_of_the_runs_does_not_matter(self) -> None:
         a, b = side("a", "latency_p99_ms", BASE), side("b", "latency_p99_ms", times(1.25))
@@ -240,10 +261,11 @@ class TestPairing:
         assert row(comparison).word == "no noise estimate"
         assert sum("bit for bit" in note for note in comparison.notes) == 14
 
-    def test_a_seed_that_was_run_several_times_in_real_time_pairs_in_order(self) -> None:
+    def test_a_seed_that_was_run_several_times_in_real_time_counts_once(self) -> None:
         a, b = (Runs(name, [stored(1, {"latency_p99_ms": value}, digest=None, fabric="ray") for value in values])
                 for name, values in (("a", BASE), ("b", times(1.25))))  # fmt: skip
-        assert row(compare_sides([a, b])).pairs == 8
+        found = row(compare_sides([a, b]))
+        assert (found.word, found.pairs, found.runs_a) == ("no noise estimate", 1, 8)
 
     @pytest.mark.parametrize("state", ["running", "cut off", "interrupted", "failed"])
     def test_a_run_that_did_not_end_is_left_out_and_a_side_of_such_is_refused(self, state: str) -> None:
@@ -281,9 +303,9 @@ class TestFamilies:
         least = next(one for one in among.values() if one.p == p_values[0])
         assert least.p_holm == pytest.approx(min(1, 5 * p_values[0]))
 
-    def test_what_is_not_shown_is_corrected_as_if_all_were(self) -> None:
+    def test_what_is_not_shown_is_corrected_as_if_all_were_and_ten_times_as_strictly(self) -> None:
         both = [
-            [{"latency_p99_ms": value, "retries": value} for value in values] for values in (BASE, times(1.02, 0.03))
+            [{"latency_p99_ms": value, "retries": value} for value in values] for values in (BASE, times(1.05, 0.03))
         ]
         a, b = (Runs("", [stored(seed, metrics) for seed, metrics in enumerate(rows, 1)]) for rows in both)
         comparison = compare_sides([a, b], metrics=["latency_p99_ms"])
@@ -291,7 +313,7 @@ class TestFamilies:
         assert (shown.shown, hidden.shown) == (True, False)
         assert shown.p_holm == shown.p
         assert hidden.p is not None
-        assert hidden.p_holm == pytest.approx(min(1, 2 * hidden.p))
+        assert hidden.p_holm == pytest.approx(10 * 2 * hidden.p)
 
     @pytest.mark.parametrize(("settings", "name"), [({"clients": 3}, "uptime"), ({"rate": 9.0}, "availability")])
     def test_of_clients_that_wait_for_answers_uptime_is_shown(self, settings: dict[str, float], name: str) -> None:
@@ -344,6 +366,34 @@ class TestVerdicts:
         (found,) = compare_sides(sides).judged
         assert (found.word, found.kind) == (word, "check" if kind == "verdicts" else "expect")
 
+    @pytest.mark.parametrize(
+        ("violated", "more", "word"),
+        [
+            ((0, 1), {}, "unknown"),
+            ((1, 0), {}, "unknown"),
+            ((0, 7), {}, "worse"),
+            ((7, 0), {}, "better"),
+            ((1, 3), {}, "same"),
+            ((1, 8), {}, "worse"),
+            ((0, 1), {"commit": "new"}, "worse"),
+            ((0, 1), {"duration_ns": 1}, "worse"),
+        ],
+    )
+    @pytest.mark.parametrize("fabric", ["sim", "ray"])
+    def test_a_violation_that_equal_systems_can_give_is_tested(
+        self, fabric: str, violated: tuple[int, int], more: dict[str, object], word: str
+    ) -> None:
+        """With other seeds on the simulator, and with the same seeds on Ray."""
+        first = 0 if fabric == "ray" else 100
+        a = [stored(seed, verdicts={"it": seed >= violated[0]}, fabric=fabric) for seed in range(8)]
+        b = [stored(first + seed, verdicts={"it": seed >= violated[1]}, fabric=fabric, **more) for seed in range(8)]
+        comparison = compare_sides([Runs("a", a), Runs("b", b)])
+        (found,) = comparison.judged
+        assert found.word == word
+        assert ("may be chance" in headline(comparison, "b")) == (word == "unknown")
+        if found.p is not None and fabric == "sim":
+            assert found.p == pytest.approx(scipy.stats.fisher_exact([[one, 8 - one] for one in violated]).pvalue)
+
     def test_more_seeds_do_not_make_equal_code_worse(self) -> None:
         """The longer side finds a violation with a seed that the other one did not run."""
         few, many = (
@@ -354,7 +404,7 @@ class TestVerdicts:
             comparison = compare_sides(sides)
             assert [one.word for one in comparison.judged] == ["same"]
             assert not comparison.changed
-            assert any("27 run(s) of a and b have no partner" in note for note in comparison.notes)
+            assert any(": 27 runs with no partner" in note for note in comparison.notes)
 
     def test_what_only_one_side_was_asked_is_not_comparable(self) -> None:
         sides = [Runs("a", [stored(verdicts={"linearizable": True})]), Runs("b", [stored()])]

@@ -174,12 +174,35 @@ class TestMatching:
         b = [stored(seed, variant="y") for seed in (1, 2)]
         assert [note for note in compare_sides([Runs("a", a), Runs("b", b)]).notes if "no partner" in note] == [
             "left out of a, with no partner in b: x",
-            "1 run(s) of a and b have no partner of their seed and variant: left out",
+            "left out of a and b: 1 run with no partner of their seed and variant",
         ]
 
-    def test_a_variant_is_named_if_the_sides_share_none_and_it_is_left_over(self) -> None:
-        a, b = [stored(variant="x"), stored(variant="y")], [stored(variant="z")]
-        assert "left out of a, with no partner in b: y" in compare_sides([Runs("a", a), Runs("b", b)]).notes
+    def test_variants_are_averaged_if_the_sides_share_none(self) -> None:
+        a = [stored(metrics={"latency_p99_ms": value}, variant=name) for name, value in (("x", 2.0), ("y", 8.0))]
+        comparison = compare_sides([Runs("a", a), Runs("b", [stored(metrics={"latency_p99_ms": 4.0}, variant="z")])])
+        assert comparison.metrics[0].ratio == pytest.approx(1)
+        assert any("means over 2 variants" in note for note in comparison.notes)
+
+    def test_a_split_by_one_axis_pairs_by_the_others(self) -> None:
+        runs = [stored(variant=name, matrix={"rate": rate}) for name in "xy" for rate in (1, 2)]
+        slow, fast = grouped(runs[1:], "rate")[::-1]
+        matched = match(slow.runs, fast.runs)
+        assert ([run.plan.variant for run in (*matched.a, *matched.b)], matched.alone) == (["y", "y"], 1)
+
+    def test_sides_without_a_common_seed_are_compared_in_their_common_places_only(self) -> None:
+        matched = match([stored(1, variant=name) for name in "xy"], [stored(2, variant=name) for name in "yz"])
+        assert ([run.plan.variant for run in (*matched.a, *matched.b)], matched.paired) == (["y", "y"], False)
+
+    def test_a_few_common_seeds_are_given_up_for_many_others(self) -> None:
+        matched = match([stored(seed) for seed in range(1, 9)], [stored(seed) for seed in range(8, 16)])
+        assert (matched.paired, len(matched.a), len(matched.b), matched.alone) == (False, 7, 7, 2)
+
+    def test_seeds_on_an_axis_are_seeds_and_no_places(self) -> None:
+        a, b = (
+            Runs(name, [stored(seed, {"ok": seed}, matrix={"seed": seed}, params={"seed": seed}) for seed in seeds])
+            for name, seeds in (("a", (1, 2, 3)), ("b", (4, 5, 6)))
+        )
+        assert compare_sides([a, b]).metrics[0].low is not None
 
     def test_variants_of_one_name_each_pair_by_seed_alone(self) -> None:
         matched = match([stored(seed, variant="x") for seed in (1, 2)], [stored(seed, variant="y") for seed in (2, 3)])

@@ -1,0 +1,145 @@
+"""Each checker and each expectation on two sides, and whether its verdict changed by more than chance.
+
+A file can violate an expectation with some seeds only, so a violation on one side alone need not be a change. It counts
+without a test if it is a counterexample (`_is_counterexample`); otherwise the seeds with a violation are tested, in
+one family with the metrics.
+
+Source: Fisher's exact test, and for pairs the sign test (McNemar, Psychometrika 12, 1947).
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from math import comb
+from statistics import fmean
+from typing import Literal
+
+import msgspec
+
+from splitbrain.experiments.compare.comparison import JudgedRow, JudgedWord, Valid
+from splitbrain.experiments.compare.estimate import ALPHA
+from splitbrain.experiments.compare.parameters import NO_SETTINGS, differences
+from splitbrain.experiments.compare.sides import Matched, match
+from splitbrain.experiments.store import StoredRun
+
+JUDGED_ORDER: tuple[JudgedWord, ...] = ("worse", "better", "unknown", "same", "not comparable")
+_Verdicts = Sequence[tuple[int, Valid]]  # of a side: (seed, verdict) for each run that has one
+
+
+def matched_rows(matched: Mapping[str, Matched], *, other_tests: int = 0) -> Iterator[JudgedRow]:
+    """Each checker and each expectation with its verdicts on each side; changed ones come first.
+
+    Runs without a partner are left out here too: more seeds find more, even with equal code.
+
+    Args:
+        other_tests: the number of metrics that are tested beside them.
+    """
+    rows = [row for letter, runs in matched.items() for row in _rows(letter, runs)]
+    tests = other_tests + sum(row.p is not None for row in rows)
+    rows = [_corrected(row, tests) for row in rows]
+    return iter(sorted(rows, key=lambda row: (JUDGED_ORDER.index(row.word), row.kind, row.of)))
+
+
+def judged_rows(a: Sequence[StoredRun], others: Mapping[str, Sequence[StoredRun]]) -> tuple[JudgedRow, ...]:
+    """`matched_rows` for sides that are not matched yet."""
+    return tuple(matched_rows({letter: match(a, runs) for letter, runs in others.items()}))
+
+
+def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:
+    """The rows of one side, with the word that each has if its test, where it needs one, is significant."""
+    for kind, judged in _KINDS.items():
+        sides = [[(run.plan.seed, judged(run)) for run in runs] for runs in (matched.a, matched.b)]
+        for name in dict.fromkeys(name for side in sides for _, found in side for name in found):
+            a, b = ([(seed, found[name]) for seed, found in side if name in found] for side in sides)
+            counts_a, counts_b = (_counts(valid for _, valid in side) for side in (a, b))
+            word, p = _became(counts_a, counts_b), None
+            in_both = "false" in counts_a and "false" in counts_b
+            if in_both and (len(counts_a) > 1 or len(counts_b) > 1):
+                word, p = _tested(a, b, paired=matched.paired)
+            elif word in ("worse", "better") and not _is_counterexample(kind, matched):
+                p = _tested(a, b, paired=matched.paired)[1]
+            yield JudgedRow(
+                name=name, kind=kind, of=letter, a=_together(counts_a), b=_together(counts_b), word=word,
+                counts_a=counts_a, counts_b=counts_b, p=p,
+            )  # fmt: skip
+
+
+def _is_counterexample(kind: str, matched: Matched) -> bool:
+    """Whether a violation on one side alone counts however rare it is.
+
+    On the simulator equal sides give equal verdicts for the same seed. And after a change of a setting or of the code,
+    one violation of a checker is too serious to be put down to chance.
+    """
+    if matched.paired and all(run.plan.fabric == "sim" for run in (*matched.a, *matched.b)):
+        return True
+    changes = differences({"a": matched.a, "b": matched.b}) if kind == "check" else ()
+    return any(one.kind != "environment" and one.path not in (*NO_SETTINGS, "fabric") for one in changes)
+
+
+def _tested(a: _Verdicts, b: _Verdicts, *, paired: bool) -> tuple[JudgedWord, float]:
+    """The direction in which violations changed, and the two-sided p-value of that over the seeds."""
+    before, after = _violated(a), _violated(b)
+    if paired:
+        changes = [after[seed] - share for seed, share in before.items() if after.get(seed, share) != share]
+        more = sum(change > 0 for change in changes)
+        ways = [comb(len(changes), count) for count in range(len(changes) + 1)]
+    else:
+        more = sum(share > 0 for share in after.values())
+        both = more + sum(share > 0 for share in before.values())
+        ways = [comb(len(after), count) * comb(len(before), both - count) for count in range(both + 1)]
+    at_least, at_most = sum(ways[more:]), sum(ways[: more + 1])
+    return "worse" if at_least < at_most else "better", min(1.0, 2 * min(at_least, at_most) / sum(ways))
+
+
+def _violated(verdicts: _Verdicts) -> dict[int, float]:
+    """Seed -> the share of its runs with a violation, among those whose verdict is known."""
+    seeds: dict[int, list[bool]] = {}
+    for seed, valid in verdicts:
+        if valid != "unknown":
+            seeds.setdefault(seed, []).append(valid is False)
+    return {seed: fmean(runs) for seed, runs in seeds.items()}
+
+
+def _corrected(row: JudgedRow, tests: int) -> JudgedRow:
+    """Take back a change that is not significant among so many tests (Bonferroni)."""
+    if row.p is None or row.p * tests <= ALPHA:
+        return row
+    if row.a is False and row.b is False:
+        return msgspec.structs.replace(row, word="same")
+    return msgspec.structs.replace(row, word="unknown", note="may be chance")
+
+
+def _checks(run: StoredRun) -> dict[str, Valid]:
+    return {name: verdict.valid for name, verdict in run.summary.verdicts.items()} if run.summary else {}
+
+
+def _expectations(run: StoredRun) -> dict[str, Valid]:
+    return {line.text: line.holds for line in run.summary.expect} if run.summary else {}
+
+
+_KINDS: Mapping[Literal["check", "expect"], Callable[[StoredRun], dict[str, Valid]]] = {
+    "check": _checks,
+    "expect": _expectations,
+}
+
+
+def _counts(values: Iterable[Valid]) -> dict[str, int]:
+    """The number of runs with each verdict; empty if no run has one."""
+    counts: dict[str, int] = {}
+    for value in values:
+        counts[str(value).lower()] = counts.get(str(value).lower(), 0) + 1
+    return counts
+
+
+def _together(counts: Mapping[str, int]) -> Valid:
+    """The verdict of a side: violated if any run violates it."""
+    if not counts:
+        return None
+    return False if "false" in counts else "unknown" if "unknown" in counts else True
+
+
+def _became(a: Mapping[str, int], b: Mapping[str, int]) -> JudgedWord:
+    """The change if chance played no part: a new violation is worse, and two violated sides are the same."""
+    if not a or not b:
+        return "not comparable"
+    if ("false" in a) != ("false" in b):
+        return "worse" if "false" in b else "unknown" if "unknown" in b else "better"
+    return "unknown" if ("unknown" in a or "unknown" in b) and "false" not in a else "same"
