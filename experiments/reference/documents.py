@@ -300,6 +300,9 @@ It holds in every run (of its variant) unless it says otherwise. Sums, differenc
 read; units are checked. A checker that a line names is judged by that line alone; every other one under `check` must be
 valid. An expectation without data is unknown, which is not ok.
 
+A time, a rate or a size that does not fit the other side is an error. A count that is compared with a share, such as
+`failed <= 5%`, gets a warning: write `failed <= 5% * operations`.
+
 ## variants, matrix, extends, seeds
 
     variants:                       # the same seeds, one after another

@@ -28,6 +28,7 @@ from splitbrain.experiments.spec.parts import (
 )
 from splitbrain.experiments.spec.problem import Path
 from splitbrain.experiments.spec.systems import short_name
+from splitbrain.experiments.spec.units import unfitting_units
 from splitbrain.experiments.spec.written import duration_text
 
 Oddity: TypeAlias = tuple[Path, str]
@@ -50,6 +51,7 @@ def oddities(file: ExperimentFile) -> Iterator[Oddity]:
     yield from _inner_trips(file)
     yield from _nowhere(file)
     yield from _unknown_labels(file)
+    yield from unfitting_units(file)
     yield from _endless(file)
     for system, servers in zip(systems_of(file).values(), placed(file).values(), strict=True):
         for field, message in system.settings.misfits(len(servers)):

@@ -1,0 +1,73 @@
+"""A count that is compared with a share gets a warning."""
+
+from pathlib import Path
+
+import pytest
+from support.command import ROOT, splitbrain, write
+
+from splitbrain.experiments.spec.load import load_spec
+
+FILE = """name: small
+cluster: {nodes: 3}
+system: raft
+workload: {register: {clients: 2, rate: 20/s}}
+duration: 1s
+"""
+
+
+def warnings(folder: Path, more: str) -> list[tuple[int, str]]:
+    found = load_spec(write(folder, FILE + more)).warnings
+    return [(one.line, one.path) for one in found if "is a count" in one.message]
+
+
+@pytest.mark.parametrize(
+    ("line", "warned"),
+    [
+        ("failed <= 5%", True),
+        ("5% >= failed[op=read]", True),
+        ("failed + unknown_outcomes <= 1% in 90% of runs", True),
+        ("2 * failed <= 5%", True),
+        ("ok >= availability", True),
+        ("ok >= 0.9 * availability", True),
+        ("ok >= operations - 5%", True),
+        ("(ok + 5%) / operations >= 1", True),
+        ("failed <= 5", False),
+        ("failed <= 5% * operations", False),
+        ("ok >= operations * (100% - 5%)", False),
+        ("ok >= availability * operations - 1", False),
+        ("failed / operations <= 5%", False),
+        ("failed / 2000 <= 5%", False),
+        ("0.001 * failed <= 5%", False),
+        ("availability >= 0.95", False),
+        ("1 - availability <= 5%", False),
+        ("latency_p50_ms / latency_max_ms <= 90%", False),
+        ("latency_p50_ms <= 90% * latency_max_ms", False),
+    ],
+)
+def test_an_expectation(tmp_path: Path, line: str, warned: bool) -> None:
+    assert [number for number, _ in warnings(tmp_path, f'expect:\n  - "{line}"\n')] == [7] * warned
+
+
+@pytest.mark.parametrize(
+    "more",
+    [
+        "variants: {a: {}, b: {system.raft.pre_vote: true}}\nexpect: [a.failed <= b.failed + 5%]",
+        "check: [linearizable]\nclaim: [{id: C1, says: few fail, metric: failed, figure: 5%, verdict: holds}]",
+        "check: [linearizable]\nsize: {given: {part: 5%}, sums: {lost: {sum: part, says: 5%, measured: failed}}}",
+    ],
+)
+def test_a_line_of_a_group_a_claim_and_a_sum(tmp_path: Path, more: str) -> None:
+    assert [number for number, _ in warnings(tmp_path, more)] == [7]
+
+
+@pytest.mark.parametrize("command", ["validate", "run"])
+def test_the_command_warns_and_goes_on(tmp_path: Path, command: str) -> None:
+    said = splitbrain(command, write(tmp_path, FILE + "expect: [rejected <= 5%]"), store=tmp_path / "runs")
+    assert said.code == 0
+    assert "small.yaml:6: expect[0]: rejected is a count, so 5% is just the number 0.05" in said.out + said.err
+
+
+def test_no_file_of_the_catalogue_is_warned_of() -> None:
+    specs = [load_spec(path) for path in (ROOT / "experiments" / "catalog").glob("*.yaml")]
+    assert specs
+    assert [one for spec in specs for one in spec.warnings if "is a count" in one.message] == []
