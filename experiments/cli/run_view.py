@@ -53,7 +53,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
     if summary.metrics:
         out.print()
         out.print(operations_table(plan, summary.metrics))
-        if left_out := caveats.of_latencies(summary.metrics):
+        if left_out := caveats.of_latencies(summary.metrics, summary.effects):
             out.print(left_out, soft_wrap=True)
         if (services := services_table(plan, summary.metrics, cell)) is not None:
             out.print()

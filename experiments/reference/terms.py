@@ -97,8 +97,8 @@ TERMS: dict[str, str] = {
     # heads of tables
     "avail": "Availability: the share of operations that were answered as they should be.",
     "unknown": (
-        "Of operations: no answer came in time, so it is unknown whether they were done. Of verdicts: this run "
-        "can't decide it."
+        "Of operations: they timed out, or ended with an error such as call-failed, so it is unknown whether they were "
+        "done. Of verdicts: this run can't decide it."
     ),
     "unsent": (
         "Operations that were never sent: all clients were busy until the time-out had passed. More clients or a "
@@ -107,7 +107,7 @@ TERMS: dict[str, str] = {
     "failed": "Operations that were answered with an error. They were certainly not done.",
     "recovery": "For each fault: the time from its start until the service worked again and kept working.",
     "messages-hit": "How many messages a fault dropped, delayed, duplicated or corrupted.",
-    "unanswered": "Operations that were under way during a fault and got no answer.",
+    "unanswered": "Operations that were under way during a fault and got no answer, or an error such as busy.",
     "hit": "The servers that a fault hit. For a partition: its sides, with a bar between them.",
     "p50": "Half of the answered operations took less time than this: the median.",
     "median": "The middle value: half of the values are smaller, and half are larger.",

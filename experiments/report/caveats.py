@@ -6,6 +6,7 @@ from splitbrain.actors.workload import Workload
 from splitbrain.experiments.metrics import METRICS, SERVICE, Recovery
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.report.words import duration, references
+from splitbrain.experiments.store.summary import Effects
 
 SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
 """Metrics in which too few clients look like a cluster that does not answer."""
@@ -25,16 +26,23 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
             )
         lost = metrics.get(f"unanswered{one.labels}")
         if one.name.startswith("latency_") and lost:
-            yield f"{lost:,.0f} operations without an answer are left out"
+            yield f"{lost:,.0f} operations that got no answer or an error are left out"
         unrecovered = metrics.get(f"unrecovered{one.labels}")
         if one.name.startswith("recovery_") and unrecovered:
             yield f"after {unrecovered:,.0f} of the faults operations did not go well again before the end"
 
 
-def of_latencies(metrics: Mapping[str, float | None]) -> str:
-    """A note on the operations that the percentiles of a run leave out; empty if there are none."""
+def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:
+    """A note on the operations that the latencies of a run leave out; empty if there are none."""
     lost, every = metrics.get("unanswered"), (metrics.get("operations") or 0) + (metrics.get("unsent") or 0)
-    return f"latencies leave out {lost:,.0f} of {every:,.0f} operations, which got no answer" if lost else ""
+    if not lost:
+        return ""
+    note, errors = f"latencies leave out {lost:,.0f} of {every:,.0f} operations", effects.errors if effects else None
+    if not errors:
+        return f"{note}, which got no answer{' or an error' if errors is None else ''}"
+    parts = [f"{count:,} ended with {error}" for error, count in errors.items()]
+    silent = lost - sum(errors.values())
+    return f"{note}: {', '.join(parts)}" + (f", {silent:,.0f} got no answer" if silent > 0 else "")
 
 
 def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) -> list[str]:

@@ -35,7 +35,7 @@ ROLES = ("leader", "candidate", "follower")
 OPERATION_KEYS = {
     0: Key("point", "--series-1", "an operation"),
     1: Key("cross", "--faint", "one that failed"),
-    2: Key("cross", "--bad", "one without an answer"),
+    2: Key("cross", "--bad", "one with no answer or an error"),
 }
 """By the outcome in the data of the latency chart's dots."""
 PANELS = "Charts over time. Left and right move, up and down zoom, 0 shows all, shift with an arrow reads values."

@@ -5,6 +5,7 @@ from typing import Any
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.fates import seen_by, value_of
 from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.recording.error_replies import WITHOUT_REPLY
 
 SHOWN = 28  # characters of a value
 READS = ("read", "get", "scan", "txn", "dequeue", "pop")
@@ -14,8 +15,9 @@ def in_words(one: Operation) -> str:
     """The label of an operation: what it did, or tried to do."""
     if one.outcome == "fail":
         return one_line(f"{one.function} {_value(value_of(one))} failed")
-    unanswered = "" if one.outcome == "ok" else ", no answer"
-    return one_line(f"{_done(one)}{unanswered}")
+    if one.outcome == "ok":
+        return one_line(_done(one))
+    return one_line(f"{_done(one)}, {'no answer' if one.error in (None, *WITHOUT_REPLY) else _value(one.error)}")
 
 
 def _done(one: Operation) -> str:

@@ -191,7 +191,7 @@ def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
         if len(places) > 1:
             rows.append(_by_region(summary.metrics, "all", ""))
         parts.append(table(["clients in", *BY_REGION], rows, figures=1))
-        left_out = of_latencies(summary.metrics)
+        left_out = of_latencies(summary.metrics, summary.effects)
         parts.append(h("p", f"{left_out[0].upper()}{left_out[1:]}.", cls="note") if left_out else None)
     return h("div", parts)
 

@@ -4,12 +4,14 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
+from splitbrain.actors.flow import failure
 from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.checkers.commands import undone_commands
-from splitbrain.experiments.metrics import recoveries
+from splitbrain.experiments.metrics import Recovery, recoveries
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import workload_of
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.error_replies import FailedCall, errors_replied, uncaught
 from splitbrain.experiments.recording.fault_hits import Hit, hits
 from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.words import seconds
@@ -17,12 +19,14 @@ from splitbrain.experiments.store.summary import Effects, FaultEffect
 
 KEPT = 20  # faults, and remarks of each kind
 FLOWS_KEPT = 10
+ERRORS_KEPT = 3
 
 
 def effects_of(plan: Plan, recording: Recording) -> Effects:
     """The effect of each fault, and remarks on those that did not happen or hit nothing."""
     hit, recovered = list(hits(recording)), recoveries(recording)
     patience = caveats.of_recoveries([workload_of(part) for part in plan.workloads], recovered, hit)
+    of_faults = (*filter(None, [patience]), *_amid(recovered), *_idle(hit), *_not_injected(recording))
     rows = zip(recording.faults[:KEPT], recovered, hit, strict=False)
     return Effects(
         injected=len(recording.faults),
@@ -40,8 +44,46 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
             )
             for fault, recovery, each in rows
         ),
-        remarks=(*filter(None, [patience]), *_idle(hit), *_not_injected(recording), *_failed_flows(recording)),
+        remarks=(*of_faults, *_uncaught(plan, recording), *_failed_flows(recording)),
+        errors=_errors(recording),
     )
+
+
+def _errors(recording: Recording) -> dict[str, int]:
+    """The most common errors in replies, and the rest as one."""
+    every = errors_replied(recording)
+    first = dict(every.most_common(ERRORS_KEPT))
+    rest = every.total() - sum(first.values())
+    return first | ({"other errors": rest} if rest else {})
+
+
+def _amid(recovered: Sequence[Recovery]) -> Iterator[str]:
+    """Faults whose recovery time may be all due to an earlier one."""
+    later = [f"{row.fault} at {seconds(row.injected_ns)}" for row in recovered[:KEPT] if row.amid]
+    if later:
+        yield f"operations were already failing, so the recovery may be that of an earlier fault: {', '.join(later)}"
+
+
+def _uncaught(plan: Plan, recording: Recording) -> Iterator[str]:
+    """A line on each function that answered `call-failed`."""
+    own = {part.name: part.system.name.rpartition(":")[2] for part in plan.parts if ":" in part.system.name}
+    counts = uncaught(recording)
+    for (service, function, calls), count in counts.most_common(ERRORS_KEPT):
+        name = f"{own[service]}.on_{function}" if service in own else f"{function} of {service}"
+        what = " or ".join(map(_raised, calls[:ERRORS_KEPT])) + (" or another" if calls[ERRORS_KEPT:] else "")
+        yield f"{name} did not catch {what or 'a failed call'}, {_times(count)}, and answered call-failed"
+    if rest := sum(count for _, count in counts.most_common()[ERRORS_KEPT:]):
+        yield f"other failed calls were not caught {_times(rest)}"
+
+
+def _raised(call: FailedCall) -> str:
+    """The exception as the function's code sees it."""
+    raised = failure(call.error, None)
+    return f"{type(raised).__name__}({raised.error!r}) from {call.service}.{call.function}"
+
+
+def _times(count: int) -> str:
+    return "once" if count == 1 else f"{count:,} times"
 
 
 def _idle(hits: Sequence[Hit]) -> Iterator[str]:
@@ -69,7 +111,6 @@ def _failed_flows(recording: Recording) -> Iterator[str]:
         if isinstance(seen.event, FlowFailed):
             counts[recording.topology.service_of(seen.node), seen.event.flow, seen.event.error] += 1
     for (service, flow, error), count in counts.most_common(FLOWS_KEPT):
-        times = "once" if count == 1 else f"{count:,} times"
-        yield f"spawned in {service}, failed, and nobody awaited it: {flow}, {times}: {error}"
+        yield f"spawned in {service}, failed, and nobody awaited it: {flow}, {_times(count)}: {error}"
     if len(counts) > FLOWS_KEPT:
         yield f"and {len(counts) - FLOWS_KEPT} more kinds of flows failed so"

@@ -52,7 +52,7 @@ class FaultEffect(msgspec.Struct, frozen=True, kw_only=True):
     open: bool
     asked: bool
     messages: int  # that it dropped, delayed, duplicated or corrupted
-    operations: int  # that it left without an answer
+    operations: int  # that timed out or ended with an error meanwhile
 
 
 class Effects(msgspec.Struct, frozen=True, kw_only=True):
@@ -61,6 +61,8 @@ class Effects(msgspec.Struct, frozen=True, kw_only=True):
     injected: int = 0
     faults: tuple[FaultEffect, ...] = ()  # the first of them
     remarks: tuple[str, ...] = ()
+    # Error -> the operations after the warm-up that got it as their reply, and count against availability.
+    errors: dict[str, int] | None = None  # None: an earlier release ran it
 
 
 class Summary(msgspec.Struct, frozen=True, kw_only=True):

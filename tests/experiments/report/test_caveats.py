@@ -10,6 +10,7 @@ from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.report.caveats import caveats, of_latencies, of_recoveries
 from splitbrain.experiments.report.words import metrics_named
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.store.summary import Effects
 from splitbrain.experiments.workloads.register import Register
 
 METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0, "unrecovered": 1.0}
@@ -20,7 +21,7 @@ METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0, "unrecov
     [
         ("availability >= 95%", ["1,490 operations were never sent"]),
         ("a: uptime >= 95%", ["1,490 operations were never sent"]),
-        ("latency_p99_ms <= 1s", ["1,537 operations without an answer are left out"]),
+        ("latency_p99_ms <= 1s", ["1,537 operations that got no answer or an error are left out"]),
         ("recovery_max_ms <= 1s", ["after 1 of the faults operations did not go well again"]),
         ("elections <= 3", []),
         ("linearizable is valid", []),
@@ -35,7 +36,10 @@ def test_an_expectation_says_what_its_figure_leaves_out(line: str, says: list[st
 
 def test_latencies_say_how_many_operations_had_none() -> None:
     history = [operation(200, 1), operation(210, 50, outcome="info", error="timed-out"), operation(220, 1)]
-    assert of_latencies(measure(recording(history))) == ("latencies leave out 1 of 3 operations, which got no answer")
+    metrics, note = measure(recording(history)), "latencies leave out 1 of 3 operations"
+    assert of_latencies(metrics) == f"{note}, which got no answer or an error"
+    assert of_latencies(metrics, Effects(errors={})) == f"{note}, which got no answer"
+    assert of_latencies(metrics, Effects(errors={"no-leader": 1})) == f"{note}: 1 ended with no-leader"
     assert of_latencies(measure(recording(history[:1]))) == ""
 
 

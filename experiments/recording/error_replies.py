@@ -1,0 +1,104 @@
+"""Requests that were answered with an error: which errors, and which failed calls a function did not catch."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from splitbrain.actors.errors import is_answered
+from splitbrain.actors.history import CallBegan, CallEnded
+from splitbrain.experiments.recording.long_history import LongHistory
+from splitbrain.experiments.recording.recording import Recording, Reread, of_kinds
+
+WITHOUT_REPLY = ("timed-out", "no-answer", "caller-crashed")
+"""The errors that a caller records by itself."""
+UNCAUGHT = "call-failed"
+
+
+def errors_replied(run: Recording) -> Counter[str]:
+    """The errors of operations after the warm-up that got a reply, and yet count against availability."""
+    history = run.history
+    if isinstance(history, LongHistory):
+        query = "SELECT error, count(*) FROM history WHERE NOT answered AND intended_ns >= ? GROUP BY 1"
+        found = Counter(dict(history.ask(query, run.warm_up_ns)))
+    else:
+        lost = (one for one in history if one.error and one.intended_ns >= run.warm_up_ns and not is_answered(one))
+        found = Counter(one.error for one in lost)
+    return Counter({error: found[error] for error in sorted(filter(None, found)) if error not in WITHOUT_REPLY})
+
+
+class FailedCall(NamedTuple):
+    """A call to another service that ended with an error."""
+
+    service: str
+    function: str
+    error: str
+
+
+class Uncaught(NamedTuple):
+    """A function that answered `call-failed`."""
+
+    service: str
+    function: str
+    calls: tuple[FailedCall, ...]  # its failed calls, one of which it did not catch; (): they are not known
+
+
+class _Request(NamedTuple):
+    process: int
+    service: str
+    function: str
+    began_ns: int
+    ended_ns: int
+
+
+def uncaught(run: Recording) -> Counter[Uncaught]:
+    """How often each function answered `call-failed` to a request from after the warm-up.
+
+    Of a run that is too long for memory only the requests of clients count, without their calls: reading all events
+    again would take too long.
+    """
+    if isinstance(run.events, Reread) or isinstance(run.history, LongHistory):
+        return _of_long_run(run)
+    requests = list(_of_clients(run))
+    failed: dict[int, list[tuple[_Request, str]]] = defaultdict(list)  # by the process whose request caused them
+    for cause, call, error in _failed_calls(run):
+        failed[cause].append((call, error))
+        if error == UNCAUGHT and call.began_ns >= run.warm_up_ns:
+            requests.append(call)
+    found: Counter[Uncaught] = Counter()
+    for one in requests:
+        its = {
+            FailedCall(call.service, call.function, error)
+            for call, error in failed.get(one.process, ())
+            if one.began_ns <= call.began_ns and call.ended_ns <= one.ended_ns
+        }
+        found[Uncaught(one.service, one.function, tuple(sorted(its)))] += 1
+    return found
+
+
+def _of_long_run(run: Recording) -> Counter[Uncaught]:
+    if not isinstance(run.history, LongHistory):
+        return Counter(Uncaught(one.service, one.function, ()) for one in _of_clients(run))
+    found: Counter[Uncaught] = Counter()
+    query = """SELECT node, function, count(*) FROM history WHERE error = ? AND intended_ns >= ?
+               GROUP BY ALL ORDER BY ALL"""
+    for node, function, count in run.history.ask(query, UNCAUGHT, run.warm_up_ns):
+        found[Uncaught(run.topology.service_of(node), function, ())] += count
+    return found
+
+
+def _of_clients(run: Recording) -> Iterator[_Request]:
+    for one in run.history:
+        if one.error == UNCAUGHT and one.intended_ns >= run.warm_up_ns and one.ended_ns is not None:
+            yield _Request(one.process, run.topology.service_of(one.node), one.function, one.invoke_ns, one.ended_ns)
+
+
+def _failed_calls(run: Recording) -> Iterator[tuple[int, _Request, str]]:
+    """Each call between services that failed: the process whose request caused it, the call, and its error."""
+    opened: dict[int, tuple[int, CallBegan]] = {}
+    for seen in of_kinds(run.events, CallBegan, CallEnded):
+        event = seen.event
+        if isinstance(event, CallBegan):
+            opened[event.process] = seen.time_ns, event
+        elif isinstance(event, CallEnded) and event.error is not None and event.process in opened:
+            began_ns, call = opened.pop(event.process)
+            yield call.cause, _Request(call.process, call.service, call.function, began_ns, seen.time_ns), event.error
