@@ -28,17 +28,17 @@ def headline(comparison: Comparison, of: str) -> str:
     a, b = comparison.title("a"), comparison.title(of)
     judged, metrics = _rows(comparison, of)
     if _is_identical(judged, metrics):
-        return f"Compared with {a}, {b} is identical: the same runs, bit for bit."
+        return f"{a} and {b} are identical: the same runs, bit for bit."
     clauses = [*_of_verdicts(judged), *_of_metrics(metrics)]
     undecided = [row for row in metrics if row.word in _OPEN]
     doubt = _doubt(undecided, more=bool(clauses))
     if clauses:
         return f"Compared with {a}, {b} {_listed(clauses, most=len(clauses))}{'; ' if doubt else ''}{doubt}."
     if doubt:
-        return f"These runs don't show whether {b} differs from {a}: {doubt}."
+        return f"These runs don't show whether {a} and {b} differ: {doubt}."
     if all(row.word == "not comparable" for row in metrics):
         return f"No metric that is shown can be compared between {a} and {b}."
-    return f"Compared with {a}, {b} shows no change that matters."
+    return f"No difference that matters was found between {a} and {b}."
 
 
 def _rows(comparison: Comparison, of: str) -> tuple[list[JudgedRow], list[MetricRow]]:

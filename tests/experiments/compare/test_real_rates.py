@@ -1,0 +1,89 @@
+"""False alarms and coverage with real runs: sides are drawn from a pool of seeds of one file, so they are equal."""
+
+from collections.abc import Iterator, Sequence
+from math import sqrt
+from pathlib import Path
+from random import Random
+from statistics import fmean
+
+import msgspec
+import pytest
+from support.stores.compare_pool import slim
+
+from splitbrain.experiments.compare import Comparison, Runs, compare_sides
+from splitbrain.experiments.compare.estimate import ALPHA
+from splitbrain.experiments.compare.whole import COMPARED
+from splitbrain.experiments.compare.words import SMALL, assessment
+from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.run.execute import execute
+from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.store import StoredRun, open_run
+
+pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
+
+SEEDS, COMPARISONS, RATIO = 32, 200, 1.25
+MOST = ALPHA + 3 * sqrt(ALPHA * (1 - ALPHA) / COMPARISONS)
+FILES = {
+    "leader-election": 1,
+    "split-brain": 2,
+    "debug-and-compare": 3,
+    "cross-region-replication": 2,  # its latencies have two modes
+    "hunt-raft": 1,  # each seed has other faults
+}
+"""A file of the catalogue -> how many of its variants are run, at most."""
+
+Pool = dict[int, list[StoredRun]]  # by seed
+
+
+@pytest.fixture(scope="module", params=FILES)
+def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Pool:
+    store: Path = tmp_path_factory.mktemp("pool")
+    found: Pool = {}
+    for plan in unfold(load_spec(CATALOG / f"{request.param}.yaml", {"repeat": str(SEEDS)}), fabric="sim"):
+        if plan.place < FILES[request.param] * SEEDS:
+            done = execute(plan, store, group="g", watch=lambda _: None)
+            found.setdefault(plan.seed, []).append(slim(open_run(done.path)))
+    return found
+
+
+def changed(run: StoredRun, seed: int, ratio: float) -> StoredRun:
+    """The run under another seed, with its latencies multiplied, and only the metrics that are shown by default."""
+    assert run.summary is not None
+    metrics = {
+        name: value * (ratio if name.startswith("latency") else 1)
+        for name, value in run.summary.metrics.items()
+        if name in (*COMPARED, "uptime")
+    }
+    plan, summary = msgspec.structs.replace(run.plan, seed=seed), msgspec.structs.replace(run.summary, metrics=metrics)
+    return msgspec.structs.replace(run, plan=plan, summary=summary)
+
+
+def drawn(pool: Pool, *, seeds: int, paired: bool, ratio: float) -> Iterator[Comparison]:
+    """Paired sides have different runs under the same seeds, as on Ray."""
+    luck = Random(f"{seeds} {paired} {ratio}")
+
+    def side(name: str, chosen: Sequence[int], times: float) -> Runs:
+        runs = [changed(run, new if paired else old, times) for new, old in enumerate(chosen) for run in pool[old]]
+        plans = (msgspec.structs.replace(run.plan, fabric="ray" if paired else "sim") for run in runs)
+        return Runs(name, [msgspec.structs.replace(run, plan=plan) for run, plan in zip(runs, plans, strict=True)])
+
+    for _ in range(COMPARISONS):
+        chosen = luck.sample(sorted(pool), 2 * seeds)
+        yield compare_sides([side("a", chosen[:seeds], 1), side("b", chosen[seeds:], ratio)], with_shift=False)
+
+
+@pytest.mark.parametrize(("seeds", "paired"), [(3, False), (5, True), (8, False)])
+def test_equal_sides_seldom_differ_and_intervals_hold_a_known_change(pool: Pool, seeds: int, paired: bool) -> None:
+    alarms = fmean(
+        one.changed or any(assessment(row) == SMALL for row in one.shown)
+        for one in drawn(pool, seeds=seeds, paired=paired, ratio=1)
+    )
+    misses = fmean(
+        not (row.low or 0) - 1e-9 <= RATIO <= (row.high or 0) + 1e-9
+        for one in drawn(pool, seeds=seeds, paired=paired, ratio=RATIO)
+        for row in one.shown
+        if row.name.startswith("latency")
+    )
+    print(f"{pool[min(pool)][0].plan.experiment}, {seeds} seeds: false alarms {alarms:.1%}, misses {misses:.1%}")
+    assert max(alarms, misses) <= MOST
