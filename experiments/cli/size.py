@@ -23,7 +23,8 @@ from splitbrain.experiments.cli.run_view import GREEN, RED, YELLOW
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.size.sizing import Held, Sizing, Sum, sizing_of
 from splitbrain.experiments.size.units import Quantity, number_text, text_of, unit_text
-from splitbrain.experiments.spec.catalogue import names_of_experiments
+from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.store.origin import commit
 
 
 @click.command
@@ -35,7 +36,8 @@ from splitbrain.experiments.spec.catalogue import names_of_experiments
 def size(file: Path, sets: tuple[str, ...], prices: str | None, store: Path) -> Answer:
     """Compute the sums under `size:` in a file, optionally with your own figures.
 
-    If the experiment has been run, its measurements are shown beside what the sums predict for that smaller run.
+    If the file has been run as it is now, the measurements are shown beside what the sums predict for that smaller
+    run. They check the formulas at that size; they say nothing about the given figures.
 
     \b
     splitbrain size cross-region-replication
@@ -64,7 +66,8 @@ def _show(out: Console, sizing: Sizing, file: Path) -> None:
         out.print(f"  {sizing.prices.about}, {sizing.prices.date}, from {sizing.prices.source}", soft_wrap=True)
     out.print()
     says = any(one.written.says or one.written.because for one in sizing.sums)
-    table = plain_table("", "comes to", "which is", *(("a text says",) if says else ()))
+    heading = "a text says, for the file's figures" if sizing.replaced else "a text says"
+    table = plain_table("", "comes to", "which is", *((heading,) if says else ()))
     for one in sizing.sums:
         table.add_row(one.name, text_of(one.figure), one.written.sum, *((_claimed_text(one),) if says else ()))
     out.print(table)
@@ -76,15 +79,22 @@ def _show(out: Console, sizing: Sizing, file: Path) -> None:
 def _show_run(out: Console, sizing: Sizing, file: Path) -> None:
     """Print the sums' predictions for the scaled-down run, and its measurements."""
     if sizing.run:
-        smaller = (f"{name} {text_of(figure)} ({_times(sizing, name)})" for name, figure in sizing.run.items())
-        out.print(f"scaled down for a run: {', '.join(smaller)}", soft_wrap=True)
+        smaller = (f"{name} {text_of(figure)}{_times(sizing, name)}" for name, figure in sizing.run.items())
+        out.print(f"scaled down from the file's figures for a run: {', '.join(smaller)}", soft_wrap=True)
+    if sizing.replaced:
+        out.print(f"the run does not check your figures: {', '.join(sizing.replaced)}", soft_wrap=True)
+    for line in sizing.outdated:
+        out.print(f"ignored, because it ran an earlier version of the file: {line}", soft_wrap=True)
     if not sizing.runs:
         names = ", ".join(one.name for one in sizing.held)
-        run = sizing.experiment if sizing.experiment in names_of_experiments() else shlex.quote(near(file))
-        out.print(f"not run yet; that would check {names}: splitbrain run {run}", soft_wrap=True)
+        run = sizing.experiment if file.parent == CATALOG else shlex.quote(near(file))
+        out.print(f"not run yet as the file is now; that would check {names}: splitbrain run {run}", soft_wrap=True)
         return
-    first = sizing.runs[0]
-    out.print(f"measured by group {first.origin.group} on {first.plan.fabric}:", soft_wrap=True)
+    groups = " and ".join(dict.fromkeys(run.origin.group for run in sizing.runs))
+    version = (
+        ", with another version of splitbrain" if any(run.origin.commit != commit() for run in sizing.runs) else ""
+    )
+    out.print(f"measured by group {groups} on {sizing.runs[0].plan.fabric}{version}:", soft_wrap=True)
     table = plain_table("", "expected", "measured", "")
     for one in sizing.held:
         found = "no value" if one.measured is None else text_of(one.measured)
@@ -96,17 +106,21 @@ def _show_run(out: Console, sizing: Sizing, file: Path) -> None:
 
 def _times(sizing: Sizing, name: str) -> str:
     """By how much a figure of the run is smaller than the file's."""
-    scale = sizing.scale.get(name, 1.0)
-    return f"1:{number_text(scale)}" if scale >= 1 else f"{number_text(1 / scale)}:1"
+    scale = sizing.scale.get(name, 0.0)
+    if scale <= 0:
+        return ""
+    return f" (1:{number_text(scale)})" if scale >= 1 else f" ({number_text(1 / scale)}:1)"
 
 
 def _verdict(one: Held) -> Text:
     if one.measured is None:
         return Text("not measured", style=YELLOW)
     off = f", {(one.measured / one.expected).m_as('') - 1:+.1%}" if one.expected else ""
+    off += f" at worst ({one.matrix})" if one.matrix else ""
     if one.is_confirmed:
         return Text(f"confirmed{off}", style=GREEN)
-    because = f": {one.written.because}" if one.written.because else ""
+    # Beside `says`, the reason is about the text, and not about the run.
+    because = f": {one.written.because}" if one.written.because and one.written.says is None else ""
     return Text(f"NOT confirmed{off}{because}", style=RED)
 
 
@@ -124,6 +138,7 @@ def _document(sizing: Sizing, *, ok: bool) -> dict[str, Any]:
     return {
         "experiment": sizing.experiment,
         "given": {name: _plain(figure) for name, figure in sizing.given.items()},
+        "replaced": list(sizing.replaced),
         "prices": None if sizing.prices is None else sizing.prices.model_dump(),
         "sums": {
             one.name: _plain(one.figure)
@@ -142,11 +157,13 @@ def _document(sizing: Sizing, *, ok: bool) -> dict[str, Any]:
                     "expected": _plain(one.expected),
                     "measured": None if one.measured is None else _plain(one.measured),
                     "confirmed": one.is_confirmed,
+                    "matrix": one.matrix or None,
                 }
                 for one in sizing.held
             },
             "runs": [run.origin.run for run in sizing.runs],
             "lost": list(sizing.lost),
+            "outdated": list(sizing.outdated),
         },
         "ok": ok,
     }

@@ -1,6 +1,6 @@
 """The measurements of an experiment's last runs, to compare sums with."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from statistics import median
 from typing import Any
@@ -15,17 +15,22 @@ from splitbrain.experiments.store.naming import find_group
 
 
 def last_runs(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Sequence[StoredRun]:
-    """The runs of this experiment's latest group; empty if there are none.
+    """The first of `groups_of`; empty if there is none."""
+    return next(groups_of(store, experiment, own), [])
+
+
+def groups_of(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Iterator[Sequence[StoredRun]]:
+    """The groups of this experiment, the latest first.
 
     Args:
-        own: what the variants and the matrix of the file set. Runs with other settings, of a command's `--set` or of a
-            sweep, say nothing about the file's.
+        own: what the variants and the matrix of the file set. Groups with only other settings, of a command's `--set`
+            or of a sweep, say nothing about the file's.
 
     Raises: StoreError if the store can't be read.
     """
     ended = [entry for entry in entries(store) if entry.experiment == experiment and entry.ok is not None]
-    groups = [entry.group for entry in ended if _without_seeds(entry.params) in own]
-    return find_group(store, groups[-1]) if groups else []
+    for group in dict.fromkeys(entry.group for entry in reversed(ended) if _without_seeds(entry.params) in own):
+        yield find_group(store, group)
 
 
 def _without_seeds(params: Mapping[str, Any]) -> dict[str, Any]:
@@ -33,13 +38,16 @@ def _without_seeds(params: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def measured(expression: Expression, runs: Sequence[StoredRun]) -> Quantity | None:
-    """The value of an expression over each metric's median in the runs of its variant; None without data."""
+    """The value of an expression over each metric's median in the runs of its variant.
+
+    Returns: None unless all those runs have a value, because the median of the rest would be biased.
+    """
 
     def median_of(metric: expect.Reference) -> float | None:
         summaries = [run.summary for run in runs if run.summary and metric.variant in (None, run.plan.variant)]
         known = [trusted(summary.metrics, too_small=summary.too_small) for summary in summaries]
         values = [value for metrics in known if (value := metrics.get(metric.name + metric.labels)) is not None]
-        return median(values) if values else None
+        return median(values) if values and len(values) == len(known) else None
 
     value = expect.value(expression, median_of)
     return None if value is None else value * unit_of(expression)

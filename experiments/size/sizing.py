@@ -4,14 +4,16 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.experiments.expect import MalformedExpectation
-from splitbrain.experiments.size.measured import last_runs, measured
+from splitbrain.experiments.expect import MalformedExpectation, references
+from splitbrain.experiments.plan import words_of_place
+from splitbrain.experiments.size.current import Current, current_runs
+from splitbrain.experiments.size.measured import measured
 from splitbrain.experiments.size.price_list import PriceFile, price_list
 from splitbrain.experiments.size.section import SECTION, Figures, Section, replaced, section_of
 from splitbrain.experiments.size.sums import work_out
 from splitbrain.experiments.size.units import Quantity, readable
 from splitbrain.experiments.spec.load import read_extended
-from splitbrain.experiments.spec.points import places
+from splitbrain.experiments.spec.points import variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.sizing import SumFile
 from splitbrain.experiments.store.folder import StoredRun
@@ -34,6 +36,7 @@ class Held(NamedTuple):
     written: SumFile
     expected: Quantity
     measured: Quantity | None  # in the same unit
+    matrix: str = ""  # of a file with a matrix: the place whose measurement is farthest from the sum, which this is
 
     @property
     def is_confirmed(self) -> bool | None:
@@ -55,6 +58,8 @@ class Sizing(NamedTuple):
     held: Sequence[Held]
     runs: Sequence[StoredRun]  # the runs that the measurements come from
     lost: Sequence[str] = ()  # runs that their group lacks; then nothing counts as measured
+    outdated: Sequence[str] = ()  # see `Current`
+    replaced: Sequence[str] = ()  # the given figures that differ from the file's
 
 
 def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | None = None) -> Sizing:
@@ -70,10 +75,12 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
     tree = read_extended(path)
     section = section_of(tree)
     experiment = str(tree.plain().get("name") or path.stem)
+    of_file = section.given
     section = section if prices is None else _priced(section, prices)
     given = {**section.given, **_set(section, sets)}
-    own = [place.params for place in places(tree)]
-    runs = last_runs(store, experiment, own) if section.measures else ()
+    named = {metric.variant for measure in section.measures.values() for metric in references(measure)}
+    variants = {*named, *variant_names(tree)} if None in named else named
+    runs, outdated = current_runs(tree, path, store, experiment, variants) if variants else Current((), ())
     lost = lost_runs(runs)
     return Sizing(
         experiment=experiment,
@@ -85,6 +92,8 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
         held=tuple(_held(section, () if lost else runs)),
         runs=runs,
         lost=lost,
+        outdated=outdated,
+        replaced=tuple(name for name, figure in given.items() if name not in of_file or figure != of_file[name]),
     )
 
 
@@ -101,9 +110,18 @@ def _sums(section: Section, given: Figures) -> Iterator[Sum]:
 
 def _held(section: Section, runs: Sequence[StoredRun]) -> Iterator[Held]:
     results = _results(section, {**section.given, **section.run}, f"{SECTION}.run")
+    by_place: dict[str, list[StoredRun]] = {}
+    for run in runs:
+        by_place.setdefault(words_of_place(run.plan.matrix), []).append(run)
     for name, measure in section.measures.items():
-        expected, found = readable(results[name]), measured(measure, runs)
-        yield Held(name, section.written.sums[name], expected, None if found is None else found.to(expected.units))
+        written, expected = section.written.sums[name], readable(results[name])
+        found = {place: measured(measure, there) for place, there in by_place.items()}
+        known = {place: one.to(expected.units) for place, one in found.items() if one is not None}
+        if known and len(known) == len(found):
+            _, farthest = max((abs(one - expected), place) for place, one in known.items())
+            yield Held(name, written, expected, known[farthest], farthest)
+        else:
+            yield Held(name, written, expected, None)
 
 
 def _results(section: Section, given: Figures, whose: str) -> Figures:

@@ -51,6 +51,72 @@ def test_a_run_confirms_the_sums_that_are_right_for_its_size(tmp_path):
     assert "NOT confirmed" in table
 
 
+SHORT = """\
+name: short
+services: {shop: {api: {request: 1ms}}}
+workload: {calls: {clients: 10, rate: 200/s, mix: {read: 100%}}}
+duration: 2s
+size:
+  given: {reads: 20000/s}
+  sums: {done: {sum: reads, measured: throughput_ops_s, within: 20%}}
+  run: {reads: 200/s}
+"""
+
+
+def sized(folder, text, *options, run=True):
+    """The part `run` of the result for this text, after a run of it with these options."""
+    file = write(folder, text)
+    if run:
+        assert splitbrain("run", file, *options, store=folder / "runs").code == 0
+    return splitbrain("size", file, "--json", store=folder / "runs").document["run"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "named"),
+    [
+        ("rate: 200/s", "rate: 50/s", "rate was 200/s and is 50/s"),
+        ("duration: 2s", "duration: 2s\nchaos: [{at: 1s, pause: {nodes: shop}}]", "chaos.0.fault"),
+        ("within: 20%", "within: 30%", None),
+        ("duration: 2s", "duration: 2s\nseed: 5\nexpect: [operations >= 1]", None),
+    ],
+)
+def test_runs_from_before_an_edit_confirm_nothing_unless_it_changes_no_run(tmp_path, old, new, named):
+    assert sized(tmp_path, SHORT)["sums"]["done"]["confirmed"]
+    edited = sized(tmp_path, SHORT.replace(old, new), run=False)
+    assert edited["sums"]["done"]["confirmed"] is (None if named else True)
+    assert [named in line for line in edited["outdated"]] == ([True] if named else [])
+
+
+def test_runs_from_before_an_edit_of_the_users_code_confirm_nothing(tmp_path):
+    code = "from splitbrain.actors.service import Service\nclass Shop(Service):\n    async def on_read(self, *_):\n"
+    write(tmp_path, code + "        return 1\n", "sized_shop.py")
+    text = SHORT.replace("{api: {request: 1ms}}", "{class: sized_shop.py:Shop}")
+    assert sized(tmp_path, text)["sums"]["done"]["confirmed"]
+    write(tmp_path, code + "        return 2\n", "sized_shop.py")
+    (line,) = sized(tmp_path, text, run=False)["outdated"]
+    assert "sized_shop.py has changed" in line
+
+
+def test_a_later_run_of_another_variant_hides_no_measurement(tmp_path):
+    text = SHORT.replace(": throughput", ": a.throughput") + "variants: {a: {}, b: {workload.calls.rate: 20/s}}\n"
+    assert sized(tmp_path, text, "--variant", "b")["runs"] == []
+    sized(tmp_path, text, "--variant", "a")
+    assert sized(tmp_path, text, "--variant", "b")["sums"]["done"]["confirmed"]
+
+
+def test_the_median_over_a_matrix_confirms_nothing(tmp_path):
+    matrix = "matrix: {workload.calls.rate: [20/s, 200/s, 300/s]}\n"
+    done = sized(tmp_path, SHORT + matrix)["sums"]["done"]
+    assert (done["confirmed"], done["matrix"]) == (False, "rate=20/s")
+    assert sized(tmp_path, SHORT + matrix.replace("20/s,", "210/s,"), run=False)["outdated"]
+
+
+def test_a_figure_of_the_user_is_not_shown_as_checked(tmp_path):
+    shown = splitbrain("size", write(tmp_path, SIZED), "--set", "record=1kB", store=tmp_path).out
+    assert "for the file's figures" in shown
+    assert "the run does not check your figures: record" in shown
+
+
 @pytest.mark.parametrize(
     ("old", "new", "wrong"),
     [
