@@ -90,7 +90,7 @@ def test_runs_from_before_an_edit_confirm_nothing_unless_it_changes_no_run(tmp_p
 def test_runs_from_before_an_edit_of_the_users_code_confirm_nothing(tmp_path):
     code = "from splitbrain.actors.service import Service\nclass Shop(Service):\n    async def on_read(self, *_):\n"
     write(tmp_path, code + "        return 1\n", "sized_shop.py")
-    text = SHORT.replace("{api: {request: 1ms}}", "{class: sized_shop.py:Shop}")
+    text = SHORT.replace("{api: {request: 1ms}}", "{use: sized_shop.py:Shop}")
     assert sized(tmp_path, text)["sums"]["done"]["confirmed"]
     write(tmp_path, code + "        return 2\n", "sized_shop.py")
     (line,) = sized(tmp_path, text, run=False)["outdated"]
