@@ -29,12 +29,30 @@ variants:
   waits-for-one: {services.store.carts: {conflicts: add-wins-set, waits_for: 1}} # one more server must have a change before it is acknowledged
   stubborn-resolvers: {services.store.carts.conflicts: add-wins-set, services.resolver.resolver.keeps: 30s}
 claim:
-  - {id: C14, says: "last-writer-wins drops one of two concurrent writes", shown_by: "last-writer: items_lost >= 1"}
-  - {id: C14, says: "dotted version vectors keep both concurrent writes as siblings", metric: siblings.items_lost, figure: 0, verdict: holds}
-  - {id: C14, says: "a merge keeps both concurrent writes", metric: merge.items_lost, figure: 0, verdict: holds}
   - id: C14
-    says: "the outage after a region fails lasts for the detection time plus the lifetime of a DNS answer"
+    headline: true
+    says: last-writer-wins drops one of two concurrent writes
+    shown_by: "last-writer: items_lost >= 1"
+    measures: acknowledged items missing from their carts
+    input: one clock is 300 ms ahead, which adds to the losses
+  - id: C14
+    headline: true
+    says: dotted version vectors keep both concurrent writes as siblings
+    metric: siblings.items_lost
+    at_most: 0
+    measures: acknowledged items missing from their carts
+  - id: C14
+    headline: true
+    says: a merge keeps both concurrent writes
+    metric: merge.items_lost
+    at_most: 0
+    measures: acknowledged items missing from their carts
+  - id: C14
+    kind: beyond
+    says: after a region fails, its users are back within the detection time plus the lifetime of a DNS answer
     shown_by: add-wins-set.rto_ms <= add-wins-set.detection_ms + 6300ms
+    measures: longest outage of a user against the detection time
+    input: 3 failed health checks, 1 s apart; resolvers keep an answer for 6 s, and it travels for up to 300 ms
 expect:
   - "last-writer: items_lost >= 1"
   - last-of-concurrent.items_lost < last-writer.items_lost # the other items were lost to a clock that is 300 ms ahead

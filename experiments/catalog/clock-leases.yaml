@@ -20,8 +20,16 @@ variants:
   window: {services.queue.queue.by_wall_clock: ids}
   monotonic: {} # uses the time since the start, which can't be set
 claim:
-  - {id: C05, says: "a lease on the wall clock lets work be done twice", shown_by: "lease: doubled_messages >= 1"}
-  - {id: C05, says: "a de-duplication window on the wall clock lets work be done twice", shown_by: "window: doubled_messages >= 1"}
+  - id: C05
+    says: a lease on the wall clock lets work be done twice
+    shown_by: "lease: doubled_messages >= 1"
+    measures: messages that had their effect twice
+    input: the queue's clock jumps ahead by an hour
+  - id: C05
+    says: a de-duplication window on the wall clock lets work be done twice
+    shown_by: "window: doubled_messages >= 1"
+    measures: messages that had their effect twice
+    input: the queue's clock jumps ahead by an hour
 expect:
   - "lease: doubled_messages >= 1"
   - "window: doubled_messages >= 1"

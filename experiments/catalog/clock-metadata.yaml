@@ -16,10 +16,28 @@ variants:
   dvv: {system.dynamo.conflicts: dvv}
   hybrid: {system.dynamo.conflicts: hybrid} # one stamp, and the later write wins
 claim:
-  - {id: C06, says: "dotted version vectors stay much smaller than vectors with an entry per client", shown_by: "vv-client.clock_bytes_mean >= 10 * dvv.clock_bytes_mean"}
-  - {id: C06, says: "a vector clock grows with every client that ever wrote (400)", metric: vv-client.vector_entries_mean, figure: 400, within: 20%}
-  - {id: C06, says: "a hybrid clock has a fixed size, but hides concurrent writes", shown_by: "hybrid: writes_lost >= 1"}
-  - {id: C06, says: "pruned vectors show false conflicts", shown_by: "vv-pruned: false_conflicts >= 1"}
+  - id: C06
+    says: dotted version vectors stay much smaller than vectors with an entry per client
+    shown_by: vv-client.clock_bytes_mean >= 10 * dvv.clock_bytes_mean
+    measures: mean size of a key's clock, by client against dotted
+  - id: C06
+    says: a vector clock keeps the entries of clients that never return
+    metric: vv-client.vector_entries_mean
+    figure: 400
+    within: 20%
+    measures: mean entries of a vector at the end
+    input: about 400 clients write once each
+  - id: C06
+    kind: beyond
+    says: a hybrid clock hides concurrent writes
+    shown_by: "hybrid: writes_lost >= 1"
+    measures: acknowledged writes lost
+  - id: C06
+    kind: beyond
+    says: pruned vectors show false conflicts
+    shown_by: "vv-pruned: false_conflicts >= 1"
+    measures: ordered writes that are reported as concurrent
+    input: vectors are cut to 10 entries
 expect:
   - "vv-client.clock_bytes_mean >= 10 * dvv.clock_bytes_mean"
   - "vv-client: writes_lost <= 0"

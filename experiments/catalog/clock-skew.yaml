@@ -23,11 +23,31 @@ variants:
     services.store.registers: {stamps: interval, follow: time, drift_ppm: 10000}
     services.time.regions: {us: 1, eu: 1, ap: 1}
 claim:
-  - {id: C05, says: "with clocks that drift, last-writer-wins loses acknowledged writes", shown_by: "wall: writes_lost_to_older >= 1"}
-  - {id: C05, says: "clients see no errors while last-writer-wins loses writes", shown_by: "wall: availability >= 99%"}
-  - {id: C05, says: "hybrid clocks keep causal order", shown_by: "hybrid: causal is valid"}
-  - {id: C05, says: "commit wait provides external consistency", shown_by: "commit-wait: linearizable is valid"}
-  - {id: C05, says: "commit wait adds the clock uncertainty to the latency", shown_by: "commit-wait: latency_p99_ms[region=ap,op=write] >= 600ms"}
+  - id: C05
+    headline: true
+    says: with clocks that drift, last-writer-wins loses acknowledged writes
+    shown_by: "wall: writes_lost_to_older >= 1"
+    measures: acknowledged writes lost to an older one
+    input: two clocks drift by 1%, 200 times as fast as quartz
+  - id: C05
+    says: hybrid clocks keep causal order
+    shown_by: "hybrid: causal is valid"
+    measures: the history with hybrid clocks
+  - id: C05
+    says: commit wait provides external consistency
+    shown_by: "commit-wait: linearizable is valid"
+    measures: the history with commit wait
+    input: the servers know the true bound of their drift
+  - id: C05
+    says: commit wait adds the clock uncertainty to the latency
+    shown_by: "commit-wait: latency_p99_ms[region=ap,op=write] >= 600ms"
+    measures: p99 latency of writes in Asia
+    input: one server's round trip to the time server takes 610 ms, which is the width of its interval
+  - id: C05
+    kind: beyond
+    says: clients see no errors while last-writer-wins loses writes
+    shown_by: "wall: availability >= 99%"
+    measures: share of requests answered
 expect:
   - "wall: writes_lost_to_older >= 1"
   - "wall: availability >= 99%"

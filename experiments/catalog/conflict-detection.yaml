@@ -23,8 +23,25 @@ variants:
   dvv: {system.dynamo.conflicts: dvv}
   dvvset: {system.dynamo.conflicts: dvvset}
 claim:
-  - {id: C06, says: "a vector clock grows with every client that ever wrote (40 of them)", metric: "vv-client.vector_entries_mean", figure: 40, within: 20%, verdict: holds}
-  - {id: C06, says: "dotted version vectors have at most one entry per replica (3)", metric: "dvvset.clock_entries_mean", figure: 3, within: 10%, verdict: holds}
+  - id: C06
+    headline: true
+    says: a vector clock grows with every client that ever wrote
+    metric: vv-client.vector_entries_mean
+    figure: 40
+    within: 20%
+    measures: mean entries of a vector at the end
+    input: 40 clients write
+  - id: C06
+    headline: true
+    says: vector clocks detect concurrent writes, so none is lost
+    shown_by: "vv-client: writes-kept is valid"
+    measures: the history with an entry for each client
+  - id: C06
+    says: dotted version vectors cap that growth
+    metric: dvvset.clock_entries_mean
+    at_most: 3
+    measures: mean entries of a key's clock at the end
+    input: a key has 3 replicas, and each may add an entry
 expect:
   - "lww: writes-kept is invalid" # of two concurrent writes one vanishes
   - "vv-server: writes-kept is invalid" # a counter per server can't express that a client had not seen a write

@@ -16,9 +16,31 @@ variants:
   # Each step sees the latest commit, and the steps of a transaction are not isolated as a whole.
   separate-steps: {services.db.transactions.level: read-committed}
 claim:
-  - {id: C01, says: "a history can be serializable and not linearizable", shown_by: "stale-reads: linearizable is invalid"}
-  - {id: C01, says: "a history can be linearizable for each key and not serializable", shown_by: "separate-steps: serializable is invalid"}
-  - {id: C01, says: "a strict serializable history is both serializable and linearizable", shown_by: "strict: strict-serializable is valid"}
+  - id: C01
+    headline: true
+    says: a history can fail to be linearizable ...
+    shown_by: "stale-reads: linearizable is invalid"
+    measures: transactions that read from stale replicas
+  - id: C01
+    headline: true
+    says: ... and still be serializable
+    shown_by: "stale-reads: serializable is valid"
+    measures: the same history
+  - id: C01
+    headline: true
+    says: a history can fail to be serializable ...
+    shown_by: "separate-steps: serializable is invalid"
+    measures: transactions at read committed
+  - id: C01
+    headline: true
+    says: ... and still be linearizable for each key
+    shown_by: "separate-steps: linearizable is valid"
+    measures: the same history
+  - id: C01
+    headline: true
+    says: a strict serializable history is both serializable and linearizable
+    shown_by: "strict: strict-serializable is valid"
+    measures: transactions under two-phase locking
 expect:
   - "strict: strict-serializable is valid"
   - "strict: serializable is valid"

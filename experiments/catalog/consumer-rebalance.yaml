@@ -35,16 +35,49 @@ variants:
   look-first: {services.slow.worker.looks_first: true, services.consumer.worker.looks_first: true}
   unique-key: {services.inbox.inbox.knows_copies: true} # in the transaction of the effect itself
 claim:
-  - {id: C20, says: "a slow consumer is evicted, and its messages are processed twice", shown_by: "defaults: doubled_messages >= 1"}
   - id: C20
-    says: "more records per poll and a shorter timeout keep a slow consumer in the group"
+    headline: true
+    says: a slow consumer's messages are processed again by another
+    shown_by: "defaults: doubled_messages >= 1"
+    measures: messages that had their effect twice
+  - id: C20
+    headline: true
+    says: a consumer that exceeds the poll interval is evicted
+    shown_by: "defaults: evictions >= 1"
+    measures: evictions from the group
+    input: the slow consumer needs 6 s for 500 records, and the poll interval is 3 s
+  - id: C20
+    says: checking an idempotency key misses work that is still in flight
+    shown_by: "look-first: doubled_messages >= 1"
+    measures: messages that had their effect twice
+    input: consumers check the key first, and insert it afterwards
+  - id: C20
+    says: more records per poll and a shorter poll interval keep a slow consumer in the group
     metric: backwards.evictions
-    figure: 0
+    at_most: 0
+    measures: evictions from the group
+    input: twice the records in half the time
     verdict: disagrees
-    because: "both make an eviction more likely; here even the fast consumers are evicted"
-  - {id: C20, says: "fewer records per poll and a longer timeout keep a slow consumer in the group", metric: forwards.evictions, figure: 0, verdict: holds}
-  - {id: C20, says: "batching keeps a slow consumer in the group", metric: batches.evictions, figure: 0, verdict: holds}
-  - {id: C20, says: "a unique key prevents duplicate effects", metric: unique-key.doubled_messages, figure: 0, verdict: holds}
+    because: both make an eviction more likely
+  - id: C20
+    says: batching keeps a slow consumer in the group
+    metric: batches.evictions
+    at_most: 0
+    measures: evictions from the group
+    input: a batch of 100 records takes as long as one record
+  - id: C20
+    kind: beyond
+    says: fewer records per poll and a longer poll interval keep a slow consumer in the group
+    metric: forwards.evictions
+    at_most: 0
+    measures: evictions from the group
+    input: the slow consumer needs 1.2 s for 100 records, and the poll interval is 6 s
+  - id: C20
+    kind: beyond
+    says: a unique key in the effect's own transaction prevents duplicate effects
+    metric: unique-key.doubled_messages
+    at_most: 0
+    measures: messages that had their effect twice
 expect:
   - "defaults: evictions >= 1"
   - "defaults: doubled_messages >= 1"

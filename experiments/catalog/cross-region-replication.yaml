@@ -27,16 +27,31 @@ claim:
   - id: C22
     says: an asynchronous replica is 80 to 200 ms behind
     metric: asynchronous.standby_lag_p50_ms
-    figure: 80ms
+    at_least: 80ms
+    at_most: 200ms
+    measures: median lag of the standby
+    input: a round trip of 80 ms; each write is sent at once, and at 200 writes/s there is no backlog
     verdict: disagrees
-    because: a write reaches the replica after the one-way delay of 40 ms
-  - {id: C22, says: "a synchronous write takes 80 ms more", metric: "synchronous.latency_p50_ms[region=us,op=write]", figure: 80ms}
+    because: the lag starts at the one-way delay of 40 ms, not at the round trip; batching or a backlog adds to it
+  - id: C22
+    headline: true
+    says: a synchronous write takes at least 80 ms more
+    shown_by: synchronous.latency_p50_ms[region=us,op=write] >= asynchronous.latency_p50_ms[region=us,op=write] + 80ms
+    measures: median latency of a write, synchronous against asynchronous
+    input: a round trip of 80 ms
   - id: C22
     says: a warm standby takes over within minutes
     metric: server-lost-quorum.longest_outage_ms
     at_most: 1min
-    measures: the longest time without an answer after the primary crashes
-    input: a monitor promotes the standby 1 s after the last heartbeat; no person takes part
+    measures: longest outage after the primary crashes
+    input: a monitor promotes a standby after 1 s of silence, and one standby is in the primary's region; no person takes part
+  - id: C22
+    kind: beyond
+    headline: true
+    says: an asynchronous replica lags by at least the one-way delay
+    shown_by: "asynchronous: standby_lag_p50_ms >= 40ms"
+    measures: median lag of the standby
+    input: a one-way delay of 40 ms
 expect:
   - "asynchronous: standby_lag_p50_ms >= 40ms" # the lag is at least the one-way delay ...
   - "asynchronous: standby_lag_p50_ms <= 80ms" # ... and does not include the way back

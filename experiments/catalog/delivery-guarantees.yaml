@@ -27,12 +27,42 @@ variants:
     services.reader: {worker: {log: out, named_by: place, timeout: 500ms, at_once: 20, group: {faster: 100}}}
     services.inbox.inbox.knows_copies: true # by offset in that log: a record written twice counts twice, one read twice does not
 claim:
-  - {id: C09, says: "at most once loses messages in a crash", shown_by: "at-most-once: lost_messages >= 1"}
-  - {id: C09, says: "at least once repeats messages after a crash", shown_by: "at-least-once: doubled_messages >= 1"}
-  - {id: C09, says: "at most once repeats no message", metric: at-most-once.doubled_messages, figure: 0, verdict: holds}
-  - {id: C09, says: "at least once loses no message", metric: at-least-once.lost_messages, figure: 0, verdict: holds}
-  - {id: C09, says: "with idempotency keys each message has one effect", metric: idempotency-keys.doubled_messages, figure: 0, verdict: holds}
-  - {id: C09, says: "with transactions each message has one effect", metric: transactions.doubled_messages, figure: 0, verdict: holds}
+  - id: C09
+    headline: true
+    says: at most once loses messages in a crash
+    shown_by: "at-most-once: lost_messages >= 1"
+    measures: acknowledged messages without an effect
+  - id: C09
+    headline: true
+    says: at most once repeats no message
+    metric: at-most-once.doubled_messages
+    at_most: 0
+    measures: messages that had their effect twice
+  - id: C09
+    headline: true
+    says: at least once repeats messages after a crash
+    shown_by: "at-least-once: doubled_messages >= 1"
+    measures: messages that had their effect twice
+  - id: C09
+    headline: true
+    says: at least once loses no message
+    metric: at-least-once.lost_messages
+    at_most: 0
+    measures: acknowledged messages without an effect
+  - id: C09
+    headline: true
+    says: with idempotency keys no message has two effects
+    metric: idempotency-keys.doubled_messages
+    at_most: 0
+    measures: messages that had their effect twice
+    input: the key is stored in the same write as the effect
+  - id: C09
+    headline: true
+    says: with transactions no message has two effects
+    metric: transactions.doubled_messages
+    at_most: 0
+    measures: messages that had their effect twice
+    input: the effect is a record in another log, inside the transaction
 expect:
   - "at-most-once: lost_messages >= 1"
   - "at-most-once: doubled_messages <= 0"

@@ -35,10 +35,26 @@ variants:
     workload.service: saga-group
     chaos.0.crash.nodes: leader of saga-group
 claim:
-  - {id: C16, says: "two-phase commit blocks while its coordinator is down (1 s)", shown_by: "two-phase-commit: blocked_max_ms >= 1s"}
-  - {id: C16, says: "a saga lets readers see half of a transfer", shown_by: "saga: partial_reads >= 1"}
-  - {id: C16, says: "a saga compensates what it cannot finish", shown_by: "saga: compensations >= 1"}
-  - {id: C16, says: "two-phase commit is atomic", metric: two-phase-commit.partial_reads, figure: 0, verdict: holds}
+  - id: C16
+    headline: true
+    says: two-phase commit blocks while its coordinator is down
+    shown_by: "two-phase-commit: blocked_max_ms >= 1s"
+    measures: longest wait of a prepared participant for the decision
+    input: the coordinator is down for 1 s
+  - id: C16
+    headline: true
+    says: a saga lets readers see half of a transfer
+    shown_by: "saga: partial_reads >= 1"
+    measures: reads that show a part of a transfer
+  - id: C16
+    says: a saga compensates what it cannot finish
+    shown_by: "saga: compensations >= 1"
+    measures: steps that were undone
+  - id: C16
+    says: two-phase commit is atomic
+    metric: two-phase-commit.partial_reads
+    at_most: 0
+    measures: reads that show a part of a transfer
 expect:
   - "two-phase-commit: transfers-whole is valid"
   - "two-phase-commit-group: transfers-whole is valid"

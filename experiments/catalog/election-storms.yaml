@@ -34,7 +34,11 @@ variants:
     chaos: *flapping
 check: [raft-safety, linearizable]
 claim:
-  - {id: C03, says: "a term has at most one leader even when messages are lost and leaders fail", shown_by: "leaders_per_term_max == 1"}
+  - id: C03
+    headline: true
+    says: a term has at most one leader even when 30% of the messages are lost
+    shown_by: leaders_per_term_max == 1
+    measures: most leaders in one term, over all variants
 expect:
   - leaders_per_term_max == 1
   - "lossy-30: availability >= 20%"

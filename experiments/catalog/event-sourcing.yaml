@@ -31,14 +31,28 @@ variants:
     services.oldest.ledger.snapshot_every: null
   snapshots: {}
 claim:
-  - {id: C13, says: "a replay of the events restores any past state", shown_by: "snapshots: ledger is valid"}
   - id: C13
-    says: "with a snapshot every 100 events, a replay reads n / 100 of n events"
+    headline: true
+    says: a replay of the events restores any past state
+    shown_by: "snapshots: ledger is valid"
+    measures: current and past balances, compared with the movements
+  - id: C13
+    says: with a snapshot every 100 events, a replay reads about n / 100 of n events
     metric: snapshots.replayed_max
-    figure: 3 # of the 300 or so that are there in the end
+    figure: 4
+    within: 50%
+    measures: most events read in one replay
+    input: n is 300 to 400 at the end
     verdict: disagrees
     because: "a replay reads the events after the last snapshot: at most 99, however large n is"
-  - {id: C13, says: "with a snapshot every 100 events, a replay reads at most 99", metric: snapshots.replayed_max, figure: 99, within: 0%}
+  - id: C13
+    kind: beyond
+    headline: true
+    says: with a snapshot every 100 events, a replay reads at most 99
+    metric: snapshots.replayed_max
+    at_most: 99
+    measures: most events read in one replay
+    input: the interval of 100 sets this bound
 expect:
   - "no-snapshots: replayed_max > 100" # all events so far; their number depends on the conflicts between tellers
   - "unchecked: overdrawn >= 1"

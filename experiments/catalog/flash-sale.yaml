@@ -41,11 +41,36 @@ variants:
     workload.0.flash-sale: {stock: 1000000, take: for-update, products: 10}
     workload.1.report.level: snapshot
 claim:
-  - {id: C21, says: "read committed oversells", shown_by: "read-committed: oversold >= 1"}
-  - {id: C21, says: "serializable does not oversell", metric: serializable.oversold, figure: 0, verdict: holds}
-  - {id: C21, says: "select for update does not oversell", metric: for-update.oversold, figure: 0, verdict: holds}
-  - {id: C21, says: "a conditional update does not oversell", metric: conditional.oversold, figure: 0, verdict: holds}
-  - {id: C21, says: "a report's totals stay correct if repeatable read uses a snapshot", metric: steady-reports.wrong_totals, figure: 0, verdict: holds}
+  - id: C21
+    headline: true
+    says: read committed oversells
+    shown_by: "read-committed: oversold >= 1"
+    measures: orders of an item that was already sold
+    input: a buyer reads the number sold, and writes it in a later step
+  - id: C21
+    headline: true
+    says: serializable does not oversell
+    metric: serializable.oversold
+    at_most: 0
+    measures: orders of an item that was already sold
+  - id: C21
+    headline: true
+    says: select for update does not oversell
+    metric: for-update.oversold
+    at_most: 0
+    measures: orders of an item that was already sold
+  - id: C21
+    headline: true
+    says: a conditional update does not oversell
+    metric: conditional.oversold
+    at_most: 0
+    measures: orders of an item that was already sold
+  - id: C21
+    says: at repeatable read, a report's totals stay correct while orders change
+    metric: steady-reports.wrong_totals
+    at_most: 0
+    measures: reports with wrong totals
+    input: repeatable read as a snapshot, as in PostgreSQL; locks on the rows read would not be enough
 expect:
   - "read-committed: oversold >= 1"
   - "serializable: oversold <= 0"
@@ -56,5 +81,6 @@ expect:
   - "durable-dies: oversold <= 0"
   - "ten-rows: wrong_totals >= 1" # the two reads of a report see different moments
   - "steady-reports: wrong_totals <= 0"
-  - "ten-rows.latency_p50_ms[workload=buyers] <= 0.5 * one-row.latency_p50_ms[workload=buyers]"
-  - "counter.latency_p50_ms[workload=buyers] <= 0.5 * for-update.latency_p50_ms[workload=buyers]"
+  # The latency of buyers who get an item. With 50 items, the median of all buyers is that of the answer "sold out".
+  - "ten-rows.sale_latency_p50_ms <= 0.5 * one-row.sale_latency_p50_ms"
+  - "counter.sale_latency_p50_ms <= 0.5 * for-update.sale_latency_p50_ms"

@@ -12,5 +12,15 @@ warm_up: 5s # the first election, over the ocean
 seed: 1
 check: [transfers-whole, transfers-kept]
 claim:
-  - {id: C19, says: "a leader in the eastern US commits in 90 ms, the round trip to the EU", metric: "latency_p50_ms[region=us-east,op=transfer]", figure: 90ms}
-  - {id: C19, says: "a client in Singapore waits 160 ms longer", metric: "latency_p50_ms[region=ap-southeast,op=transfer]", figure: 250ms}
+  - id: C19
+    says: a leader in the eastern US commits in 90 ms, the round trip to the EU
+    metric: latency_p50_ms[region=us-east,op=transfer]
+    figure: 90ms
+    measures: median latency of a payment from the eastern US
+    input: the text's round trip of 90 ms
+  - id: C19
+    says: a client in Singapore waits 160 ms longer
+    metric: latency_p50_ms[region=ap-southeast,op=transfer]
+    figure: 250ms
+    measures: median latency of a payment from Singapore
+    input: the text's round trips of 160 ms and 90 ms

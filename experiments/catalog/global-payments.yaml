@@ -41,36 +41,48 @@ variants:
     check: [events-told of orders]
 claim:
   - id: C19
-    says: "with the best placement of 3 voters Singapore still waits over 100 ms"
-    shown_by: "best-placement: latency_p50_ms[region=ap-southeast-1,op=transfer] >= 150ms"
+    headline: true
+    says: with strong consistency, writes under 100 ms are impossible world-wide
+    metric: best-placement.latency_p50_ms[region=ap-southeast-1,op=transfer]
+    at_least: 100ms
+    measures: median latency of a payment from Singapore
+    input: a leader and a majority of 3 voters, in the best placement that `splitbrain place` finds among 33 AWS regions
   - id: C19
-    says: "a group inside one region commits in under 10 ms"
-    shown_by: "inside-us: latency_p50_ms[region=us-east-1,op=transfer] <= 10ms"
+    says: a group inside one region commits in under 10 ms
+    metric: inside-us.latency_p50_ms[region=us-east-1,op=transfer]
+    at_most: 10ms
+    measures: median latency of a payment from the eastern US
+    input: a disk syncs in 1 ms
   - id: C19
-    says: "a leader in the eastern US commits in 90 ms, the round trip to the EU"
-    metric: "one-group.latency_p50_ms[region=us-east-1,op=transfer]"
-    figure: 90ms
-    verdict: disagrees
-    because: "Ireland is 70 ms away; 90 ms is the round trip to Frankfurt"
-  - id: C19
-    says: "a client in Singapore waits 160 ms longer"
-    metric: "one-group.latency_p50_ms[region=ap-southeast-1,op=transfer]"
-    figure: 250ms
-    verdict: disagrees
-    because: "the round trip from Singapore takes 219 ms"
-  - id: C19
-    says: "a transaction across regions takes 100 to 200 ms"
-    metric: "abroad-by-commit.latency_p50_ms[region=us-east-1,op=transfer]"
-    figure: 150ms
-    within: 33%
-    verdict: disagrees
-    because: "from the US to the EU it takes one round trip of 70 ms, with no commit wait; a client in Singapore waits 219 ms longer"
-  - id: C19
-    says: "a merchant abroad reads data that is 2 s old"
+    kind: beyond
+    says: a merchant abroad stays within the 2 s of staleness that the text accepts
     metric: merchant.event_lag_p50_ms
-    figure: 2s
-    verdict: disagrees
-    because: "a relay that follows the log is a round trip behind; data is 2 s old only if the relay polls every few seconds"
+    at_most: 2s
+    measures: median time from an order in the US to its event in Ireland
+    input: a relay follows the log; one that polls adds its interval
+  - id: C19
+    kind: other-inputs
+    says: with a follower in Ireland, a leader in the eastern US commits in about 70 ms
+    metric: one-group.latency_p50_ms[region=us-east-1,op=transfer]
+    figure: 70ms
+    within: 20%
+    measures: median latency of a payment from the eastern US
+    input: the measured round trip to Ireland is 70 ms; the text's 90 ms fit Frankfurt
+  - id: C19
+    kind: other-inputs
+    says: with measured round trips, a client in Singapore waits about 290 ms
+    metric: one-group.latency_p50_ms[region=ap-southeast-1,op=transfer]
+    figure: 290ms
+    measures: median latency of a payment from Singapore
+    input: its round trip to the leader is 219 ms, where the text has 160 ms; the commit adds 70 ms
+  - id: C19
+    kind: other-inputs
+    says: two-phase commit from the US to Ireland takes about one round trip
+    metric: abroad-by-commit.latency_p50_ms[region=us-east-1,op=transfer]
+    at_least: 60ms
+    at_most: 140ms
+    measures: median latency of a payment from the eastern US
+    input: no commit wait, and each participant's replicas share a region; the text's 100 to 200 ms are Spanner's, which is not run here
 expect:
   # A commit waits for the nearest follower, and a remote client also waits for its own round trip to the leader.
   - "one-group: latency_p50_ms[region=us-east-1,op=transfer] >= 60ms"

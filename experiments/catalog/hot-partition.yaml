@@ -27,9 +27,30 @@ variants:
   reads-cache: {workload.calls.mix: *reads, services.likes.likes.cure: cache}
   reads-coalesce: {workload.calls.mix: *reads, services.likes.likes.cure: coalesce}
 claim:
-  - {id: C08, says: "one celebrity key saturates its shard", metric: "none.utilisation_max[service=shard]", figure: 100%, verdict: holds}
-  - {id: C08, says: "salting spreads the load of a hot key", metric: salt.availability, figure: 100%, within: 1%, verdict: holds}
-  - {id: C08, says: "splitting off a hot key to its own shard ends the overload", metric: split.availability, figure: 100%, within: 1%, verdict: holds}
+  - id: C08
+    headline: true
+    says: one celebrity key saturates its shard
+    metric: none.utilisation_max[service=shard]
+    at_least: 90%
+    measures: CPU use of the busiest shard
+    input: the key gets 90 requests/s, the other keys of its shard 28, and a shard can serve 100
+  - id: C08
+    headline: true
+    says: the other shards have little to do meanwhile
+    shown_by: "none: utilisation_min[service=shard] <= 40%"
+    measures: CPU use of the least busy shard
+  - id: C08
+    says: salting spreads the load of a hot key
+    metric: salt.availability
+    at_least: 99%
+    measures: share of requests answered
+    input: 90% of the requests are writes; salting does not help reads
+  - id: C08
+    says: splitting off a hot key to its own shard ends the overload
+    metric: split.availability
+    at_least: 99%
+    measures: share of requests answered
+    input: one shard can serve the key alone
 expect:
   - "hot_keys_found == 1" # out of 1,000
   - "none: availability <= 85%"

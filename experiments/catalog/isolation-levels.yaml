@@ -18,16 +18,61 @@ variants:
   serializable: {services.db.transactions.level: serializable} # snapshots, and dangerous structures abort
   two-phase-locking: {services.db.transactions.level: two-phase-locking} # locks on ranges, too
 claim:
-  - {id: C02, says: "read uncommitted allows dirty reads", shown_by: "read-uncommitted: dirty_reads >= 1"}
-  - {id: C02, says: "read committed allows non-repeatable reads", shown_by: "read-committed: nonrepeatable_reads >= 1"}
-  - {id: C02, says: "lock-based repeatable read allows phantoms", shown_by: "repeatable-read: phantom_reads >= 1"}
-  - {id: C02, says: "snapshot isolation allows write skew", shown_by: "snapshot: write_skews >= 1"}
-  - {id: C02, says: "read committed has no dirty reads", metric: "read-committed.dirty_reads", figure: 0, verdict: holds}
-  - {id: C02, says: "repeatable read has no non-repeatable reads", metric: "repeatable-read.nonrepeatable_reads", figure: 0, verdict: holds}
-  - {id: C02, says: "snapshot isolation has no non-repeatable reads", metric: "snapshot.nonrepeatable_reads", figure: 0, verdict: holds}
-  - {id: C02, says: "snapshot isolation has no phantoms", metric: "snapshot.phantom_reads", figure: 0, verdict: holds}
-  - {id: C02, says: "serializable has no phantoms", metric: "serializable.phantom_reads", figure: 0, verdict: holds}
-  - {id: C02, says: "serializable has no write skew", metric: "serializable.write_skews", figure: 0, verdict: holds}
+  - id: C02
+    headline: true
+    says: read uncommitted allows dirty reads
+    shown_by: "read-uncommitted: dirty_reads >= 1"
+    measures: dirty reads
+  - id: C02
+    says: read committed has no dirty reads
+    metric: read-committed.dirty_reads
+    at_most: 0
+    measures: dirty reads
+  - id: C02
+    headline: true
+    says: read committed allows non-repeatable reads
+    shown_by: "read-committed: nonrepeatable_reads >= 1"
+    measures: non-repeatable reads
+  - id: C02
+    says: repeatable read has no non-repeatable reads
+    metric: repeatable-read.nonrepeatable_reads
+    at_most: 0
+    measures: non-repeatable reads
+  - id: C02
+    headline: true
+    says: repeatable read allows phantoms
+    shown_by: "repeatable-read: phantom_reads >= 1"
+    measures: phantom reads
+    input: repeatable read locks the keys that it reads, but no ranges
+  - id: C02
+    says: serializable has no phantoms
+    metric: serializable.phantom_reads
+    at_most: 0
+    measures: phantom reads
+  - id: C02
+    kind: beyond
+    says: snapshot isolation has no non-repeatable reads
+    metric: snapshot.nonrepeatable_reads
+    at_most: 0
+    measures: non-repeatable reads
+  - id: C02
+    kind: beyond
+    says: snapshot isolation has no phantoms
+    metric: snapshot.phantom_reads
+    at_most: 0
+    measures: phantom reads
+  - id: C02
+    kind: beyond
+    headline: true
+    says: snapshot isolation allows write skew
+    shown_by: "snapshot: write_skews >= 1"
+    measures: write skews
+  - id: C02
+    kind: beyond
+    says: serializable has no write skew
+    metric: serializable.write_skews
+    at_most: 0
+    measures: write skews
 expect:
   # Anomalies that a level allows do occur.
   - "read-uncommitted: dirty_reads >= 1"

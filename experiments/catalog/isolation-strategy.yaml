@@ -30,8 +30,22 @@ variants:
     workload.5.shop.level: read-committed
   committed-dashboard: {workload.5.shop.level: read-committed}
 claim:
-  - {id: C21, says: "no charge is lost if each method has the isolation level it needs", metric: declared.lost_updates, figure: 0, verdict: holds}
-  - {id: C21, says: "reports have no wrong totals if each method has the isolation level it needs", metric: declared.wrong_totals, figure: 0, verdict: holds}
+  - id: C21
+    says: no charge is lost if each method has the isolation level it needs
+    metric: declared.lost_updates
+    at_most: 0
+    measures: lost updates
+  - id: C21
+    says: reports have no wrong totals if each method has the isolation level it needs
+    metric: declared.wrong_totals
+    at_most: 0
+    measures: reports with wrong totals
+    input: the report's repeatable read is a snapshot
+  - id: C21
+    says: read committed is only marginally slower than read uncommitted
+    shown_by: committed-dashboard.latency_p50_ms[workload=dashboard] <= 1.1 * declared.latency_p50_ms[workload=dashboard]
+    measures: median latency of the dashboard at these two levels
+    input: in this store neither level locks what it reads
 expect:
   - "declared: lost_updates <= 0"
   - "declared: write_skews <= 0"

@@ -20,4 +20,14 @@ expect:
   - elections >= 3 # the first, and one for each leader that was lost
   - reelection_max_ms <= 3s # a few election time-outs: a vote may be split, or lost, more than once
 claim:
-  - {id: C03, says: never two leaders in one term, metric: leaders_per_term_max, figure: 1, within: 0%}
+  - id: C03
+    headline: true
+    says: lost messages and lost servers never give a term two leaders
+    metric: leaders_per_term_max
+    at_most: 1
+    measures: most leaders in one term
+  - id: C03
+    says: a new leader is elected within a few election timeouts
+    shown_by: reelection_max_ms <= 3s
+    measures: longest time from the loss of a leader to the next election
+    input: an election timeout of 300 to 600 ms

@@ -19,10 +19,15 @@ variants:
   groups-16: {system.multi-raft.groups: 16}
   groups-32: {system.multi-raft.groups: 32}
 claim:
-  - {id: C04, says: "throughput grows with the number of Raft groups", shown_by: "groups-4.throughput_ops_s >= 1.2 * groups-2.throughput_ops_s"}
+  - id: C04
+    headline: true
+    says: independent Raft groups scale beyond one
+    shown_by: groups-8.throughput_ops_s >= 1.5 * groups-1.throughput_ops_s
+    measures: throughput of 8 groups against 1, on the same 9 servers
 expect:
   - "groups-2.throughput_ops_s >= 1.2 * groups-1.throughput_ops_s"
   - "groups-4.throughput_ops_s >= 1.2 * groups-2.throughput_ops_s"
   - "groups-8.throughput_ops_s >= 1.2 * groups-4.throughput_ops_s"
+  - "groups-8.throughput_ops_s >= 1.5 * groups-1.throughput_ops_s"
   # From here on every server leads a group, so no machine has spare capacity.
   - "groups-32.throughput_ops_s >= 0.8 * groups-8.throughput_ops_s"

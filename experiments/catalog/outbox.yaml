@@ -24,8 +24,16 @@ variants:
   polling-no-faults: {chaos: []}
   log-no-faults: {chaos: [], services.orders.outbox.publish: log}
 claim:
-  - {id: C16, says: "with an outbox no event is lost", metric: polling-relay.events_lost, figure: 0, verdict: holds}
-  - {id: C16, says: "with an outbox there is no event without its order", metric: polling-relay.events_phantom, figure: 0, verdict: holds}
+  - id: C16
+    says: with an outbox no event is lost
+    metric: polling-relay.events_lost
+    at_most: 0
+    measures: orders without an event
+  - id: C16
+    says: with an outbox there is no event without its order
+    metric: polling-relay.events_phantom
+    at_most: 0
+    measures: events without an order
 expect:
   - "call-after: events_lost >= 1"
   - "call-before: events_phantom >= 1"

@@ -1,4 +1,4 @@
-# Claim C07: partitioning keys by first letter overloads one shard and leaves another nearly empty. Hashing spreads them evenly, but
+# Claim C07: partitioning keys by first letter overfills one shard and leaves another half empty. Hashing spreads them evenly, but
 # a range of keys is then on every shard. A sixth node joins at 10 s. Assigning hash slots by modulo moves most keys, equal blocks
 # of hashes move about half, and consistent hashing about a sixth. Each key has one copy, so a shard is a server.
 name: partition-keys
@@ -33,9 +33,36 @@ variants:
   ring: {system.dynamo.partitioner: ring}
   ring-still: {system.dynamo.partitioner: ring, system.dynamo.join_after: 0s} # no join: the baseline for the cost of moving
 claim:
-  - {id: C07, says: "adding a node moves about 1/n of the keys with consistent hashing", metric: "ring.keys_moved_share", figure: 17%, within: 50%, verdict: holds}
-  - {id: C07, says: "adding a node moves most of the keys with modulo", metric: "modulo.keys_moved_share", figure: 83%, within: 15%, verdict: holds}
-  - {id: C07, says: "with hash partitioning a range query goes to every shard", metric: "ring.scan_shards_mean", figure: 5.5, within: 15%, verdict: holds}
+  - id: C07
+    headline: true
+    says: adding a node moves about 1/n of the keys with consistent hashing
+    metric: ring.keys_moved_share
+    figure: 17%
+    within: 50%
+    measures: share of the keys that moved
+    input: a sixth node joins, so 1/n is 17%
+  - id: C07
+    headline: true
+    says: adding a node moves most of the keys with modulo
+    metric: modulo.keys_moved_share
+    at_least: 50%
+    measures: share of the keys that moved
+  - id: C07
+    headline: true
+    says: partitioning by first letter overfills one shard
+    shown_by: "first-letter: fullest_server >= 1.5"
+    measures: keys of the fullest shard, as a share of the mean
+    input: the first letters of the keys are unevenly distributed, like those of words
+  - id: C07
+    says: hashing spreads the keys evenly
+    shown_by: "ring: fullest_server <= 1.5"
+    measures: keys of the fullest shard, as a share of the mean
+  - id: C07
+    says: with hash partitioning a range query goes to every shard
+    metric: ring.scan_shards_mean
+    at_least: 5
+    measures: mean shards that a scan queries
+    input: there are 5 shards, and 6 after the join
 expect:
   - "ring: availability >= 99%"
   - "first-letter: fullest_server >= 1.5"

@@ -26,15 +26,37 @@ variants:
   both-dies: {services.api.api.limit: both, chaos: [{at: 1s, crash: {nodes: limiter}}]}
   both-dies-shares: {services.api.api: {limit: both, without_limiter: shares}, chaos: [{at: 1s, crash: {nodes: limiter}}]}
 claim:
-  - {id: C11, says: "10 servers with 100/s each let one customer through at 1,000/s", metric: "local.throughput_ops_s[workload=greedy]", figure: 1000/s, verdict: holds}
-  - {id: C11, says: "a central limiter enforces 100/s", metric: "central.throughput_ops_s[workload=greedy]", figure: 100/s, verdict: holds}
-  - {id: C11, says: "a local first pass and a central limiter enforce 100/s accurately", metric: "both.throughput_ops_s[workload=greedy]", figure: 100/s, verdict: holds}
   - id: C11
-    says: "local first-pass limits still enforce 100/s when the central limiter fails"
-    metric: "both-dies.throughput_ops_s[workload=greedy]"
+    headline: true
+    says: 10 servers with 100/s each let one customer through at 1,000/s
+    metric: local.throughput_ops_s[workload=greedy]
+    figure: 1000/s
+    measures: rate of the greedy customer's requests that are served
+    input: the customer sends 3,000/s, spread over all servers
+  - id: C11
+    says: a central limiter enforces 100/s
+    metric: central.throughput_ops_s[workload=greedy]
     figure: 100/s
-    verdict: disagrees
-    because: "each server's local limit allows 100/s, or 1,000/s in total; the other customers are still served"
+    measures: rate of the greedy customer's requests that are served
+    input: its limit is 100/s
+  - id: C11
+    says: a local first pass and a central limiter enforce 100/s accurately
+    metric: both.throughput_ops_s[workload=greedy]
+    figure: 100/s
+    measures: rate of the greedy customer's requests that are served
+    input: both limits are 100/s
+  - id: C11
+    says: with a local first pass the service survives the central limiter's failure
+    shown_by: "both-dies: availability[workload=others] >= 99%"
+    measures: share of the other customers' requests that are served
+    input: the servers can serve 2,000/s, twice what their local limits admit
+  - id: C11
+    kind: beyond
+    says: "while the central limiter is down, only the local limits remain: 1,000/s in total"
+    metric: both-dies.throughput_ops_s[workload=greedy]
+    figure: 1000/s
+    measures: rate of the greedy customer's requests that are served
+    input: each of 10 servers admits 100/s
 expect:
   - "none: availability[workload=others] <= 30%" # one customer takes down the rest
   - "local: availability[workload=others] >= 99%"

@@ -17,8 +17,17 @@ variants:
   bully: {}
   raft: {system: {raft: {election_timeout: 300ms..600ms}}}
 claim:
-  - {id: C03, says: "without a quorum both sides of a partition have a leader", shown_by: "bully: leaders_per_term_max >= 2"}
-  - {id: C03, says: "Raft never has two leaders in a term", metric: raft.leaders_per_term_max, figure: 1, within: 0%}
+  - id: C03
+    kind: beyond
+    says: without a quorum both sides of a partition have a leader
+    shown_by: "bully: leaders_per_term_max >= 2"
+    measures: most leaders in one term of a bully election
+  - id: C03
+    headline: true
+    says: Raft never has two leaders in a term
+    metric: raft.leaders_per_term_max
+    at_most: 1
+    measures: most leaders in one term, during a partition
 expect:
   - "bully: election-safety is invalid"
   - "bully: linearizable is invalid" # one side never sees the writes that the other has confirmed

@@ -27,10 +27,35 @@ variants:
   log-structured: {services.store.row-store.engine: log-structured}
   shedding: {services.intake.intake: {connections: 20, workers: 20, queue: 20}}
 claim:
-  - {id: C15, says: "a write-behind cache loses acknowledged writes in a crash", shown_by: "write-behind: lost_messages >= 1"}
-  - {id: C15, says: "a log-structured engine sustains more writes", shown_by: "log-structured: availability >= 80%"}
-  - {id: C15, says: "batching sustains more writes", shown_by: "batches: availability >= 80%"}
-  - {id: C15, says: "a queue absorbs a burst of writes and drains afterwards", shown_by: "queue: availability >= 80%"}
+  - id: C15
+    headline: true
+    says: a write-behind cache loses acknowledged writes in a crash
+    shown_by: "write-behind: lost_messages >= 1"
+    measures: acknowledged writes lost
+    input: it flushes every 500 ms, and both front servers crash during the burst
+  - id: C15
+    headline: true
+    says: a store that gets more writes than it can take fails most of them
+    shown_by: "one-by-one: availability <= 50%"
+    measures: share of writes acknowledged
+    input: 300 writes/s for 4 s, at a store that takes 125
+  - id: C15
+    headline: true
+    says: a log-structured engine sustains that burst
+    shown_by: "log-structured: availability >= 80%"
+    measures: share of writes acknowledged
+    input: it appends rows of 100 bytes, where the other engine writes a page of 8 kB for each
+  - id: C15
+    headline: true
+    says: batching sustains that burst
+    shown_by: "batches: availability >= 80%"
+    measures: share of writes acknowledged
+    input: the rows of 50 ms share their pages
+  - id: C15
+    headline: true
+    says: a queue absorbs that burst
+    shown_by: "queue: availability >= 80%"
+    measures: share of writes acknowledged by the queue
 expect:
   - "one-by-one: availability <= 50%"
   - "one-by-one: in_flight_max[service=store] >= 40" # all connections are in use, and further requests wait for one

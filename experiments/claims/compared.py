@@ -2,6 +2,8 @@
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from splitbrain.experiments.claims.runs import Runs, stored
 from splitbrain.experiments.claims.statement import own_statement
 from splitbrain.experiments.compare import Comparison, by_point, compare_sides
@@ -19,10 +21,14 @@ UNJUDGED = ("unknown", "not comparable", "no noise estimate")
 def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
     """The verdicts on comparing the baseline with a change that matters, and with one that does not."""
     slower, unrelated = _compared(runs, SLOWER), _compared(runs, UNRELATED)
+    real = _change(claim, "a change that costs time is told apart from noise", slower, is_real=True)
+    setting = _setting(claim, "the comparison names the one setting that differs", slower)
+    noise = _change(claim, "a change that costs nothing is not reported as one", unrelated, is_real=False)
+    change = "change of the median latency, with its 95% interval"
     return [
-        _change(claim, "a change that costs time is told apart from noise", slower, is_real=True),
-        _setting(claim, "the comparison names the one setting that differs", slower),
-        _change(claim, "a change that costs nothing is not reported as one", unrelated, is_real=False),
+        replace(real, headline=True, measures=change, input="a busy leader needs 9% more CPU time for each message"),
+        replace(setting, measures="settings that it names"),
+        replace(noise, headline=True, measures=change, input="a longer election timeout, in runs without a fault"),
     ]
 
 
@@ -34,10 +40,10 @@ def _compared(runs: Runs, variant: str) -> Comparison | None:
 
 def _setting(claim: str, says: str, comparison: Comparison | None) -> JudgedClaim:
     if comparison is None:
-        return own_statement(claim, says, figure="1", found="no runs", holds=None, runs=0)
+        return own_statement(claim, says, figure=SETTING, found="no runs", holds=None, runs=0)
     paths = [one.path for one in comparison.differs if one.kind == "parameter" and one.path not in OF_A_RUN]
     runs = sum(len(side.runs) for side in comparison.sides)
-    return own_statement(claim, says, figure="1", found=", ".join(paths), holds=paths == [SETTING], runs=runs)
+    return own_statement(claim, says, figure=SETTING, found=", ".join(paths), holds=paths == [SETTING], runs=runs)
 
 
 def _change(claim: str, says: str, comparison: Comparison | None, *, is_real: bool) -> JudgedClaim:

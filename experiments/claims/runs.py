@@ -47,7 +47,10 @@ class Lost(NamedTuple):
 
 
 def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
-    """Experiment -> its plans. Ray runs in real time, so without `full` it runs only the variants that claims name."""
+    """Experiment -> its plans.
+
+    Without `full`, only the variants that statements name run on Ray, where time is real, and of further experiments.
+    """
     is_short = scope.fabric == "ray" and not scope.full
     repeat = FULL_SEEDS if scope.full else claim.ray_seeds if is_short else None
     changes = Changes(fabric=scope.fabric, seed=scope.seed, repeat=repeat)
@@ -55,7 +58,8 @@ def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
     for name in claim.experiments if scope.full else (claim.experiment, *claim.also):
         plans = plans_of(name, Path(), changes).plans
         named = _variants_named(plans)
-        found[name] = [plan for plan in plans if plan.variant in named] if named and is_short else plans
+        only_named = named and not scope.full and (is_short or name != claim.experiment)
+        found[name] = [plan for plan in plans if plan.variant in named] if only_named else plans
     return found
 
 

@@ -12,7 +12,7 @@ class Claim(NamedTuple):
     more: tuple[str, ...] = ()  # further experiments, run with `--full`
     statements: str = ""  # `module:function` here that judges what no metric can; see `traced.py`
     ray_seeds: int = 1  # without `--full`; more only where the claim is about noise between runs
-    also: tuple[str, ...] = ()  # further experiments that always run, because the headline needs them
+    also: tuple[str, ...] = ()  # further experiments that always run, if only the variants that statements name
 
     @property
     def experiments(self) -> tuple[str, ...]:
@@ -27,14 +27,17 @@ CLAIMS = (
     Claim("C02", "each weak isolation level allows some anomalies", "isolation-levels"),
     Claim("C03", "Raft never has two leaders in a term", "split-brain", ("leader-election", "election-storms")),
     Claim(
-        "C04", "a Raft group suits 5 to 7 servers; larger clusters need many groups", "raft-scaling", ("multi-raft",)
+        "C04",
+        "a Raft group slows down as it grows; larger clusters need many groups",
+        "raft-scaling",
+        also=("multi-raft",),
     ),
     Claim("C05", "clocks drift, and last-writer-wins then loses writes", "clock-skew", ("clock-leases",)),
     Claim(
         "C06", "version vectors detect concurrent writes, but grow in size", "conflict-detection", ("clock-metadata",)
     ),
-    Claim("C07", "partitioning decides which shards are overloaded and which keys move", "partition-keys"),
-    Claim("C08", "one celebrity's key saturates its shard while the others are idle", "hot-partition"),
+    Claim("C07", "partitioning decides which shards overflow and which keys move", "partition-keys"),
+    Claim("C08", "one celebrity's key saturates its shard while the others have little to do", "hot-partition"),
     Claim("C09", "a log delivers at most once, at least once, or effectively once", "delivery-guarantees"),
     Claim(
         "C10",
@@ -46,11 +49,16 @@ CLAIMS = (
     Claim("C12", "read models pay off above a certain ratio of reads to writes", "cqrs-ratio"),
     Claim("C13", "an event store restores any past state; snapshots bound the replay", "event-sourcing"),
     Claim("C14", "active-active regions must merge conflicting writes or lose them", "active-active"),
-    Claim("C15", "every remedy for write overload has a cost", "write-overload"),
+    Claim("C15", "write overload has several remedies; write-behind can lose writes", "write-overload"),
     Claim("C16", "two-phase commit blocks; a saga exposes partial results", "distributed-transactions", ("outbox",)),
     Claim("C17", "a spike in tail latency can be traced to its cause", "latency-spike", (), "traced:statements"),
     Claim("C18", "a million requests a second need few servers, if most hit a cache", "million-rps"),
-    Claim("C19", "a globally replicated write takes at least 100 ms", "global-payments", ("global-payments-textbook",)),
+    Claim(
+        "C19",
+        "no placement of a Raft group gives every continent writes under 100 ms",
+        "global-payments",
+        also=("global-payments-textbook",),
+    ),
     Claim("C20", "a slow consumer is evicted from its group, and its work is done twice", "consumer-rebalance"),
     Claim("C21", "two buyers get the last item, unless the store prevents it", "flash-sale", ("isolation-strategy",)),
     Claim("C22", "a distant replica either lags or delays every write", "cross-region-replication"),

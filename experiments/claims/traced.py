@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from splitbrain.experiments.claims.runs import Runs
 from splitbrain.experiments.claims.statement import own_statement
 from splitbrain.experiments.diagnosis.why import why
@@ -20,9 +22,12 @@ def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
     for plan, summary in runs:
         hidden = hidden_cause(plan)
         right[hidden != NONE].append(why(open_run(Path(summary.dir))).cause == hidden)
+    traced = _judged(claim, "a spike of the slowest requests is traced to its cause", right[True])
+    calm = _judged(claim, "no cause is named for a run without a spike", right[False])
+    causes = "each run has one cause, drawn from the list in the experiment"
     return [
-        _judged(claim, "a spike of the slowest requests is traced to its cause", right[True]),
-        _judged(claim, "no cause is named for a run without a spike", right[False]),
+        replace(traced, headline=True, measures="diagnoses that name the hidden cause", input=causes),
+        replace(calm, kind="beyond", measures="diagnoses that name no cause"),
     ]
 
 
@@ -35,4 +40,5 @@ def _judged(claim: str, says: str, right: Sequence[bool]) -> JudgedClaim:
     share = sum(right) / len(right) if right else None
     holds = None if share is None else share >= ENOUGH
     found = f"{sum(right)} of {len(right)} runs"
-    return own_statement(claim, says, figure="100%", found=found, holds=holds, runs=len(right), measured=share)
+    figure = f"{ENOUGH:.0%} or more"
+    return own_statement(claim, says, figure=figure, found=found, holds=holds, runs=len(right), measured=share)

@@ -1,8 +1,12 @@
 title: Why a bigger cluster is no faster
 text:
   - In Raft every command goes through one server, the leader, which sends it to all the others, the followers. More servers
-    tolerate more failures, but each one adds work for the leader. The leader's CPU and network card saturate long before those of
-    the followers, so throughput falls as the cluster grows.
+    tolerate more failures, but each one adds work for the leader. The leader's CPU saturates long before those of the followers,
+    so throughput falls as the cluster grows.
+  - The advice to stop at 5 to 7 servers is a rule of thumb that weighs this cost against fault tolerance. The runs show no
+    threshold there. Without batching, a leader of n servers handles n messages for each command, so throughput falls as 1/n. With
+    batching it falls most over the first few servers, and then little, because a busier leader sends larger batches. The size at
+    which a leader can no longer keep up depends on your load and on the cost of a message.
   - Large stores therefore run many small Raft groups instead of one big one. Each group holds a range of the keys and has its own
     leader, and the leaders are spread over all servers.
 picture: throughput_ops_s

@@ -2,7 +2,8 @@ title: The write that came last and lost
 text:
   - Many stores keep the value with the latest timestamp, a rule called last-writer-wins. The timestamp comes from the clock of
     the server that accepted the write, and no two clocks agree. A server whose clock is behind gives a new value an old
-    timestamp, so the value is discarded. No operation fails, and no error is logged.
+    timestamp, so the value is discarded. No operation fails, and no error is logged. To show this within 20 s, two clocks here
+    drift 200 times as fast as quartz.
   - A hybrid logical clock never falls behind a timestamp that its server has received. A write therefore never loses to an
     earlier write that its server had seen, though it may lose to one that was still in transit. An interval clock knows its own
     maximum error, and each write waits until that uncertainty has passed (commit wait). Timestamps then follow real time, at the

@@ -5,8 +5,8 @@ text:
     each of two vectors is ahead of the other in some counter, the writes conflict. The price is one entry for every client that
     ever wrote.
   - Amazon's Dynamo pruned old entries, which produces false conflicts (the variant vv-pruned). Dotted version vectors (dvv and
-    dvvset) count per server instead, and identify each write by a dot, which is a server and a counter. They need only one entry
-    per replica and still detect every conflict.
+    dvvset) count per server instead, and identify each write by a dot, which is a server and a counter. Their size depends on the
+    number of replicas, not of clients, and they still detect every conflict.
 picture: clock_entries_mean
 look_at: dvvset
 questions:

@@ -1,8 +1,8 @@
 title: Where a key lives
 text:
   - If keys are assigned to servers by their first letter, a range of keys lies on one server and is cheap to scan. But more names
-    begin with S than with X, so one server is overloaded while another is idle. Assigning keys by their hash spreads them evenly,
-    but a range scan must then ask every server.
+    begin with S than with X, so one server holds several times as many keys as another. Assigning keys by their hash spreads them
+    evenly, but a range scan must then ask every server.
   - The mapping from hashes to servers decides how many keys move when a server joins. With the hash modulo the number of servers,
     most keys move. With consistent hashing, each server owns some positions (tokens) on a ring of hash values. The new server
     takes a share from each of the others, and no other key moves. In this experiment a sixth server joins after 10 s.

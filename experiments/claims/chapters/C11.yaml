@@ -5,7 +5,7 @@ text:
     first, and when it is down the servers must decide without it.
   - The variant both checks a local limit first and asks the central limiter only about requests that pass, which saves most of
     the calls. If the central limiter fails, the local limits remain. Together they allow 1,000 requests per second, which exceeds
-    the limit but still protects the other customers.
+    the limit. The other customers are still served, because the servers here can take twice that load.
 picture: "throughput_ops_s[workload=greedy]"
 look_at: none
 questions:

@@ -5,7 +5,8 @@ text:
     change is lost. Version vectors detect the conflict and keep both versions, called siblings. These must then be merged by the
     user, by a merge function, or by a data type that merges itself (a CRDT, here add-wins-set).
   - When a region fails, its users must switch to another. First, health checks must detect the failure. Then the old address must
-    expire in every DNS resolver that has cached it. The total is the recovery time, rto_ms.
+    expire in every DNS resolver that has cached it. The recovery time, rto_ms, is at most their sum. Both are settings, here a
+    tenth of the usual ones.
 picture: items_lost
 look_at: last-writer
 questions:

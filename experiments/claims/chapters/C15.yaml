@@ -3,9 +3,10 @@ text:
   - For four seconds, 300 writes per second arrive at a store that can handle 125. Each write queues behind the earlier ones, so
     soon all of them time out. The connections to the store fill up with writes whose clients have already given up. Long after
     the burst, hardly any client is served.
-  - Each remedy has a price. Batching lets several rows share one disk page, but callers wait for the batch. A queue accepts the
-    writes and stores them later. A log-structured engine appends rows instead of rewriting whole pages. With write-behind, the
-    front-end servers acknowledge at once and write later. That is the fastest, but a crash loses acknowledged writes.
+  - The remedies differ in their price. Batching lets several rows share one disk page, but callers wait for the batch. A queue
+    accepts the writes and stores them later. A log-structured engine appends rows instead of rewriting whole pages. With
+    write-behind, the front-end servers acknowledge at once and write later. That is the fastest, but a crash loses acknowledged
+    writes.
 picture: availability
 look_at: one-by-one
 questions:

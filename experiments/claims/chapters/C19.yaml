@@ -3,9 +3,12 @@ text:
   - With a leader and majority replication, as in Raft, a payment is committed once more than half of the servers have it. With
     three servers on three continents, that takes at least one round trip from the leader to the nearest other server. A customer
     on another continent also pays the round trip to the leader.
-  - No placement of the servers brings this under 100 ms for customers in the US, Europe and Singapore at once. But most payments
-    stay within one continent. With a separate Raft group on each continent, these take a few milliseconds, and only the rare
-    payment between continents is slow.
+  - Customers near the servers can wait much less than 100 ms, but no placement of three servers achieves that for the US, Europe
+    and Singapore at once. But most payments stay within one continent. With a separate Raft group on each continent, these take a
+    few milliseconds, and only the rare payment between continents is slow.
+  - The round trips are inputs. The text assumes 90 ms from the eastern US to the EU, which fits Frankfurt, and 160 ms to
+    Singapore. The experiment global-payments-textbook uses those. The runs below use measured ones, 70 ms to Ireland and 219 ms
+    to Singapore. The text's 100 to 200 ms for a transaction across regions are those of Spanner, which is not run here.
 picture: latency_p50_ms
 look_at: one-group
 questions:

@@ -5,15 +5,17 @@ text:
     lock on the row (for-update), or an update that checks the stock itself (conditional), makes the second buyer wait.
   - All buyers write the same row, so they queue for it. Several products spread the load over several rows. A counter in memory
     is faster still, but if it crashes before saving its sales to the database, it sells the same items again.
+  - Once the 50 items are gone, buyers get a quick "sold out", so the median latency of all buyers says little about a sale. The
+    metric sale_latency_p50_ms counts only those who get an item.
 picture: oversold
 look_at: read-committed
 questions:
   - ask: Does the counter lose its speed advantage if it writes each sale to its disk?
     run: run flash-sale --variant durable-dies
-    look: "latency_p50_ms[workload=buyers]"
+    look: sale_latency_p50_ms
   - ask: Which of a shop's operations need which isolation level?
     run: run isolation-strategy
     look: wrong_totals
   - ask: How much faster are buyers served with ten products than with one?
     run: run flash-sale --variant ten-rows
-    look: "latency_p50_ms[workload=buyers]"
+    look: sale_latency_p50_ms

@@ -3,9 +3,11 @@ text:
   - A primary database sends its log to a standby in another region. With synchronous replication, each write waits for the
     standby's acknowledgement, which takes 80 ms here. The write holds its database connection all that time, so the same load
     needs many more connections, and a pool that used to be large enough runs out.
-  - With asynchronous replication, writes do not wait, but the standby is about 40 ms behind. If the primary fails, the writes
-    that the standby has not received are lost. Three figures decide between the designs. They are the data lost in a failure, the
-    length of the outage, and the cost, most of which is for the standbys' disks.
+  - With asynchronous replication, writes do not wait, but the standby is behind by at least the one-way delay of 40 ms, and by
+    more if the log is sent in batches or has a backlog. If the primary fails, the writes that the standby has not received are
+    lost. Three figures decide between the designs. They are the data lost in a failure, the length of the outage, and the cost,
+    most of which is for the standbys' disks. The outage depends mostly on who promotes the standby. Here a monitor does so after
+    1 s of silence.
 picture: "latency_p50_ms[region=us,op=write]"
 look_at: region-lost
 questions:
