@@ -50,12 +50,12 @@ claim:
   - id: C07
     headline: true
     says: partitioning by first letter overfills one shard
-    shown_by: "first-letter: fullest_server >= 1.5"
+    shown_by: "first-letter: fullest_server >= 150%"
     measures: keys of the fullest shard, as a share of the mean
     input: the first letters of the keys are unevenly distributed, like those of words
   - id: C07
     says: hashing spreads the keys evenly
-    shown_by: "ring: fullest_server <= 1.5"
+    shown_by: "ring: fullest_server <= 150%"
     measures: keys of the fullest shard, as a share of the mean
   - id: C07
     says: with hash partitioning a range query goes to every shard
@@ -65,11 +65,11 @@ claim:
     input: there are 5 shards, and 6 after the join
 expect:
   - "ring: availability >= 99%"
-  - "first-letter: fullest_server >= 1.5"
+  - "first-letter: fullest_server >= 150%"
   - "first-letter: emptiest_server <= 50%"
-  - "ring: fullest_server <= 1.5"
-  - "hash: fullest_server <= 1.5"
-  - "modulo: fullest_server <= 1.5"
+  - "ring: fullest_server <= 150%"
+  - "hash: fullest_server <= 150%"
+  - "modulo: fullest_server <= 150%"
   - "first-letter: scan_shards_mean <= 1.5"
   - "ring: scan_shards_mean >= 5"
   - "modulo.keys_moved >= 3 * ring.keys_moved"

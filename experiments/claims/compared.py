@@ -39,11 +39,12 @@ def _compared(runs: Runs, variant: str) -> Comparison | None:
 
 
 def _setting(claim: str, says: str, comparison: Comparison | None) -> JudgedClaim:
+    figure = f"only {SETTING}"
     if comparison is None:
-        return own_statement(claim, says, figure=SETTING, found="no runs", holds=None, runs=0)
+        return own_statement(claim, says, figure=figure, found="no runs", holds=None, runs=0)
     paths = [one.path for one in comparison.differs if one.kind == "parameter" and one.path not in OF_A_RUN]
     runs = sum(len(side.runs) for side in comparison.sides)
-    return own_statement(claim, says, figure=SETTING, found=", ".join(paths), holds=paths == [SETTING], runs=runs)
+    return own_statement(claim, says, figure=figure, found=", ".join(paths), holds=paths == [SETTING], runs=runs)
 
 
 def _change(claim: str, says: str, comparison: Comparison | None, *, is_real: bool) -> JudgedClaim:

@@ -103,7 +103,7 @@ def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Pag
     )
     sections = [
         Section("text", "Text", h("div", [h("p", text, cls="prose") for text in chapter.text])),
-        Section("says", "Statements", _statements(row)),
+        Section("says", "Statements", statement_tables(row)),
         over,
         *([] if row.lost else [Section("runs", "Runs", _measured(chapter, runs))]),
         Section("file", "File", _file(row.experiment)),
@@ -119,7 +119,7 @@ def _lost(row: JudgedRow) -> Section:
     )
 
 
-def _statements(row: JudgedRow) -> Markup:
+def statement_tables(row: JudgedRow) -> Markup:
     """A table for each kind of statement, with what each fabric has measured."""
     head = ["says", "what is measured", *row.statements, "holds if", "verdict"]
     parts = [

@@ -65,7 +65,7 @@ def _statements(statements: Sequence[Mapping[str, JudgedClaim]]) -> Table:
 
 
 def _measurement(same: Mapping[str, JudgedClaim]) -> str:
-    """One statement on each fabric, as `median latency: 91 ms on sim, 93 ms on ray; holds if 90ms ±10%`."""
+    """One statement on each fabric, as `median latency: 91 ms on sim, 93 ms on ray; holds if 100ms or less`."""
     first = next(iter(same.values()))
     differ = len({one.verdict for one in same.values()}) > 1
     values = [

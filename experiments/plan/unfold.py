@@ -9,7 +9,7 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
 from splitbrain.experiments.spec import Point, Spec
 from splitbrain.experiments.spec.fields import said_alike
-from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ClaimFile, ExperimentFile, checks_of
+from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ExperimentFile, checks_of
 from splitbrain.experiments.spec.parts import (
     ChosenSystem,
     NamedWorkload,
@@ -50,7 +50,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         check_options={name: options for name, options in checks_of(file).items() if options},
         record=file.record,
         crash_points=file.crash_points,
-        claims=tuple(_claim(claim) for claim in file.claim),
+        claims=tuple(ClaimPlan(**claim.model_dump(exclude_none=True)) for claim in file.claim),
         expect=tuple(_expectations(file.expect, point.variant, of_group=False)),
         group_expect=tuple(_expectations(file.expect, point.variant, of_group=True)),
     )
@@ -115,7 +115,3 @@ def _expectations(lines: list[str], variant: str | None, *, of_group: bool) -> I
         line = expect.parse(text)
         if line.of_group == of_group and (of_group or not line.variants or variant in line.variants):
             yield text
-
-
-def _claim(claim: ClaimFile) -> ClaimPlan:
-    return ClaimPlan(**{name: value for name, value in claim.model_dump().items() if value is not None})

@@ -56,7 +56,7 @@ def subject_text(claim: JudgedClaim) -> str:
 
 
 def condition_text(claim: JudgedClaim) -> str:
-    """What the value must be for the statement to hold: `90ms ±10%`, `1 or more`, `first <= 0.8 * second`.
+    """The condition for a statement to hold: `within 10% of 90ms`, `1 or more`, `first <= 0.8 * second`.
 
     Empty for a checker's verdict, which needs no explanation.
     """
@@ -68,7 +68,7 @@ def condition_text(claim: JudgedClaim) -> str:
         return claim.figure
     if claim.figure:
         has_tolerance = claim.within and expect.quantity(claim.figure).value
-        return f"{claim.figure} ±{claim.within * 100:.3g}%" if has_tolerance else claim.figure
+        return f"within {claim.within * 100:.3g}% of {claim.figure}" if has_tolerance else claim.figure
     line = expect.parse(claim.shown_by)
     if isinstance(line.claim, VerdictIs):
         return ""

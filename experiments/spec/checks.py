@@ -269,6 +269,8 @@ def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[s
     if variant is None and len(variants) > 1:
         yield (*path, "metric"), f"name the variant: {variants[0]}.{claim.metric}"
     yield from _figures(path, figures, reference)
+    if claim.figure is None and "within" in claim.model_fields_set:
+        yield (*path, "within"), "a bound has no tolerance; leave within out, or widen the bound"
     if claim.verdict == "disagrees" and not claim.because:
         yield path, "say why it disagrees: because: ..."
     yield from _labels((*path, "metric"), reference, file)

@@ -6,7 +6,8 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 import msgspec
-from hypothesis import given
+import pytest
+from hypothesis import assume, given
 from hypothesis import strategies as st
 from support.plans.small import plans_of
 
@@ -82,3 +83,26 @@ def test_a_claim_that_an_expectation_shows_has_the_values_of_its_variant() -> No
     runs = [ran([one], variant, elections=count) for variant, count in (("a", 0), ("b", 2), ("b", 3), ("b", 7))]
     (judged,) = judge_claims(runs)
     assert values_text(judged) == "3 (2 to 7)"
+
+
+@given(
+    st.lists(st.integers(0, 20), min_size=1, max_size=5), st.none() | st.integers(0, 20), st.none() | st.integers(0, 20)
+)
+def test_bounds_hold_if_every_run_is_inside_them(measured: list[int], least: int | None, most: int | None) -> None:
+    assume((least, most) != (None, None))
+    one = claim("", at_least="" if least is None else f"{least}s", at_most="" if most is None else f"{most}s")
+    (judged,) = judge_claims([ran([one], latency_p50_ms=1000.0 * value) for value in measured])
+    inside = set(measured) <= set(range(least or 0, (20 if most is None else most) + 1))
+    assert judged.verdict == ("holds" if inside else "disagrees")
+
+
+@pytest.mark.parametrize(("other_ms", "verdict"), [(1.0, "unjudged"), (99.0, "disagrees")])
+def test_a_run_without_a_value_never_confirms_a_bound(other_ms: float, verdict: str) -> None:
+    one = claim("", at_most="10ms")
+    assert judge_claims([ran([one]), ran([one], latency_p50_ms=other_ms)])[0].verdict == verdict
+
+
+def test_a_bound_on_a_variant_ignores_the_others() -> None:
+    one = claim("", "b.latency_p50_ms", at_most="1min")
+    (judged,) = judge_claims([ran([one], "a", latency_p50_ms=1e6), ran([one], "b", latency_p50_ms=1200.0)])
+    assert (judged.verdict, judged.measured, judged.figure) == ("holds", 1200.0, "1min")

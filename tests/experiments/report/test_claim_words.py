@@ -5,7 +5,7 @@ import pytest
 
 from splitbrain.experiments.claims.statement import own_statement
 from splitbrain.experiments.judge.claims import JudgedClaim, Measured
-from splitbrain.experiments.report.claim_words import measured_text
+from splitbrain.experiments.report.claim_words import condition_text, measured_text, subject_text
 
 HOLDS = {"id": "C1", "says": "so", "metric": "", "figure": "", "measured": None, "runs": 3, "because": ""}
 HOLDS |= {"verdict": "holds", "declared": "holds"}
@@ -30,3 +30,25 @@ def test_an_own_statement_shows_its_finding_and_has_the_json_of_any_other():
     own = own_statement("C1", "so", figure="", found="7 of 8 runs", holds=True, runs=8)
     assert measured_text(own) == "7 of 8 runs"
     assert msgspec.to_builtins(own).keys() == msgspec.to_builtins(JudgedClaim(**HOLDS)).keys()
+
+
+@pytest.mark.parametrize(
+    ("fields", "subject", "condition"),
+    [
+        ({"metric": "a.latency_p50_ms", "figure": "9ms", "within": 0.1}, "latency_p50_ms of a", "within 10% of 9ms"),
+        ({"metric": "elections", "figure": "0", "within": 0.1, "measures": "votes"}, "votes", "0"),
+        ({"metric": "elections", "figure": "2", "at_most": "2"}, "elections", "2 or less"),
+        ({"metric": "elections", "figure": "1..2", "at_least": "1", "at_most": "2"}, "elections", "1 to 2"),
+        ({"shown_by": "a: availability[op=read] <= 10%"}, "availability[op=read] of a", "10% or less"),
+        ({"shown_by": "elections > 1 in 90% of runs"}, "elections", "above 1 in 90% of runs"),
+        ({"shown_by": "a: linearizable is invalid"}, "the history of a", ""),
+        (
+            {"shown_by": "a.rto_ms <= 2 * (b.rto_ms + 0.3s)"},
+            "rto_ms of a against rto_ms of b",
+            "first <= 2 * (second + 0.3s)",
+        ),
+    ],
+)
+def test_a_value_says_what_it_is_a_value_of_and_what_it_must_be(fields, subject, condition):
+    claim = JudgedClaim(**HOLDS | fields)
+    assert (subject_text(claim), condition_text(claim)) == (subject, condition)

@@ -379,6 +379,18 @@ def test_what_is_legal_but_odd_is_a_warning(tmp_path: Path, changes: dict[str, s
         ("{id: C1, says: x, metric: 5 + 5, figure: 1ms}", "claim[0].metric", "left over"),
         ("{says: x, metric: latency_p99_ms, figure: 1ms}", "claim[0].id", "missing"),
         ("{id: C1, says: x, metric: latency_p99_ms, figure: 1ms, within: 0.1}", "claim[0].within", "did you mean 10%?"),
+        ("{id: C1, says: x, metric: latency_p50_ms}", "claim[0]", "at_least or at_most"),
+        ("{id: C1, says: x, metric: latency_p50_ms, at_most: 1}", "claim[0].at_most", "a time"),
+        ("{id: C1, says: x, metric: availability, at_least: 95}", "claim[0].at_least", "write 95%"),
+        ("{id: C1, says: x, metric: elections, figure: 1, at_most: 2}", "claim[0].figure", "leave it out"),
+        ("{id: C1, says: x, metric: elections, at_most: 2, within: 5%}", "claim[0].within", "no tolerance"),
+        ("{id: C1, says: x, metric: latency_p50_ms, at_least: 1s, at_most: 2ms}", "claim[0].at_least", "swap"),
+        ("{id: C1, says: x, metric: elections, figure: 1, kind: other-inputs}", "claim[0]", "input: ..."),
+        (
+            "{id: C1, says: x, metric: elections, figure: 1, kind: beyond, verdict: disagrees, because: y}",
+            "claim[0].verdict",
+            "only a statement of the text",
+        ),
     ],
 )
 def test_a_wrong_claim_is_named_with_its_place(tmp_path: Path, claim: str, path: str, says: str) -> None:
