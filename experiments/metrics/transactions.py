@@ -1,238 +1,166 @@
-"""Metrics of transactions: aborts, retries, and the anomalies that reads show directly.
+"""Metrics of transactions: aborts, retries, anomalies (see `isolation`), and those of a flash sale."""
 
-Each anomaly is counted by the committed transactions that it affects, using unique values. No order is inferred beyond
-what the history shows, so a count is a lower bound.
-
-Source: Berenson et al., "A critique of ANSI SQL isolation levels", SIGMOD 1995, for the names P1 to P4, A5A and A5B.
-"""
-
-from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any
 
 from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.history import Operation
-from splitbrain.actors.services.transactions.counter import ORDER, SOLD
+from splitbrain.actors.services.transactions.counter import ORDER, SOLD, all_of
+from splitbrain.experiments.metrics.isolation import Anomalies, steps_of
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.metrics.stores import by_store
+from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.long_history import of_functions
+from splitbrain.experiments.recording.services import calls
 
 ABORTED = "refused: "
 ROLLED_BACK = "refused: rolled back"
-WRITES = ("w", "append")
 BY = ("workload",)
+OF_VALUES = (
+    "It counts acknowledged transactions, at each store separately. A history has values, not versions, so the metric "
+    "has no value where the count depends on which of two equal values of a key was read, as with balances that go up "
+    "and down, or keys that are deleted. Unique values and counters that move one way are never ambiguous for "
+    "`lost_updates` and `write_skews`. `write_skews` also needs transactions to read a key before they write it. A "
+    "range counts for the keys that it returned. The checkers of transactions judge all dependencies."
+)
 
 
-class Seen(NamedTuple):
-    """A read of a key by a transaction that had not written it."""
-
-    key: str
-    value: Any
+def _begun(sample: Sample) -> list[Operation]:
+    """The transactions after the warm-up, at all transactional stores."""
+    return [one for those in by_store(sample.recording, TriedAgain, sample.calls_of("txn")).values() for one in those]
 
 
-def _done(one: Operation) -> tuple[Any, ...]:
-    """The micro-operations of a transaction."""
-    done: Any = one.result if isinstance(one.result, tuple) else one.value
-    return done if isinstance(done, tuple) else ()
-
-
-def _first_reads(one: Operation) -> Iterator[Seen]:
-    """Every read by a transaction of a key that it had not written itself."""
-    own: set[Any] = set()
-    for f, key, value in _done(one):
-        if f in WRITES:
-            own.add(key)
-        elif f == "r" and key not in own:
-            yield Seen(key, value)
-        elif f == "range":
-            yield from (Seen(at, found) for at, found in value or () if at not in own)
-
-
-def _aborts(sample: Sample) -> int:
+def _aborts(begun: Iterable[Operation]) -> int:
     """Aborts by the store; rollbacks that a client asked for do not count."""
-    ends = (one.error or "" for one in sample.calls_of("txn") if one.outcome == "fail")
+    ends = (one.error or "" for one in begun if one.outcome == "fail")
     return sum(error.startswith(ABORTED) and error != ROLLED_BACK for error in ends)
 
 
 def _abort_share(sample: Sample) -> float | None:
-    begun = sum(1 for _ in sample.calls_of("txn"))
-    return _aborts(sample) / begun if begun else None
+    begun = _begun(sample)
+    return _aborts(begun) / len(begun) if begun else None
 
 
 def _retries(sample: Sample) -> int:
-    since_ns = sample.recording.warm_up_ns
-    return sum(seen.time_ns >= since_ns for seen in of_kinds(sample.recording.events, TriedAgain))
+    """A transaction of the warm-up may be tried again after it. A process runs one transaction at a time."""
+    run = sample.recording
+    early = (one for one in of_functions(run.history, "txn") if one.intended_ns < run.warm_up_ns)
+    until_ns = {one.process: one.ended_ns or run.end_ns for one in early} if run.warm_up_ns else {}
+    tries = ((one.time_ns, one.event) for one in of_kinds(run.events, TriedAgain))
+    return sum(at_ns >= until_ns.get(tried.process, 0) for at_ns, tried in tries if isinstance(tried, TriedAgain))
 
 
-def _dirty_reads(operations: Iterable[Operation]) -> int:
-    """Transactions that read a value which was rolled back, or which its writer replaced before it committed."""
-    never: set[tuple[Any, Any]] = set()
-    ended = list(operations)
-    for one in ended:
-        last: dict[Any, Any] = {}
-        for f, key, value in _done(one):
-            if f == "w":
-                if key in last:
-                    never.add((key, last[key]))
-                last[key] = value
-            elif f == "append" and one.outcome == "fail":
-                never.add((key, value))
-        if one.outcome == "fail":
-            never |= set(last.items())
-    committed = (one for one in ended if one.outcome == "ok")
-    return sum(
-        any((seen.key, item) in never for seen in _first_reads(one) for item in _items(seen)) for one in committed
-    )
+def _other_writes(run: Recording, store: str) -> Iterator[Operation]:
+    """The requests to a store that may write, except the transactions in the history."""
+    yield from by_store(run, TriedAgain, of_functions(run.history, "write", "append", "step")).get(store, ())
+    if len(run.topology.services) > 1 and not run.topology.focus:
+        yield from calls(run)[store].operations
 
 
-def _items(seen: Seen) -> tuple[Any, ...]:
-    return seen.value if isinstance(seen.value, tuple) else (seen.value,)
+def _counted(count: Callable[[Anomalies], int]) -> Callable[[Sample], float | None]:
+    """A measure that counts an anomaly at each store; it returns None for a run without transactions."""
+
+    def measure(sample: Sample) -> float | None:
+        run = sample.recording
+        counts = [
+            count(Anomalies(begun, partial(_other_writes, run, store), since_ns=run.warm_up_ns))
+            for store, begun in by_store(run, TriedAgain, of_functions(run.history, "txn")).items()
+            if any(one.intended_ns >= run.warm_up_ns for one in begun)
+        ]
+        return sum(counts) if counts else None
+
+    return measure
 
 
-def _nonrepeatable_reads(operations: Iterable[Operation]) -> int:
-    """Transactions that read an existing key twice and got different values."""
-
-    def changed(one: Operation) -> bool:
-        found: dict[Any, Any] = {}
-        reads = (seen for seen in _first_reads(one) if seen.value is not None)
-        return any(found.setdefault(seen.key, seen.value) != seen.value for seen in reads)
-
-    return sum(one.outcome == "ok" and changed(one) for one in operations)
-
-
-def _phantoms(operations: Iterable[Operation]) -> int:
-    """Transactions that read a range twice and got different keys."""
-
-    def has_phantom(one: Operation) -> bool:
-        own: set[Any] = set()
-        found: dict[Any, set[Any]] = {}
-        for f, key, value in _done(one):
-            if f in WRITES:
-                own.add(key)
-            elif f == "range":
-                here = {at for at, _ in value or ()}
-                if found.setdefault(key, here) - own != here - own:
-                    return True
-        return False
-
-    return sum(one.outcome == "ok" and has_phantom(one) for one in operations)
+def _orders(one: Operation) -> list[tuple[Any, Any, Any]]:
+    """(name, product, number of the item) of each acknowledged order, by a transaction or by a `buy` from a counter."""
+    if one.outcome != "ok":
+        return []
+    if one.function == "buy":
+        return [((one.process, one.invoke_ns), one.key, one.result)] if type(one.result) is int else []
+    written = {key: value for f, key, value in steps_of(one) if f == "w"}
+    orders = ((key, key.split("/")[1], item) for key, item in written.items() if key.startswith(ORDER))
+    return [(key, product, item) for key, product, item in orders if SOLD + product in written]
 
 
-def _updates(operations: Iterable[Operation]) -> dict[Seen, list[int]]:
-    """The committed transactions that have read a version and then replaced it, by their places."""
-    found: dict[Seen, list[int]] = defaultdict(list)
-    for place, one in enumerate(operations):
-        if one.outcome == "ok":
-            latest: dict[Any, Seen] = {}
-            for f, key, value in _done(one):
-                if f == "r":
-                    latest[key] = Seen(key, value)
-                elif f == "w" and key in latest:
-                    found[latest.pop(key)].append(place)
-    return found
-
-
-def _lost_updates(operations: Iterable[Operation]) -> int:
-    """Updates of a version that another update had already replaced: all but one for each version."""
-    return sum(len(places) - 1 for places in _updates(operations).values())
-
-
-def _write_skews(operations: Iterable[Operation]) -> int:
-    """Pairs that each read what the other replaces, and write no key in common."""
-    ended = list(operations)
-    replaced = _updates(ended)
-    written = [{key for f, key, _ in _done(one) if f in WRITES} for one in ended]
-    after = {
-        (place, other)
-        for place, one in enumerate(ended)
-        if one.outcome == "ok" and written[place]
-        for seen in _first_reads(one)
-        for other in replaced.get(seen, ())
-        if not written[place] & written[other]
-    }
-    return sum(place < other and (other, place) in after for place, other in after)
-
-
-def _oversold(sample: Sample) -> int | None:
-    """Orders of an item that was already sold, by a transaction or by a `buy` from a counter."""
-    orders = [
-        (key.split("/")[1], item)
-        for one in sample.calls_of("txn")
-        if one.outcome == "ok"
-        for f, key, item in _done(one)
-        if f == "w" and key.startswith(ORDER)
-    ]
-    orders += [(one.key, one.result) for one in sample.calls_of("buy") if one.outcome == "ok"]
-    return len(orders) - len(set(orders))
+def _oversold(sample: Sample) -> int:
+    """Orders of an item that an earlier order had, of any workload or of the warm-up."""
+    run, count = sample.recording, 0
+    history = run.history if run.all_workloads is None else run.all_workloads
+    counted = {(one.process, one.invoke_ns) for name in ("txn", "buy") for one in sample.calls_of(name)}
+    for sales in by_store(run, TriedAgain, of_functions(history, "txn", "buy")).values() if counted else ():
+        names: dict[tuple[Any, Any], set[Any]] = {}  # of the orders of each item; one may be written twice
+        for one in sorted(sales, key=lambda one: one.return_ns or 0):
+            for name, product, item in _orders(one):
+                earlier = names.setdefault((product, item), set())
+                count += bool(earlier) and name not in earlier and (one.process, one.invoke_ns) in counted
+                earlier.add(name)
+    return count
 
 
 def _sale_latency_p50_ms(sample: Sample) -> float | None:
-    ordered = (
-        one for one in sample.calls_of("txn") if any(f == "w" and key.startswith(ORDER) for f, key, _ in _done(one))
-    )
-    sales = (one for one in (*ordered, *sample.calls_of("buy")) if one.outcome == "ok")
-    return in_ms(percentile(sorted_ns((one.return_ns or 0) - one.intended_ns for one in sales), 500))
+    sales = (one for name in ("txn", "buy") for one in sample.calls_of(name) if _orders(one))
+    of_clients = (one for one in sales if one.node in sample.recording.topology.clients)  # a counter is no buyer
+    return in_ms(percentile(sorted_ns((one.return_ns or 0) - one.intended_ns for one in of_clients), 500))
 
 
-def _wrong_totals(operations: Iterable[Operation]) -> int:
+def _wrong_totals(store: Anomalies) -> int:
     """Reports in which the number of orders differs from the number of items sold."""
-
-    def is_wrong(one: Operation) -> bool:
-        ranges = {key[0]: value or () for f, key, value in _done(one) if f == "range"}
-        sold = sum(count for _, count in ranges.get(SOLD, ()))
-        return SOLD in ranges and ORDER in ranges and sold != len(ranges[ORDER])
-
-    return sum(one.outcome == "ok" and is_wrong(one) for one in operations)
-
-
-def _counted(count: Callable[[Iterable[Operation]], int]) -> Callable[[Sample], float | None]:
-    """A measure that counts an anomaly; it returns None for a run without transactions."""
-
-    def measure(sample: Sample) -> float | None:
-        operations = list(sample.calls_of("txn"))
-        return count(operations) if operations else None
-
-    return measure
+    counters, orders, count = all_of(SOLD), all_of(ORDER), 0
+    for _, steps in store.counted():
+        ranges = {key: value or () for f, key, value in steps if f == "range"}
+        if counters in ranges and orders in ranges:
+            count += sum(sold for _, sold in ranges[counters]) != len(ranges[orders])
+    return count
 
 
 _row = partial(Metric, better="lower", events=(TriedAgain,))
 
 TRANSACTIONS = (
-    _row("aborts", "count", "transactions that the store aborted; each try counts", _aborts),
+    _row(
+        "aborts",
+        "count",
+        "transactions that the store aborted; each try counts",
+        lambda sample: _aborts(_begun(sample)),
+    ),
     _row("abort_share", "share", "transactions that the store aborted / those that were begun", _abort_share),
     _row("transaction_retries", "count", "transactions restarted after an abort", _retries),
     _row(
         "dirty_reads",
         "count",
         "committed transactions that read what was rolled back, or replaced by its own writer (P1)",
-        _counted(_dirty_reads),
+        _counted(Anomalies.dirty_reads),
+        more=OF_VALUES,
     ),
     _row(
         "nonrepeatable_reads",
         "count",
-        "committed transactions that read a key twice and got different values (P2)",
-        _counted(_nonrepeatable_reads),
+        "committed transactions that read a key twice and got different values, or found it deleted (P2)",
+        _counted(Anomalies.nonrepeatable_reads),
     ),
     _row(
         "phantom_reads",
         "count",
         "committed transactions that read a range twice and got different keys (P3)",
-        _counted(_phantoms),
+        _counted(Anomalies.phantom_reads),
     ),
     _row(
         "lost_updates",
         "count",
-        "committed updates of a version that another committed one had replaced (P4)",
-        _counted(_lost_updates),
+        "committed updates that read and replaced the same value as an earlier one, so that only one lasts (P4)",
+        _counted(Anomalies.lost_updates),
+        more=OF_VALUES,
     ),
     _row(
         "write_skews",
         "count",
-        "pairs of committed transactions that each read what the other replaced, and wrote no key in common (A5B)",
-        _counted(_write_skews),
+        "pairs of committed transactions that each read what the other read and replaced, and share no write (A5B)",
+        _counted(Anomalies.write_skews),
+        more=OF_VALUES,
     ),
-    _row("oversold", "count", "orders of an item that was already sold", _oversold, labels=BY),
+    _row("oversold", "count", "acknowledged orders of an item that was already sold", _oversold, labels=BY),
     _row(
         "sale_latency_p50_ms",
         "ms",

@@ -114,6 +114,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
     counts: "ServiceCounts | None" = None  # of a recording as a service sees it; None: see `events`
     whole: "Recording | None" = None  # of a recording as a service sees it: that of all services
+    all_workloads: Sequence[Operation] | None = None  # of a recording of one workload: the history of all
 
     @property
     def asked_until_ns(self) -> int:

@@ -125,6 +125,7 @@ def by_workload(run: Recording) -> dict[str, Recording]:
             run,
             history=of_workloads(run.history, [name]),
             abandoned=[one for one in run.abandoned if one.workload == name],
+            all_workloads=run.history,
         )
     return parts
 
