@@ -1,79 +1,157 @@
 """Metrics of transactions over several services: blocked participants, partial transfers, lost events."""
 
-from collections.abc import Callable
+import math
+from bisect import bisect_right
+from collections import Counter, defaultdict
+from collections.abc import Callable, Sequence
 from functools import partial
+from typing import Any
 
 from splitbrain.actors.events.distributed import Decided, EventTaken, OrderKept, Promised, TakenBack
+from splitbrain.actors.history import CallBegan, Operation
+from splitbrain.actors.message import NodeId
 from splitbrain.experiments.checkers.events_told import ADDS, events_told, may_still_come
 from splitbrain.experiments.checkers.held_up import held_up_in, settle_times_in
-from splitbrain.experiments.checkers.last_read import last_read
-from splitbrain.experiments.checkers.transfers import reads_of
-from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms, summed
+from splitbrain.experiments.checkers.last_read import LastRead, last_read
+from splitbrain.experiments.checkers.transfers import Read, reads_of
+from splitbrain.experiments.metrics.sample import MS, Metric, NoValue, Sample, in_ms, summed
 from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.recording.long_history import of_functions
 
 
 def _blocked_max(sample: Sample) -> float | None:
-    """The longest time from a promise to its decision. An open promise counts until the end of the run."""
-    promised: dict[tuple[int, str], int] = {}
-    longest_ns = None
-    for one in of_kinds(sample.recording.events, Promised, Decided):
-        event = one.event
-        if isinstance(event, Promised):
-            promised.setdefault((one.node, event.transaction), one.time_ns)
-        elif isinstance(event, Decided) and (place := (one.node, event.transaction)) in promised:
-            longest_ns = max(longest_ns or 0, one.time_ns - promised.pop(place))
-    open_ns = [sample.recording.duration_ns - since_ns for since_ns in promised.values()]
-    return in_ms(max([*open_ns, *([] if longest_ns is None else [longest_ns])], default=None))
+    """The longest time from a promise to its decision, which another server of the participant may learn."""
+    run = sample.recording
+    promised_ns: dict[tuple[str, str], int] = {}  # by participant and transaction
+    decided_ns: dict[tuple[str, str], int] = {}
+    for one in of_kinds(run.events, Promised, Decided):
+        assert isinstance(one.event, Promised | Decided)
+        promise = run.topology.service_of(one.node), one.event.transaction
+        if isinstance(one.event, Promised):
+            promised_ns.setdefault(promise, one.time_ns)
+        else:
+            decided_ns[promise] = one.time_ns  # the last: a deposed leader's decision may never be committed
+    undecided = {promise: at_ns for promise, at_ns in promised_ns.items() if promise not in decided_ns}
+    ends_ns = decided_ns | _ends_without_decision(sample, undecided)
+    waits = (ends_ns[promise] - at_ns for promise, at_ns in promised_ns.items() if ends_ns[promise] >= run.warm_up_ns)
+    return in_ms(max(waits, default=None))
+
+
+def _ends_without_decision(sample: Sample, promised_ns: dict[tuple[str, str], int]) -> dict[tuple[str, str], int]:
+    """The end of the run; for a promise that was never committed, the election of the participant's next leader.
+
+    A later leader that has the promise requests its outcome.
+    """
+    run, asked_ns = sample.recording, {}
+    for one in of_kinds(run.events, CallBegan) if promised_ns else ():
+        if isinstance(one.event, CallBegan) and one.event.function == "outcome":
+            asked_ns[run.topology.service_of(one.node), one.event.key] = one.time_ns
+    ends_ns = {}
+    for promise, at_ns in promised_ns.items():
+        elected_ns = (one.start_ns for one in sample.beliefs if run.topology.service_of(one.node) == promise[0])
+        next_ns = min((start_ns for start_ns in elected_ns if start_ns > at_ns), default=run.end_ns)
+        ends_ns[promise] = run.end_ns if asked_ns.get(promise, 0) > next_ns else next_ns
+    return ends_ns
 
 
 def _partial_reads(sample: Sample) -> int | None:
     reads = reads_of(one for one in sample.calls_of("read") if isinstance(one.value, tuple))
-    return sum(read.is_partial for read in reads) if reads else None
+    partial_reads = [read for read in reads if read.is_partial]
+    if partial_reads:
+        _require_constant_totals(partial_reads, of_functions(sample.recording.history, "transfer"))
+    return len(partial_reads) if reads else None
+
+
+def _require_constant_totals(reads: Sequence[Read], transfers: Sequence[Operation]) -> None:
+    """Raise NoValue if a whole transfer changes the total of the accounts of a read."""
+    read_with: dict[str, set[tuple[str, ...]]] = defaultdict(set)
+    for accounts in {tuple(read.balances) for read in reads}:
+        for account in accounts:
+            read_with[account].add(accounts)
+    for transfer in transfers:
+        gains: Counter[tuple[str, ...]] = Counter()
+        changes: Any = transfer.value if transfer.outcome != "fail" and isinstance(transfer.value, tuple) else ()
+        for account, change in (pair for pair in changes if isinstance(pair, tuple) and len(pair) == 2):
+            gains.update(dict.fromkeys(read_with.get(account, ()), change))
+        if changed := [accounts for accounts, gain in gains.items() if gain]:
+            names = ", ".join(min(changed))
+            raise NoValue(f"a whole transfer changes the total of {names}, so a read's total shows no partial transfer")
 
 
 def _compensations(sample: Sample) -> int:
-    return sum(1 for _ in of_kinds(sample.recording.events, TakenBack))
+    """A step counts once, though the next leader undoes it again if the first undo was never committed."""
+    run = sample.recording
+    undone = (one for one in of_kinds(run.events, TakenBack) if one.time_ns >= run.warm_up_ns)
+    return len({(run.topology.service_of(one.node), one.event) for one in undone})
 
 
-def _lags_ns(sample: Sample) -> list[int]:
-    """The time from each order to the effect of its event, sorted."""
-    kept: dict[str, int] = {}
-    lags = []
-    for one in of_kinds(sample.recording.events, OrderKept, EventTaken):
+def _lags_ns(sample: Sample) -> list[float]:
+    """The time from each order to the effect of its event, sorted; infinite if it is later than all that arrived."""
+    run = sample.recording
+    kept_ns: dict[str, int] = {}
+    taken: dict[str, tuple[NodeId, int]] = {}
+    for one in of_kinds(run.events, OrderKept, EventTaken):
         event = one.event
         if isinstance(event, OrderKept):
-            kept[event.key] = one.time_ns
-        elif isinstance(event, EventTaken) and event.key in kept:
-            lags.append(one.time_ns - kept.pop(event.key))
-    return sorted(lags)
+            kept_ns[event.key] = one.time_ns
+        elif isinstance(event, EventTaken):
+            # The next leader takes an event again if the first effect was never committed.
+            first = taken.setdefault(event.key, (one.node, one.time_ns))[0]
+            if first != one.node and one.node in run.topology.peers(first):
+                taken[event.key] = one.node, one.time_ns
+    counted = {key: at_ns for key, at_ns in kept_ns.items() if at_ns >= run.warm_up_ns}
+    lags: list[float] = sorted(taken[key][1] - at_ns for key, at_ns in counted.items() if key in taken)
+    lags = lags[bisect_right(lags, -1) :]  # an event that is sent before its order is kept has no lag
+    overdue = (key not in taken and run.end_ns - at_ns > (lags[-1] if lags else 0) for key, at_ns in counted.items())
+    return lags + [math.inf] * sum(overdue)
 
 
-def _lag(sample: Sample, place: Callable[[list[int]], int]) -> float | None:
+def _lag(sample: Sample, place: Callable[[list[float]], float]) -> float | None:
     lags = _lags_ns(sample)
-    return in_ms(place(lags)) if lags else None
+    if lags and place(lags) == math.inf:
+        raise NoValue(f"the events of {lags.count(math.inf):,} of {len(lags):,} orders had no effect by the end")
+    return place(lags) / MS if lags else None
 
 
-def _orders_with(anomaly: str) -> Callable[[Sample], int | None]:
+def _last_read(sample: Sample) -> LastRead | None:
+    """The last read of the orders. Raises NoValue if it does not show which events belong to them."""
+    operations = sample.of_model("orders") or ()
+    asked = sorted({sample.recording.topology.service_of(node) for node in {one.node for one in operations}})
+    if len(asked) > 1:
+        raise NoValue(f"orders go to {' and '.join(asked)}, which are connected, so no read shows all of them")
+    seen = last_read(operations, *ADDS)
+    if seen is not None and len({one.value for one in seen.asked}) < len(seen.asked):
+        raise NoValue("some orders have equal values, so their events can't be told apart")
+    return seen
+
+
+def _orders_with(anomaly: str, sample: Sample) -> int | None:
     """The number of orders with this anomaly in the last read; None if there was no read."""
-
-    def measure(sample: Sample) -> int | None:
-        operations = sample.of_model("orders")
-        if operations is None:
-            return None
-        verdict = events_told(operations)
-        return verdict.evidence["counts"].get(anomaly, 0) if verdict.checked else None
-
-    return measure
+    verdict = events_told(sample.of_model("orders") or ())
+    return verdict.evidence["counts"].get(anomaly, 0) if verdict.checked else None
 
 
 def _events_lost(sample: Sample) -> int | None:
-    """None if the missing events may still be on their way."""
-    lost = _orders_with("event-lost")(sample)
-    if not lost:
-        return lost
-    run, seen = sample.recording, last_read(sample.of_model("orders") or (), *ADDS)
-    assert seen is not None
-    return None if may_still_come(seen, held_up_in(run), settle_times_in(run)) else lost
+    run, seen = sample.recording, _last_read(sample)
+    lost = seen and _orders_with("event-lost", sample)
+    if seen and lost and may_still_come(seen, held_up_in(run), settle_times_in(run)):
+        raise NoValue("the events that the last read lacks may still arrive; give the workload a longer settle")
+    return lost
+
+
+def _events_phantom(sample: Sample) -> int | None:
+    seen = _last_read(sample)
+    phantoms = seen and _orders_with("event-phantom", sample)
+    if seen and phantoms:
+        orders, events = map(set, seen.result)
+        unended = {one.value for one in seen.asked if one.ended_ns is None or one.ended_ns > seen.invoke_ns}
+        if unended & (events - orders):
+            raise NoValue("an order was under way during the last read; give the workload a longer settle")
+    return phantoms
+
+
+def _events_doubled(sample: Sample) -> int | None:
+    return _last_read(sample) and _orders_with("event-doubled", sample)
 
 
 _of_transfers = partial(Metric, better="lower", events=(Promised,), of_run=True)
@@ -99,7 +177,7 @@ DISTRIBUTED = (
     _of_orders(
         "event_lag_max_ms",
         "ms",
-        "longest time from an order to the effect of its event at another service",
+        "longest time from an order to the effect of its event at another service; needs all events to arrive",
         lambda sample: _lag(sample, lambda lags: lags[-1]),
     ),
     _of_orders("events_lost", "count", "orders that have no event in the end", summed("orders", _events_lost)),
@@ -107,12 +185,12 @@ DISTRIBUTED = (
         "events_phantom",
         "count",
         "events whose order does not exist in the end",
-        summed("orders", _orders_with("event-phantom")),
+        summed("orders", _events_phantom),
     ),
     _of_orders(
         "events_doubled",
         "count",
         "orders whose event had its effect more than once",
-        summed("orders", _orders_with("event-doubled")),
+        summed("orders", _events_doubled),
     ),
 )
