@@ -147,7 +147,7 @@ class Registers(Service):
         seen, new = value
         self.hear(seen)
         row = Row(self.clock.tick(), new)
-        self.node.emit(Stamped(row.stamp.time_ns))
+        self.node.emit(Stamped(row.stamp.time_ns, self.node.monotonic_ns()))
         await self.offer(key, row)
         return await self.shown(row)
 

@@ -1,27 +1,43 @@
 """Metrics of clock errors in a last-writer-wins store."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
 
 from splitbrain.actors.events.clocks import Stamped
 from splitbrain.actors.history import Operation
+from splitbrain.actors.message import NodeId
 from splitbrain.cluster.engine.drive import WALL_CLOCK_AT_START_NS
 from splitbrain.experiments.checkers.versions import Step, accesses
-from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
+from splitbrain.experiments.metrics.stores import by_store
+from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
 
 
-def lost_to_older(history: Sequence[Operation]) -> int:
-    """See the metric `writes_lost_to_older`."""
+def lost_to_older(history: Sequence[Operation], *, since_ns: int = 0) -> int:
+    """See the metric `writes_lost_to_older`. Raises NoValue if a key got a value twice.
+
+    Args:
+        since_ns: writes that began earlier are not counted.
+    """
     of_key: dict[str, list[Step]] = defaultdict(list)
     accessed = accesses(of_functions(history, "read", "write"))
+    if accessed.unclear:
+        key = min(accessed.unclear)
+        raise NoValue(f"it needs unique values, but in {key} {accessed.unclear[key]}")
     for step in accessed.steps:
         of_key[step.version[0]].append(step)
-    return sum(_lost_of_key(steps, accessed.writers) for steps in of_key.values())
+    return sum(_lost_of_key(steps, accessed.writers, since_ns) for steps in of_key.values())
 
 
-def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step]) -> int:
+def _lost_at_stores(sample: Sample) -> int:
+    run = sample.recording
+    stores = by_store(run, Stamped, of_functions(run.history, "read", "write"))
+    return sum(lost_to_older(history, since_ns=run.warm_up_ns) for history in stores.values())
+
+
+def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step], since_ns: int) -> int:
     """The number of writes that began after an older write ended, and ended before a read that still returns it."""
     ends = [
         (read.invoke_ns, shown.return_ns)
@@ -30,7 +46,7 @@ def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step]) -> 
     ]
     ends.sort()
     lost, oldest_ns = 0, 1 << 62  # earliest end of a write whose value a later read returned
-    writes = (step for step in steps if step.writes and step.return_ns is not None)
+    writes = (step for step in steps if step.writes and step.return_ns is not None and step.invoke_ns >= since_ns)
     for write in sorted(writes, key=lambda step: -(step.return_ns or 0)):
         while ends and ends[-1][0] > (write.return_ns or 0):
             oldest_ns = min(oldest_ns, ends.pop()[1])
@@ -40,9 +56,56 @@ def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step]) -> 
 
 def _most_off_ms(sample: Sample) -> float | None:
     """See the metric `stamp_error_max_ms`."""
-    found = of_kinds(sample.recording.events, Stamped)
-    off_ns = [abs(one.event.time_ns - WALL_CLOCK_AT_START_NS - one.time_ns) for one in found]  # type: ignore[attr-defined]
-    return in_ms(max(off_ns, default=None))
+    run = sample.recording
+    stamps: dict[NodeId, list[tuple[int, int, int]]] = defaultdict(list)
+    for one in of_kinds(run.events, Stamped):
+        assert isinstance(one.event, Stamped)
+        if one.event.monotonic_ns is None:
+            raise NoValue("the record does not say when stamps were made; run the file again")
+        stamps[one.node].append((one.time_ns, one.event.monotonic_ns, one.event.time_ns - WALL_CLOCK_AT_START_NS))
+    timed = (pair for node, those in stamps.items() for pair in _with_true_times(run, node, those))
+    return in_ms(
+        max((abs(stamp_ns - true_ns) for stamp_ns, true_ns in timed if true_ns >= run.warm_up_ns), default=None)
+    )
+
+
+def _with_true_times(run: Recording, node: NodeId, stamps: list[tuple[int, int, int]]) -> Iterator[tuple[int, int]]:
+    """(stamp, the true time at which it was made) of a node's (time of the event, monotonic time, stamp).
+
+    The monotonic clock is right until a fault lets it drift. From then on, true time is linear in it between the begins
+    and ends of such faults, and is never after the time of the event, which may have waited for the disk.
+    """
+    drifts = [one for one in run.faults if one.fault in ("clock_drift", "leap_second") and node in one.nodes]
+    edges_ns = sorted({edge_ns for one in drifts for edge_ns in (one.injected_ns, run.fault_end_ns(one))})
+    for begin_ns, end_ns in pairwise([-1, *edges_ns, run.end_ns + 1]):
+        inside = [one for one in stamps if begin_ns <= one[0] < end_ns]
+        if begin_ns < 0:
+            yield from ((stamp_ns, monotonic_ns) for _, monotonic_ns, stamp_ns in inside)
+        elif inside:
+            rate, offset_ns = _line_below([(monotonic_ns, at_ns) for at_ns, monotonic_ns, _ in inside])
+            if abs(rate - 1) > 1e-6 and any(
+                one.fault == "leap_second" and one.injected_ns <= begin_ns < run.fault_end_ns(one) for one in drifts
+            ):
+                raise NoValue("a smeared leap second hides when stamps were made")  # its end is not recorded
+            yield from ((stamp_ns, round(rate * monotonic_ns + offset_ns)) for _, monotonic_ns, stamp_ns in inside)
+
+
+def _line_below(points: list[tuple[int, int]]) -> tuple[float, float]:
+    """(slope, intercept) of the line under some points, sorted by x, that is highest in their middle."""
+    hull: list[tuple[int, int]] = []
+    for x, y in sorted(dict(reversed(points)).items()):
+        while len(hull) > 1:
+            (x0, y0), (x1, y1) = hull[-2:]
+            if (x1 - x0) * (y - y0) > (y1 - y0) * (x - x0):
+                break
+            hull.pop()
+        hull.append((x, y))
+    middle = (hull[0][0] + hull[-1][0]) / 2
+    for (x0, y0), (x1, y1) in pairwise(hull):
+        if x1 >= middle:
+            slope = (y1 - y0) / (x1 - x0)
+            return slope, y0 - slope * x0
+    return 1.0, hull[0][1] - hull[0][0]
 
 
 CLOCKS = (
@@ -50,7 +113,7 @@ CLOCKS = (
         "writes_lost_to_older",
         "count",
         "acknowledged writes that a later read missed: it showed a value whose write had ended before theirs began",
-        lambda sample: lost_to_older(sample.recording.history),
+        _lost_at_stores,
         "lower",
         events=(Stamped,),
     ),
