@@ -47,6 +47,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     settled_ns: dict[str, int]  # by key: from its last write's end to its last read
     writes_read: int = 0  # keys with a read that began after an acknowledged put
     deletes_read: int = 0  # the same for deletes of a value
+    repeated: str = ""  # a key to which two acknowledged puts gave the same value
 
 
 def judge_siblings(history: Sequence[Operation], events: Iterable[Observed] = ()) -> Judged:
@@ -76,6 +77,7 @@ def judge_siblings(history: Sequence[Operation], events: Iterable[Observed] = ()
         settled_ns={key: waited_ns for part in found for key, waited_ns in part.settled_ns.items()},
         writes_read=sum(part.writes_read for part in found),
         deletes_read=sum(part.deletes_read for part in found),
+        repeated=next((part.repeated for part in found if part.repeated), ""),
     )
 
 
@@ -142,6 +144,7 @@ class KeyHistory:
 def _judge_key(operations: list[Operation], resent: dict[int, list[int]]) -> Judged:
     key = KeyHistory(operations, resent)
     deletes = [one for one in key.writes if one.function == "delete" and one.outcome == "ok"]
+    puts = sum(one.function == "put" and one.outcome == "ok" for one in key.writes)
     judged = Judged(
         reads=len(key.reads),
         last_reads=0,
@@ -156,6 +159,7 @@ def _judge_key(operations: list[Operation], resent: dict[int, list[int]]) -> Jud
         settled_ns={},
         writes_read=key.is_read_after(key.written.values()),
         deletes_read=key.is_read_after(filter(seen_by, deletes)),
+        repeated=operations[0].key if puts > len(key.written) else "",
     )
     return _with_last_read(judged, key) if key.reads else judged
 

@@ -83,25 +83,38 @@ class Detections(NamedTuple):
 
 
 def detections(events: Iterable[Observed]) -> Detections:
-    """Follow crashes, and the beliefs of the other servers."""
-    crashed: dict[NodeId, int] = {}
-    doubted: dict[tuple[NodeId, int], int] = {}  # by crashed server and time
-    found = Detections([], [], 0)
+    """Follow crashes, and the beliefs of the other servers.
+
+    A server that has restarted since a crash is left out of its detection, and so is a suspicion from before it.
+    """
+    crashed_ns: dict[NodeId, int] = {}
+    started_ns: dict[NodeId, int] = {}
+    doubts: set[tuple[NodeId, NodeId]] = set()  # (observer, the node that it suspects or takes for dead)
+    unsuspected: set[NodeId] = set()  # of the crashed
+    known: dict[tuple[NodeId, NodeId, int], int] = {}  # by observer, crashed server and time of the crash
+    doubts_ns, false_deaths = [], 0
     for observed in of_kinds(events, HealthChanged, NodeStopped, NodeStarted):
-        event, at_ns = observed.event, observed.time_ns
+        event, node, at_ns = observed.event, observed.node, observed.time_ns
         if isinstance(event, NodeStopped):
-            crashed[observed.node] = at_ns
+            crashed_ns[node] = at_ns
+            doubts = {pair for pair in doubts if pair[0] != node}
+            unsuspected = (unsuspected | {node}) - {suspect for _, suspect in doubts}
         elif isinstance(event, NodeStarted):
-            crashed.pop(observed.node, None)
-        elif isinstance(event, HealthChanged) and event.health != "alive":
-            since_ns = crashed.get(event.node)
-            if since_ns is not None:
-                doubted.setdefault((event.node, since_ns), at_ns - since_ns)
-            if event.health == "dead" and since_ns is not None:
-                found.deaths_ns.append(at_ns - since_ns)
-            elif event.health == "dead":
-                found = found._replace(false_deaths=found.false_deaths + 1)
-    return found._replace(doubts_ns=list(doubted.values()))
+            crashed_ns.pop(node, None)
+            unsuspected.discard(node)
+            started_ns[node] = at_ns
+        elif isinstance(event, HealthChanged) and event.health == "alive":
+            doubts.discard((node, event.node))
+        elif isinstance(event, HealthChanged):
+            doubts.add((node, event.node))
+            since_ns = crashed_ns.get(event.node)
+            if event.node in unsuspected:
+                unsuspected.remove(event.node)
+                doubts_ns.append(at_ns - crashed_ns[event.node])
+            false_deaths += event.health == "dead" and since_ns is None
+            if event.health == "dead" and since_ns is not None and started_ns.get(node, 0) <= since_ns:
+                known.setdefault((node, event.node, since_ns), at_ns - since_ns)
+    return Detections(doubts_ns, list(known.values()), false_deaths)
 
 
 MEMBERSHIP = Checker(

@@ -37,7 +37,7 @@ from splitbrain.experiments.metrics.replicas import REPLICAS
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Outcome, Sample
 from splitbrain.experiments.metrics.services import SERVICES
 from splitbrain.experiments.metrics.shared_counts import SharedCounts, after_warm_up
-from splitbrain.experiments.metrics.staleness import STALENESS, staleness_by_age
+from splitbrain.experiments.metrics.staleness import STALENESS, curves
 from splitbrain.experiments.metrics.standbys import STANDBYS
 from splitbrain.experiments.metrics.storage import STORAGE
 from splitbrain.experiments.metrics.traffic import TRAFFIC
@@ -124,15 +124,16 @@ def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> di
     for fault in sorted({fault.fault for fault in recording.faults}):
         of_kind = Sample(recording, counted, fault=fault, recovered=whole.recoveries, shared=shared)
         figures |= _labelled(of_kind, f"fault={fault}")
-    figures |= staleness_by_age(recording) | lags(recording)
+    figures |= curves(recording) | lags(recording)
     workloads = by_workload(recording)
     if len(workloads) > 1:
         figures |= _of_workloads(workloads)
     figures |= _of_groups(recording)
     for name, view in views.items():
         figures |= _of_service(view, f"{SERVICE}={name}")
-    if views and figures[CONFIGURATIONS] is not None:  # each service's log has indexes of its own
-        figures[CONFIGURATIONS] = _sum(figures[f"{CONFIGURATIONS}[{SERVICE}={name}]"] for name in views)
+    for metric in LOGS if views else ():  # some services may have groups, and others not
+        parts = [figures[f"{metric.name}[{SERVICE}={name}]"] for name in views]
+        figures[metric.name] = _sum(parts) if any(part is not None for part in parts) else None
     return figures
 
 

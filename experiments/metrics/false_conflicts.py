@@ -11,8 +11,8 @@ from splitbrain.actors.message import Value
 from splitbrain.experiments.recording.long_history import by_key, of_functions
 
 
-def false_conflicts(history: Sequence[Operation]) -> int | None:
-    """How many gets show a false conflict; None if no get shows several values."""
+def false_conflicts(history: Sequence[Operation], *, since_ns: int = 0) -> int | None:
+    """How many gets from `since_ns` on show a false conflict; None if no get shows several values."""
     count, conflicts = 0, 0
     for _, placed in by_key(of_functions(history, "get", "put")):
         writes: dict[Value, Operation] = {
@@ -24,7 +24,7 @@ def false_conflicts(history: Sequence[Operation]) -> int | None:
                 if get.result not in judged:
                     judged[get.result] = _is_false(get.result, writes)
                 conflicts += 1
-                count += judged[get.result]
+                count += judged[get.result] and get.intended_ns >= since_ns
     return count if conflicts else None
 
 

@@ -9,9 +9,11 @@ from splitbrain.experiments.metrics.sample import MS, Metric, Sample, in_ms
 from splitbrain.experiments.recording.leadership import changes, overlap_ns
 
 ROLES = (RoleChanged,)
-REELECTION = (
-    "time from a fault that hits the leader to the next election in a later term; faults without such an election are "
-    "left out"
+REELECTION = "time from a fault that deposes the leader to the next election in a later term"
+CAUSES = (
+    "Each change of leader counts once. If several faults hit the leader, it counts from the last one that stopped, "
+    "paused or cut it off; if none did, from the last one. A fault is left out if it only sets wall clocks, or if the "
+    "leader outlasted it by a second. A rolling restart counts from the moment at which it stops the leader."
 )
 
 
@@ -64,7 +66,26 @@ LEADERS = (
         "absolute",
         events=ROLES,
     ),
-    Metric("first_leader_ms", "ms", "from the start to the first leader", _first_leader_ms, "lower", 0.1, events=ROLES),
-    Metric("reelection_p50_ms", "ms", f"median {REELECTION}", _reelection_ms(500), "lower", 0.1, events=ROLES),
-    Metric("reelection_max_ms", "ms", f"longest {REELECTION}", _reelection_ms(1000), "lower", 0.2, events=ROLES),
+    Metric(
+        "first_leader_ms",
+        "ms",
+        "from the start to the first leader of any group",
+        _first_leader_ms,
+        "lower",
+        0.1,
+        events=ROLES,
+    ),
+    Metric(
+        "reelection_p50_ms", "ms", f"median {REELECTION}", _reelection_ms(500), "lower", 0.1, events=ROLES, more=CAUSES
+    ),
+    Metric(
+        "reelection_max_ms",
+        "ms",
+        f"longest {REELECTION}",
+        _reelection_ms(1000),
+        "lower",
+        0.2,
+        events=ROLES,
+        more=CAUSES,
+    ),
 )

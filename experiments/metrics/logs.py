@@ -1,18 +1,31 @@
 """Metrics of replicated logs: compactions, snapshots, corrupted logs, membership changes."""
 
-from splitbrain.actors.events.logs import Committed, Compacted, LogRotten, MembersChanged
+from collections import defaultdict
+from collections.abc import Iterator
+
+from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, LogRotten, MembersChanged
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.experiments.metrics.sample import Metric, Sample
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample
+from splitbrain.experiments.recording import Recording, of_kinds
+
+
+def _compacted(run: Recording) -> Iterator[Compacted]:
+    """Each move of the beginning of a node's log. A node also reports that beginning whenever it starts."""
+    begins: dict[NodeId, int] = {}
+    for one in of_kinds(run.events, Compacted):
+        event = one.event
+        assert isinstance(event, Compacted)
+        if event.index and (event.installed or event.index != begins.get(one.node)):
+            yield event
+        begins[one.node] = event.index
 
 
 def _compactions(sample: Sample) -> float:
-    return sum(1 for _ in of_kinds(sample.recording.events, Compacted))
+    return sum(1 for _ in _compacted(sample.recording))
 
 
 def _installed(sample: Sample) -> float:
-    compacted = (observed.event for observed in of_kinds(sample.recording.events, Compacted))
-    return sum(isinstance(event, Compacted) and event.installed for event in compacted)
+    return sum(event.installed for event in _compacted(sample.recording))
 
 
 def _rotten(sample: Sample) -> float:
@@ -34,16 +47,38 @@ def _rotten(sample: Sample) -> float:
 
 
 def _configurations(sample: Sample) -> float:
-    changes = (observed.event for observed in of_kinds(sample.recording.events, MembersChanged))
-    changed = {event.index for event in changes if isinstance(event, MembersChanged)}
-    return sum(index <= (sample.reach or 0) for index in changed)
+    """A change counts once a node that has its entry commits that index. Another entry may replace it before."""
+    run = sample.recording
+    if not any(of_kinds(run.events, MembersChanged)):
+        return 0
+    if Committed in run.unrecorded:
+        raise NoValue("commits were not recorded; use record: events")
+    pending: dict[NodeId, dict[int, int]] = defaultdict(dict)  # the term of each index
+    committed: set[tuple[str, int, int]] = set()
+    for one in of_kinds(run.events, MembersChanged, LogChanged, Compacted, Committed):
+        event, terms = one.event, pending[one.node]
+        if isinstance(event, MembersChanged):
+            terms[event.index] = event.term
+        for index, term in list(terms.items()):
+            if isinstance(event, Committed) and index <= event.index:
+                committed.add((run.topology.service_of(one.node), index, terms.pop(index)))
+            elif _replaces(event, index, term):
+                del terms[index]
+    return len(committed)
+
+
+def _replaces(event: Event, index: int, term: int) -> bool:
+    """Whether an event shows that a node's log no longer has this entry."""
+    if isinstance(event, LogChanged) and event.after < index <= event.after + len(event.entries):
+        return event.entries[index - event.after - 1][0] != term
+    return isinstance(event, Compacted) and event.installed
 
 
 LOGS = (
     Metric(
         "compactions",
         "count",
-        "times that a node discarded the log entries that a snapshot covers",
+        "times that a node discarded the log entries that a snapshot covers, its own or a leader's",
         _compactions,
         events=(Compacted,),
     ),

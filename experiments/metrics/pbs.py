@@ -41,21 +41,27 @@ def one_way_ns(trips_ns: Sequence[int]) -> Floats:
 
 
 def staleness_ends_ns(
-    delays_ns: Mapping[tuple[int, int], Floats], quorum: Quorum, *, client_ns: Floats, seed: int = 1
+    delays_ns: Mapping[tuple[int, int], Floats],
+    quorum: Quorum,
+    *,
+    client_ns: Floats,
+    seed: int = 1,
+    coordinated: Sequence[Sequence[int]] = (),
 ) -> Floats:
     """How long after a write's acknowledgement reached its client a new read would still miss it; samples, sorted.
 
-    Negative: no read misses it. All servers coordinate writes and reads equally often.
+    Negative: no read misses it.
 
     Args:
         delays_ns: one-way delays to draw from, by link, both ways of a pair alike.
         client_ns: one-way delays between a client and its coordinator.
+        coordinated: how many writes, then how many reads each server coordinates; by default all as many.
     """
     rng = np.random.default_rng(seed)
     n, r, w = quorum
-    samples = SAMPLES // (n * n)
+    writes, reads = (counts if any(counts) else [1] * n for counts in coordinated or ((), ()))
 
-    def draw(coordinator: int) -> Floats:
+    def draw(coordinator: int, samples: int) -> Floats:
         """(samples, n): delays between a coordinator and each replica."""
         columns = [
             np.zeros(samples) if replica == coordinator else rng.choice(delays_ns[coordinator, replica], samples)
@@ -66,7 +72,8 @@ def staleness_ends_ns(
     ends = []
     for writer in range(n):
         for reader in range(n):
-            spread, back, ask, answer = draw(writer), draw(writer), draw(reader), draw(reader)
+            samples = SAMPLES * writes[writer] * reads[reader] // (sum(writes) * sum(reads))
+            spread, back, ask, answer = (draw(one, samples) for one in (writer, writer, reader, reader))
             committed = np.sort(spread + back, axis=1)[:, w - 1]
             first = np.argsort(ask + answer, axis=1)[:, :r]
             missed_until = np.take_along_axis(spread - ask, first, axis=1).min(axis=1) - committed

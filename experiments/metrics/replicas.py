@@ -1,36 +1,59 @@
 """Metrics of replicated stores."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
+from splitbrain.actors.events.replicas import Held
+from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.fates import Finding, Judged
 from splitbrain.experiments.checkers.held_up import settle_times_in
 from splitbrain.experiments.checkers.membership import detections
+from splitbrain.experiments.checkers.replacements import shown_by
 from splitbrain.experiments.checkers.replicas_apart import of_judged_stores, replicas_apart_in
 from splitbrain.experiments.checkers.siblings import conclusive
 from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.false_conflicts import false_conflicts
 from splitbrain.experiments.metrics.operations import P99_NEEDS
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
-from splitbrain.experiments.metrics.sample import MS, Metric, Sample, in_ms, total
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.metrics.sample import MS, Metric, NoValue, Sample, in_ms, total
+from splitbrain.experiments.metrics.stores import reached_from
+from splitbrain.experiments.recording import Observed, of_kinds
+from splitbrain.experiments.recording.long_history import of_functions
 
 
-def _judged(sample: Sample) -> list[Judged]:
-    return [one.siblings for one in sample.systems if one.siblings is not None]
+def _stores(sample: Sample) -> list[tuple[Sample, Judged]]:
+    """The systems with gets and puts, and their findings. Raises NoValue if these can't be judged."""
+    found = [(one, one.siblings) for one in sample.systems if one.siblings is not None]
+    for one, judged in found:
+        run = one.recording
+        if judged.repeated:
+            raise NoValue(f"it needs unique values, but {judged.repeated} got the same one in two puts")
+        stores = [name for name, known in run.known_of.items() if Held in known.system_events or known.quorums]
+        if len(stores) > 1 and not run.topology.focus:
+            asked = {run.topology.service_of(node) for node in {put.node for put in of_functions(run.history, "put")}}
+            if len(asked.intersection(stores)) > 1:
+                raise NoValue("several stores may have keys of the same name; use the label service")
+    return found
 
 
 def _false_conflicts(sample: Sample) -> float | None:
-    counts = (false_conflicts(one.recording.history) for one in sample.systems)
+    since_ns = sample.recording.warm_up_ns
+    counts = (
+        false_conflicts(replication.with_siblings(one.recording), since_ns=since_ns) for one, _ in _stores(sample)
+    )
     return total([count for count in counts if count is not None])
 
 
 def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], float | None]:
-    """The number of findings; None where their checker says unknown: the last reads are missing, or came too soon."""
+    """The number of findings; no value where their checker says unknown: the last reads are missing, or too early."""
 
     def count(sample: Sample) -> float | None:
-        return total([of_system(one, one.siblings) for one in sample.systems if one.siblings is not None])
+        counts = [of_system(one, judged) for one, judged in _stores(sample)]
+        if counts and total(counts) is None:
+            raise NoValue("no read came late enough after the last write and fault; give the workload a longer settle")
+        return total(counts)
 
     def of_system(sample: Sample, judged: Judged) -> int | None:
         if not (found := findings(judged)):
@@ -56,26 +79,61 @@ def _spread(sample: Sample, *, most: bool) -> float | None:
     return extreme(spreads, default=None)
 
 
+def _gets(sample: Sample) -> Iterator[Operation]:
+    """The successful gets of a store with siblings, after the warm-up."""
+    run = sample.recording
+    gets = of_functions(replication.with_siblings(run), "get")
+    return (one for one in gets if one.outcome == "ok" and one.intended_ns >= run.warm_up_ns)
+
+
+def _siblings_max(sample: Sample) -> float | None:
+    judged = [(one, one.siblings) for one in sample.systems if one.siblings is not None]
+    if not sample.recording.warm_up_ns:
+        return max((found.siblings_max for _, found in judged), default=None)
+    return max((len(shown_by(get)) for one, _ in judged for get in _gets(one)), default=None)
+
+
 def _staleness(sample: Sample) -> float | None:
-    judged = _judged(sample)
-    return sum(len(one.stale) for one in judged) / max(1, sum(one.reads for one in judged)) if judged else None
+    since_ns, stores = sample.recording.warm_up_ns, _stores(sample)
+    gets = sum(sum(1 for _ in _gets(one)) if since_ns else judged.reads for one, judged in stores)
+    stale = sum(finding.read.intended_ns >= since_ns for _, judged in stores for finding in judged.stale)
+    return stale / gets if gets else None
+
+
+def _converged_ms(sample: Sample) -> float | None:
+    run = sample.recording
+    found = replication.converged_ms(run)
+    if found is None and any(of_kinds(run.events, Held)):
+        raise NoValue("replicas still differ at the end of the run")
+    return found
 
 
 def _rebalancing_ms(sample: Sample) -> float | None:
-    spans = replication.rebalancing(sample.recording.events)
+    spans = replication.rebalancing(sample.recording.events, sample.recording.topology)
     return sum(end_ns - begin_ns for begin_ns, end_ns in spans) / MS or None
 
 
 def _p99_rebalancing_ms(sample: Sample) -> float | None:
-    spans = replication.rebalancing(sample.recording.events)
+    """An operation counts if keys moved in the service that it was sent to, or in one which that service calls."""
+    run = sample.recording
+    spans = replication.rebalancing_by_service(run.events, run.topology)
     if not spans:
         return None
+
+    @cache
+    def spans_of(service: str) -> list[tuple[int, int]]:
+        reached = spans if run.topology.focus else {service} if service in spans else reached_from(run, service)
+        return [span for store in reached for span in spans.get(store, ())]
+
     latencies = sorted_ns(
         one.return_ns - one.intended_ns
         for one in sample.operations
         if one.return_ns is not None
         and is_answered(one)
-        and any(one.intended_ns <= end_ns and one.return_ns >= begin_ns for begin_ns, end_ns in spans)
+        and any(
+            one.intended_ns <= end_ns and one.return_ns >= begin_ns
+            for begin_ns, end_ns in spans_of(run.topology.service_of(one.node))
+        )
     )
     return in_ms(percentile(latencies, 990, at_least=P99_NEEDS))
 
@@ -122,7 +180,7 @@ REPLICAS = (
         "siblings_max",
         "count",
         "most siblings of a get",
-        lambda sample: max((one.siblings_max for one in _judged(sample)), default=None),
+        _siblings_max,
         "lower",
     ),
     Metric(
@@ -161,7 +219,7 @@ REPLICAS = (
     Metric(
         "keys_apart",
         "count",
-        "keys whose replicas differ in the end",
+        "keys whose replicas differ in the end, or that a replica lacks",
         lambda sample: replication.keys_apart(sample.recording.events, sample.recording.topology),
         "lower",
     ),
@@ -169,12 +227,14 @@ REPLICAS = (
         "converged_ms",
         "ms",
         "from the last end of a write or a fault to the last change of a replica",
-        lambda sample: replication.converged_ms(sample.recording),
+        _converged_ms,
         "lower",
         0.1,
+        more="Only writes to the store count, and faults of its servers that ended before that change; faults of "
+        "clocks don't. With several stores it is the longest time. There is no value if replicas differ in the end.",
     ),
     Metric("hints_kept", "count", "writes kept for owners that were down", _of_events(replication.hints)),
-    Metric("handoff_keys", "count", "copies handed to owners that came back", _background("handoff", "keys")),
+    Metric("handoff_keys", "count", "copies handed to owners that came back", _of_events(replication.handed_off)),
     Metric(
         "read_repairs",
         "count",
@@ -191,12 +251,17 @@ REPLICAS = (
         0.05,
     ),
     Metric(
-        "keys_moved", "count", "copies fetched because the ring changed", _background("transfer", "keys"), "lower", 0.05
+        "keys_moved",
+        "count",
+        "copies sent because the ring changed; one that is sent again counts again",
+        _background("transfer", "keys"),
+        "lower",
+        0.05,
     ),
     Metric(
         "bytes_moved",
         "bytes",
-        "bytes of the copies fetched because the ring changed",
+        "bytes of the copies sent because the ring changed",
         _background("transfer", "bytes"),
         "lower",
         0.05,
@@ -204,7 +269,7 @@ REPLICAS = (
     Metric(
         "rebalancing_ms",
         "ms",
-        "how long keys moved because nodes joined or left",
+        "how long keys moved because nodes joined or left: from the first batch of each change to its last",
         _rebalancing_ms,
         "lower",
         0.1,
@@ -237,7 +302,7 @@ REPLICAS = (
     Metric(
         "death_suspected_mean_ms",
         "ms",
-        "mean time from a crash until the first other server suspected the node",
+        "mean time from a crash until the first other server suspected the node, if none did so before the crash",
         _death_suspected_ms,
         "lower",
         0.1,
@@ -246,7 +311,8 @@ REPLICAS = (
     Metric(
         "death_known_max_ms",
         "ms",
-        "longest time from a crash until another server declared the node dead; servers that never did are left out",
+        "longest time from a crash until another server declared the node dead; servers that never did, or restarted "
+        "before they did, are left out",
         lambda sample: in_ms(max(detections(sample.recording.events).deaths_ns, default=None)),
         "lower",
         0.1,
@@ -272,7 +338,7 @@ REPLICAS = (
         "keys_moved_share",
         "share",
         "keys_moved / keys that existed when the first of them moved",
-        lambda sample: replication.moved_share(sample.recording.events),
+        lambda sample: replication.moved_share(sample.recording.events, sample.recording.topology),
         "lower",
         0.01,
         "absolute",

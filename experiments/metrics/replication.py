@@ -1,19 +1,33 @@
 """Figures of replicated stores, computed from a recording, for the metrics."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from operator import itemgetter
 
-from splitbrain.actors.events.replicas import Background, Held, Hinted, Owned, Trips
+from splitbrain.actors.events.members import PlaceChanged
+from splitbrain.actors.events.regions import CaughtUp
+from splitbrain.actors.events.replicas import Background, Configured, Held, Hinted, Owned, Trips
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers.checker import SIBLINGS
 from splitbrain.experiments.checkers.fates import JUDGED, Judged, judge_siblings
+from splitbrain.experiments.checkers.held_up import DELAY_NOTHING
 from splitbrain.experiments.checkers.replicas import final_state, last_disturbance_ns
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
+from splitbrain.experiments.recording.services import asked_by, calls, of_workloads
 
 MS = 1e6  # ns
-PAUSE_NS = 100_000_000  # after this long without a batch, no keys are moving
+PAUSE_NS = 100_000_000  # a shorter pause between the batches of two changes is not counted as one
+_HARMLESS = (*DELAY_NOTHING, "clock_drift")  # these faults keep no write from a replica
+
+
+def with_siblings(run: Recording) -> Sequence[Operation]:
+    """The operations of the workloads whose gets return siblings. Others may have functions of the same names."""
+    names = [name for name, model in run.models.items() if model in SIBLINGS]
+    return run.history if len(names) == len(run.models) else of_workloads(run.history, names)
 
 
 def judged(history: Sequence[Operation], events: Iterable[Observed] = ()) -> Judged | None:
@@ -33,6 +47,12 @@ def hints(events: Iterable[Observed]) -> int | None:
     """Writes kept for owners that were down."""
     hinted = (one.event for one in of_kinds(events, Hinted))
     return sum(event.keys for event in hinted if isinstance(event, Hinted) and event.keys > 0) or None
+
+
+def handed_off(events: Iterable[Observed]) -> int | None:
+    """Hints that their owners have taken. A batch that is sent again counts once."""
+    hinted = (one.event for one in of_kinds(events, Hinted))
+    return -sum(event.keys for event in hinted if isinstance(event, Hinted) and event.keys < 0) or None
 
 
 def clock_entries(events: Iterable[Observed]) -> float | None:
@@ -63,31 +83,73 @@ def shares_by_service(recording: Recording) -> list[list[int]]:
     counts = Counter(node for marks in final_state(recording.events).holds.values() for node in marks)
     if not counts:
         return []
-    owned = {seen.node: getattr(seen.event, "partitions", 0) for seen in of_kinds(recording.events, Owned)}
-    stores = (nodes for nodes in recording.topology.services.values() if any(counts[node] for node in nodes))
-    return [[counts[node] for node in nodes if counts[node] or owned.get(node)] for nodes in stores]
+    rings = [(one.node, one.event) for one in of_kinds(recording.events, Owned) if isinstance(one.event, Owned)]
+    owned = {node: ring.partitions for node, ring in rings}
+    members = {recording.topology.service_of(node): ring.members for node, ring in rings}
+    found = []
+    for service, nodes in recording.topology.services.items():
+        if held := [counts[node] for node in nodes if counts[node] and owned.get(node, 1)]:
+            found.append(held + [0] * (members.get(service, 0) - len(held)))  # a member may own no partition
+    return found
 
 
 def converged_ms(recording: Recording) -> float | None:
-    """From the last end of a write or a fault to the last change of a replica; None if replicas differ in the end."""
-    final = final_state(recording.events)
-    if not final.holds or _apart(final.holds, recording.topology):
+    """See the metric; with several stores the longest time. None if replicas differ in the end."""
+    if keys_apart(recording.events, recording.topology) != 0:
         return None
-    return max(0, final.changed_ns - last_disturbance_ns(recording.history, recording.faults)) / MS
+    changes_ns = _last_changes_ns(recording)
+    waits_ns = (at_ns - _disturbed_ns(recording, service, at_ns) for service, at_ns in changes_ns.items())
+    return max([0, *waits_ns]) / MS
+
+
+def _last_changes_ns(run: Recording) -> dict[str, int]:
+    """Store -> when one of its replicas last took a new value. Loading its disk is no change, nor is dropping a key."""
+    loaded_ns: dict[NodeId, int | None] = {}  # when the events of its last restart left, all at once; None: not yet
+    changed_ns: dict[NodeId, int] = {}
+    for one in of_kinds(run.events, Held, NodeStarted, Owned, CaughtUp):
+        if isinstance(one.event, NodeStarted):
+            loaded_ns[one.node] = None if one.event.incarnation else -1
+        elif loaded_ns.get(one.node, -1) is None:
+            loaded_ns[one.node] = one.time_ns
+        elif isinstance(one.event, Held) and one.event.fingerprint and one.time_ns != loaded_ns.get(one.node):
+            changed_ns[one.node] = one.time_ns
+    return {run.topology.service_of(node): at_ns for node, at_ns in sorted(changed_ns.items(), key=itemgetter(1))}
+
+
+def _disturbed_ns(run: Recording, store: str, changed_ns: int) -> int:
+    """The last end of a write to a store, or of a fault that had kept its replicas apart until before this change."""
+    topology = run.topology
+    servers = set(topology.services[store])
+    history = run.history
+    if len(topology.services) > 1 and not topology.focus:
+        clients = [node for node in topology.clients if topology.service_of(node) == store]
+        history = calls(run)[store].collected.told(asked_by(history, clients))
+    hit = (one for one in run.faults if one.fault not in _HARMLESS and not servers.isdisjoint(one.nodes))
+    return last_disturbance_ns(history, [one for one in hit if (one.healed_ns or one.injected_ns) <= changed_ns])
 
 
 def keys_apart(events: Iterable[Observed], topology: Topology | None = None) -> int | None:
-    """Keys whose replicas differ in the end. With a topology, each service has keys of its own."""
-    holds = final_state(events).holds
-    return _apart(holds, topology) if holds else None
-
-
-def _apart(holds: Mapping[str, Mapping[NodeId, Held]], topology: Topology | None) -> int:
-    fingerprints: dict[tuple[str, str], set[int]] = defaultdict(set)
-    for key, held in holds.items():
+    """Keys whose replicas differ in the end, or that a replica lacks. With a topology, for each service."""
+    events = list(events) if isinstance(events, Iterator) else events
+    service_of = topology.service_of if topology else lambda _: ""
+    copies: dict[tuple[str, str], list[Held]] = defaultdict(list)
+    for key, held in final_state(events).holds.items():
         for node, event in held.items():
-            fingerprints[topology.service_of(node) if topology else "", key].add(event.fingerprint)
-    return sum(len(those) > 1 for those in fingerprints.values())
+            copies[service_of(node), key].append(event)
+    replicas: dict[str, int] = {}
+    members: dict[str, int] = {}
+    for one in of_kinds(events, Configured, Owned) if copies else ():
+        if isinstance(one.event, Configured):
+            replicas[service_of(one.node)] = one.event.n
+        elif isinstance(one.event, Owned):
+            members[service_of(one.node)] = one.event.members
+    needed = {store: min(n, members.get(store, n)) for store, n in replicas.items()}
+    return sum(_are_apart(those, needed.get(store, 0)) for (store, _), those in copies.items()) if copies else None
+
+
+def _are_apart(copies: Sequence[Held], needed: int) -> bool:
+    """A replica need not have a key that is deleted."""
+    return len({copy.fingerprint for copy in copies}) > 1 or (copies[0].siblings > 0 and len(copies) < needed)
 
 
 def trips_by_link(events: Iterable[Observed]) -> dict[tuple[NodeId, NodeId], list[int]]:
@@ -103,32 +165,62 @@ def trips_by_link(events: Iterable[Observed]) -> dict[tuple[NodeId, NodeId], lis
 
 def scan_shards(history: Sequence[Operation]) -> float | None:
     """The mean number of servers that a scan asked."""
-    asked = [one.result[1] for one in of_functions(history, "scan") if isinstance(one.result, tuple)]
-    return sum(shards for shards in asked if isinstance(shards, int)) / len(asked) if asked else None
+    results = (one.result for one in of_functions(history, "scan"))
+    asked = [found[1] for found in results if isinstance(found, tuple) and len(found) == 2 and type(found[1]) is int]
+    return sum(asked) / len(asked) if asked else None
 
 
-def moved_share(events: Sequence[Observed]) -> float | None:
-    """Copies fetched because the ring changed, as a share of the keys that existed when the first was fetched."""
-    first_ns = min(_transfers_ns(events), default=None)
-    if first_ns is None:
-        return None
-    keys = {
-        seen.event.key for seen in of_kinds(events, Held) if seen.time_ns <= first_ns and isinstance(seen.event, Held)
-    }
+def moved_share(events: Sequence[Observed], topology: Topology | None = None) -> float | None:
+    """Copies sent because a ring changed, as a share of the keys that its store had when the first was sent."""
+    service_of = topology.service_of if topology else lambda _: ""
+    first_ns: dict[str, int] = {}
+    for one in of_kinds(events, Background):
+        if _is_transfer(one):
+            first_ns.setdefault(service_of(one.node), one.time_ns)
+    held: set[tuple[NodeId, str]] = set()
+    for one in of_kinds(events, Held) if first_ns else ():
+        if isinstance(one.event, Held) and one.time_ns <= first_ns.get(service_of(one.node), -1):
+            (held.add if one.event.fingerprint else held.discard)((one.node, one.event.key))
+    keys = {(service_of(node), key) for node, key in held}
     return (background(events, "transfer", "keys") or 0) / len(keys) if keys else None
 
 
-def rebalancing(events: Iterable[Observed]) -> list[tuple[int, int]]:
-    """When keys moved because nodes joined or left: (first batch, last batch) of each series without a pause."""
-    spans: list[tuple[int, int]] = []
-    for at_ns in _transfers_ns(events):
-        if spans and at_ns - spans[-1][1] <= PAUSE_NS:
-            spans[-1] = spans[-1][0], at_ns
+def rebalancing(events: Iterable[Observed], topology: Topology | None = None) -> list[tuple[int, int]]:
+    """When keys moved because nodes joined or left: (first batch, last batch) of each change, overlaps joined."""
+    spans = sorted(span for those in rebalancing_by_service(events, topology).values() for span in those)
+    joined = spans[:1]
+    for begin_ns, end_ns in spans[1:]:
+        if begin_ns <= joined[-1][1]:
+            joined[-1] = joined[-1][0], max(end_ns, joined[-1][1])
         else:
-            spans.append((at_ns, at_ns))
-    return spans
+            joined.append((begin_ns, end_ns))
+    return joined
 
 
-def _transfers_ns(events: Iterable[Observed]) -> list[int]:
-    """When batches of keys were sent because the ring changed."""
-    return [seen.time_ns for seen in of_kinds(events, Background) if getattr(seen.event, "work", None) == "transfer"]
+def rebalancing_by_service(events: Iterable[Observed], topology: Topology | None) -> dict[str, list[tuple[int, int]]]:
+    """Like `rebalancing`, for each service.
+
+    Throttled batches, and those between regions, are far apart. So a pause ends a span only if a ring or a node's place
+    has changed in it.
+    """
+    spans: dict[str, list[tuple[int, int]]] = defaultdict(list)
+    changed: set[str] = set()  # since their last batch
+    rings: dict[NodeId, Owned] = {}  # a node reports its ring again at each start
+    for one in of_kinds(events, Background, Owned, PlaceChanged):
+        service, event = topology.service_of(one.node) if topology else "", one.event
+        if isinstance(event, PlaceChanged) or (isinstance(event, Owned) and rings.setdefault(one.node, event) != event):
+            changed.add(service)
+        if isinstance(event, Owned):
+            rings[one.node] = event
+        elif _is_transfer(one):
+            those = spans[service]
+            if those and (service not in changed or one.time_ns - those[-1][1] <= PAUSE_NS):
+                those[-1] = those[-1][0], one.time_ns
+            else:
+                those.append((one.time_ns, one.time_ns))
+            changed.discard(service)
+    return dict(spans)
+
+
+def _is_transfer(one: Observed) -> bool:
+    return isinstance(one.event, Background) and one.event.work == "transfer"

@@ -147,7 +147,7 @@ class Sample:
     @cached_property
     def siblings(self) -> Judged | None:
         """Lost, stale and resurrected writes of a store with siblings, over the whole run, warm-up included."""
-        return replication.judged(self.recording.history, self.recording.events)
+        return replication.judged(replication.with_siblings(self.recording), self.recording.events)
 
     def measured_s(self) -> float:
         """How long operations were measured: from the warm-up until clients stopped asking."""

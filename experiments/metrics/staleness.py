@@ -1,20 +1,23 @@
 """Staleness by age, measured and as PBS predicts it for the same reads from the run's own round trips.
 
 The age of a read is the time from the return of its key's last acknowledged put to the read's invoke. A store that
-reports its replicas' round trips (`trace_trips`), on as many servers as it has replicas, gets both curves.
+reports its replicas' round trips (`trace_trips`) gets the measured curve, and the predicted one if each of its
+servers is a replica of every key.
 """
 
 from bisect import bisect_left
-from collections import defaultdict
-from collections.abc import Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from splitbrain.actors.events.replicas import Configured
+from splitbrain.actors.events.replicas import Configured, Trips
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.metrics.replication import trips_by_link
-from splitbrain.experiments.metrics.sample import Metric
+from splitbrain.actors.message import NodeId
+from splitbrain.experiments.metrics.replication import trips_by_link, with_siblings
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Outcome
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.services import asked_by
 
 EDGES_MS = (0, 10, 20, 40, 80, 160)  # of the ages; reads older than the last one are left out
 MS = 1e6
@@ -32,11 +35,12 @@ class AgedRead(NamedTuple):
     stale: bool
 
 
-def aged_reads(history: Sequence[Operation]) -> list[AgedRead]:
+def aged_reads(history: Sequence[Operation], *, since_ns: int = 0) -> list[AgedRead]:
     """Every get after an acknowledged put, unless a write that replaces the last such put began before its end."""
     by_key: dict[str, list[Operation]] = defaultdict(list)
     for operation in history:
-        by_key[operation.key].append(operation)
+        if operation.function != "get" or operation.intended_ns >= since_ns:
+            by_key[operation.key].append(operation)
     return [read for key in sorted(by_key) for read in _of_key(by_key[key])]
 
 
@@ -66,37 +70,62 @@ def _of_key(operations: list[Operation]) -> list[AgedRead]:
 
 def staleness_by_age(recording: Recording) -> dict[str, float | None]:
     """Both curves, as labelled metrics; empty without recorded round trips. Several quorums get no prediction."""
-    first = next(of_kinds(recording.events, Configured), None)
-    configured = first.event if first is not None else None
-    links = trips_by_link(recording.events)
-    n = recording.topology.server_count
-    if not isinstance(configured, Configured) or configured.n != n or len(links) < max(1, n * (n - 1)):
-        return {}
-    asked = sorted({one for known in recording.known_of.values() for one in known.quorums.values()})
+    return {name: None if isinstance(found, NoValue) else found for name, found in curves(recording).items()}
+
+
+def curves(run: Recording) -> dict[str, Outcome]:
+    """Like `staleness_by_age`, with the reasons for missing values."""
+    links = trips_by_link(run.events)
+    stores = sorted({run.topology.service_of(coordinator) for coordinator, _ in links})
+    names = [f"{name}[age={age}]" for age in ages() for name in ("stale_share", "pbs_stale_share")]
+    if len(stores) != 1:
+        return dict.fromkeys(
+            names if stores else (), NoValue("several stores trace round trips; use the label service")
+        )
+    clients = [node for node in run.topology.clients if run.topology.service_of(node) == stores[0]]
+    reads = aged_reads(asked_by(with_siblings(run), clients), since_ns=run.warm_up_ns)
+    predict = _prediction(run, stores[0], links)
+    found: list[Outcome] = []
+    for low, high in pairwise(EDGES_MS):
+        inside = [read for read in reads if low * MS <= read.age_ns < high * MS]
+        found.append(sum(read.stale for read in inside) / len(inside) if inside else None)
+        found.append(predict([read.age_ns for read in inside]) if inside else None)
+    return dict(zip(names, found, strict=True))
+
+
+def _prediction(
+    run: Recording, store: str, links: Mapping[tuple[NodeId, NodeId], list[int]]
+) -> Callable[[list[int]], Outcome]:
+    """The function from ages in ns to the share of stale reads that PBS predicts, or to the reason why it does not."""
+    servers, known = run.topology.services[store], run.known_of.get(store)
+    n, asked = len(servers), sorted(set(known.quorums.values())) if known else []
+    configured = next((one.event for one in of_kinds(run.events, Configured) if one.node in servers), None)
+    if not isinstance(configured, Configured) or configured.n != n:
+        return lambda _: NoValue("PBS needs every server to be a replica of every key")
+    if len(asked) > 1:
+        return lambda _: NoValue("PBS needs all workloads to use the same quorums")
+    if len(links) < n * (n - 1):
+        return lambda _: NoValue("PBS needs round trips of all links, but some server coordinated no operation")
     import numpy as np  # here: few runs need it, and each command that knows the metrics would wait for it
 
     from splitbrain.experiments.metrics import pbs
 
-    delays_ns = {link: pbs.one_way_ns(links[link]) for link in sorted(links)}
-    near = len(set(recording.topology.regions)) > 1  # then a client's coordinator is in its region: almost no trip
+    delays_ns = {(a - servers[0], b - servers[0]): pbs.one_way_ns(links[a, b]) for a, b in sorted(links)}
+    near = len({run.topology.regions[node] for node in servers}) > 1  # then a coordinator is in its client's region
     client_ns = np.zeros(1) if near else np.concatenate(list(delays_ns.values()))
     used = asked[0] if asked else configured
-    quorum = pbs.Quorum(n, used.r, used.w)
-    ends_ns = pbs.staleness_ends_ns(delays_ns, quorum, client_ns=client_ns)
-    reads = aged_reads(recording.history)
-    figures: dict[str, float | None] = {}
-    for age, (low, high) in zip(ages(), pairwise(EDGES_MS), strict=True):
-        inside = [read for read in reads if low * MS <= read.age_ns < high * MS]
-        label = f"[age={age}]"
-        figures[f"stale_share{label}"] = sum(read.stale for read in inside) / len(inside) if inside else None
-        ages_ns = np.array([read.age_ns for read in inside], dtype=np.float64)
-        figures[f"pbs_stale_share{label}"] = pbs.stale_share(ends_ns, ages_ns) if inside and len(asked) < 2 else None
-    return figures
+    counts = Counter((one.event.write, one.node) for one in of_kinds(run.events, Trips) if isinstance(one.event, Trips))
+    shares = [[counts[write, node] for node in servers] for write in (True, False)]
+    ends_ns = pbs.staleness_ends_ns(delays_ns, pbs.Quorum(n, used.r, used.w), client_ns=client_ns, coordinated=shares)
+    return lambda ages_ns: pbs.stale_share(ends_ns, np.array(ages_ns, dtype=np.float64))
 
 
 def _overall(recording: Recording, name: str) -> float | None:
-    """The figure of the first bin: reads that follow a write at once."""
-    return staleness_by_age(recording).get(f"{name}[age={ages()[0]}]")
+    """The value of the first bin: reads that follow a write at once."""
+    found = curves(recording).get(f"{name}[age={ages()[0]}]")
+    if isinstance(found, NoValue):
+        raise found
+    return found
 
 
 STALENESS = (

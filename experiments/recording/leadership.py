@@ -1,17 +1,23 @@
 """When nodes believed that they led, from their changes of role; each group of a service has leaders of its own."""
 
+import math
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from itertools import groupby
+from itertools import groupby, product
 from typing import NamedTuple
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.message import NodeId
+from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Observed, of_kinds
 
 ALL = 0
 """The group number of a service that has only one group."""
+
+_LATE_NS = 1_000_000_000  # an election that a fault has begun may end so long after its heal
+_SPARE_TIMERS = ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "duplicate", "leap_second")
+_CUTS = ("partition", "region_cut")  # their nodes are one side
 
 
 class Belief(NamedTuple):
@@ -97,38 +103,49 @@ def _joined(spans: Iterable[tuple[int, int]]) -> Iterator[tuple[int, int]]:
 def reelections_ns(
     held: Sequence[Belief], faults: Iterable[FaultRecord], stops: Collection[tuple[NodeId, int]] = ()
 ) -> list[int]:
-    """For each fault that hit a leader: the time to the next election in a later term, by any node of its group.
+    """For each leader that a fault deposed: the time from that fault to the next election in a later term of its group.
 
-    The leader is the node with the latest term of those that believed that they led at the injection. A fault that no
-    election followed is left out: its cost shows in the recovery time.
+    The leader is the node with the latest term of those that believed that they led. Of several faults that hit it,
+    the last one counts that stopped, paused or cut it off, or else the last one. A fault that it outlasted is left out.
 
     Args:
         stops: (node, time) of each crash. On Ray a process ends before the injection of its crash is recorded.
     """
-    groups, waited = by_group(held), []
-    for fault in faults:
-        hit_ns = _hit_ns(fault, stops)
-        for group in groups:
-            present = [belief for belief in group if belief.start_ns <= hit_ns and _lasted_until(fault, belief, stops)]
-            if not present:
+    groups = by_group(held)
+    causes: dict[Belief, tuple[bool, int, int]] = {}  # (whether the fault disables it, when it hit, the next election)
+    for fault in (one for one in faults if one.fault not in _SPARE_TIMERS):
+        for (stopped, at_ns), group in product(_hits(fault, stops), groups):
+            present = [belief for belief in group if belief.start_ns <= at_ns <= belief.end_ns]
+            leader = max(present, key=lambda belief: (belief.term, belief.start_ns), default=None)
+            if leader is None or stopped not in (None, leader.node):
                 continue
-            leader = max(present, key=lambda belief: (belief.term, belief.start_ns))
-            if leader.node not in fault.nodes:
-                continue
-            at_ns = min(fault.injected_ns, leader.end_ns)
-            later = [belief.start_ns for belief in group if belief.term > leader.term and belief.start_ns >= at_ns]
-            if later:
-                waited.append(min(later) - at_ns)
-    return waited
+            later = (belief for belief in group if belief.term > leader.term and belief.start_ns >= at_ns)
+            successor = min(later, key=lambda belief: belief.start_ns, default=None)
+            if successor is not None and (stopped is not None or _may_depose(fault, leader, successor)):
+                cause = stopped is not None or _disables(fault, leader, successor), at_ns, successor.start_ns
+                causes[leader] = max(cause, causes.get(leader, cause))
+    return [elected_ns - at_ns for _, at_ns, elected_ns in causes.values()]
 
 
-def _hit_ns(fault: FaultRecord, stops: Collection[tuple[NodeId, int]]) -> int:
-    """The time of a fault's last crash, or else of its injection: a successor may be elected between the two."""
-    crashes = (at_ns for node, at_ns in stops if node in fault.nodes and fault.planned_ns <= at_ns <= fault.injected_ns)
-    return max(crashes, default=fault.injected_ns)
+def _hits(fault: FaultRecord, stops: Collection[tuple[NodeId, int]]) -> list[tuple[NodeId | None, int]]:
+    """(node, time) of each crash by a fault, such as a rolling restart; without any, (None, time of its injection)."""
+    kind = FAULTS.get(fault.fault)
+    until_ns = math.inf if fault.healed_ns is None else max(fault.injected_ns, fault.healed_ns)
+    own = (stop for stop in stops if stop[0] in fault.nodes and fault.earliest_ns <= stop[1] <= until_ns)
+    return [*(sorted(own) if kind is None or kind.stops else ())] or [(None, fault.injected_ns)]
 
 
-def _lasted_until(fault: FaultRecord, belief: Belief, stops: Collection[tuple[NodeId, int]]) -> bool:
-    """Whether a belief lasted until a fault was injected, or until a crash while that was under way."""
-    until_ns = fault.earliest_ns if (belief.node, belief.end_ns) in stops else fault.injected_ns
-    return until_ns <= belief.end_ns
+def _may_depose(fault: FaultRecord, leader: Belief, successor: Belief) -> bool:
+    """Whether a fault hit the leader, and lasted until about the end of its term."""
+    until_ns = math.inf if fault.healed_ns is None else fault.healed_ns
+    if leader.node in fault.nodes:
+        return min(leader.end_ns, successor.start_ns) <= until_ns + _LATE_NS
+    return fault.fault in _CUTS and successor.node in fault.nodes and successor.start_ns <= until_ns
+
+
+def _disables(fault: FaultRecord, leader: Belief, successor: Belief) -> bool:
+    """Whether a fault silences the leader, separates it from its successor, or commands the change."""
+    if fault.fault in _CUTS:
+        return (leader.node in fault.nodes) != (successor.node in fault.nodes)
+    kind = FAULTS.get(fault.fault)
+    return kind is not None and (kind.takes_down or bool(kind.asks) or fault.fault == "half_open")
