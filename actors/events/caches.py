@@ -2,6 +2,9 @@
 
 from splitbrain.actors.message import Event
 
+_DROPPED = 1 << 62
+"""After the value or the lease with number n is dropped, the key's version is -(_DROPPED + n)."""
+
 
 class Refill(Event, frozen=True):
     """A reader asks the database for a value, to replace the one in the cache."""
@@ -14,3 +17,4 @@ class StaleAnswer(Event, frozen=True):
     """A reader uses an expired value."""
 
     key: str
+    request: tuple[int, int] | None = None  # the process and serial of the request, which its copies share

@@ -7,6 +7,7 @@ Nishtala et al., "Scaling Memcache at Facebook", 2013, §3.2.1.
 
 from typing import NamedTuple
 
+from splitbrain.actors.events.caches import _DROPPED
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.overload.service import ProtectedService, ProtectedSettings
 from splitbrain.actors.settings import SECOND, DurationNs, Share
@@ -30,7 +31,7 @@ class Found(NamedTuple):
 
     value: Value = None
     left_ns: int = 0  # of its lifetime; 0: over, or there never was a value
-    version: int = 0  # unique among the key's values; 0 or below: there is no value since this restart
+    version: int = 0  # unique among the key's values; 0 or below: it was dropped, or there is none since this restart
 
     @property
     def fresh(self) -> bool:
@@ -56,7 +57,10 @@ class Cache(ProtectedService):
         """See `Actor.start`."""
         self.entries: dict[str, Entry] = {}
         self.tokens: dict[str, tuple[int, int]] = {}  # the token of the key's refiller, and its expiry
-        self.numbers = self.node.incarnation << 40  # given to values and tokens so far
+        server = self.node.peers.index(self.node.id) << 32  # so that no two servers give the same version
+        self.numbers = (self.node.incarnation << 40) + server  # given to values and tokens so far
+        self._empty = -(self.node.incarnation + server)  # the version of a key that has had no value
+        self._dropped: dict[str, int] = {}  # the version of a key whose value or token was dropped
         self.lifetimes = self.node.random("lifetimes")
 
     def on_read(self, key: str) -> Value:
@@ -68,7 +72,7 @@ class Cache(ProtectedService):
         """A key's value, remaining lifetime and version."""
         entry = self.entries.get(key)
         if entry is None:
-            return Found(version=-self.node.incarnation)
+            return Found(version=self._dropped.get(key, self._empty))
         return Found(entry.value, max(0, entry.until_ns - self.node.monotonic_ns()), entry.version)
 
     def on_write(self, key: str, value: Value) -> None:
@@ -77,11 +81,13 @@ class Cache(ProtectedService):
         if self.settings.jitter:
             lifetime_ns -= int(lifetime_ns * self.settings.jitter * self.lifetimes.random())
         self.entries[key] = Entry(value, self.node.monotonic_ns() + lifetime_ns, self.new_number())
+        self._dropped.pop(key, None)
 
     def on_drop(self, key: str) -> None:
         """Drop a value, since the database has a newer one, and its token, whose holder may have read the old one."""
-        self.entries.pop(key, None)
-        self.tokens.pop(key, None)
+        entry, (token, _) = self.entries.pop(key, None), self.tokens.pop(key, (0, 0))
+        if number := token or (entry.version if entry else 0):
+            self._dropped[key] = -(_DROPPED + number)
 
     # locks and leases for refilling
 

@@ -173,7 +173,8 @@ async def stale(web: Web, key: str) -> Value:
         return await (web.refill(key, page, token) if token else lease(web, key))
     if token:
         web.spawn(web.refill(key, page, token))
-    web.node.emit(StaleAnswer(key))
+    command = web.request.command
+    web.node.emit(StaleAnswer(key, (command.process, command.serial)))
     return page.value
 
 
