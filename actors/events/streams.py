@@ -19,12 +19,30 @@ class Evicted(Event, frozen=True):
     why: str  # silent, slow
 
 
+class _GroupsRestored(Event, frozen=True):
+    """A new leader of a keeper has loaded its groups. Later generations of earlier leaders were never committed."""
+
+    generations: tuple[tuple[str, int], ...]  # by group
+
+
+class _Watermark(Event, frozen=True):
+    """A broker has become the leader of a partition, or has advanced its high watermark."""
+
+    partition: int
+    epoch: int
+    high: int  # a new leader may not know yet all that is committed
+    end: int  # of its log
+
+
 class Lagged(Event, frozen=True):
-    """A consumer has committed its offset in a partition, and its lag has changed."""
+    """A consumer's position in a partition has changed: it has processed all records before `offset`."""
 
     group: str
     partition: int
-    records: int  # the lag
+    records: int  # from there to the high watermark at its last fetch; the metric `lag` uses the leader's
+    log: str = ""
+    generation: int = 0  # in which it got the partition
+    offset: int = -1  # -1: not recorded
 
 
 class Missed(Event, frozen=True):
@@ -33,6 +51,8 @@ class Missed(Event, frozen=True):
     group: str
     partition: int
     records: int  # offsets that it skips; 0 if it goes back
+    log: str = ""
+    offset: int = -1  # where it continues; -1: not recorded
 
 
 class Drained(Event, frozen=True):

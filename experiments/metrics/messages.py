@@ -1,72 +1,113 @@
 """Metrics of message delivery and of consumers."""
 
+from collections import Counter
 from collections.abc import Callable
 
-from splitbrain.actors.events.streams import Evicted, Lagged, Missed, Rebalanced
-from splitbrain.actors.message import Event
+from splitbrain.actors.events.streams import Evicted, Lagged, Missed, Rebalanced, _Watermark
 from splitbrain.experiments.checkers.delivered import Effects, effects_in
-from splitbrain.experiments.metrics.sample import Metric, Sample, summed
-from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.metrics._consumers import Membership, Reader, membership, progress
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, total
+from splitbrain.experiments.recording import Recording
 
 
-def _of_effects(count: Callable[[Effects], int | None]) -> Callable[[Sample], float | None]:
+def _effects(sample: Sample) -> list[Effects | None]:
+    """For each set of connected services that gets messages, over the whole run as for `delivered`."""
+    sent = ((Sample(one.recording, one.recording.history).of_model("messages"), one) for one in sample.systems)
+    return [effects_in(history, run=one.recording) for history, one in sent if history]
+
+
+def _of_effects(count: Callable[[Effects], int]) -> Callable[[Sample], float | None]:
     """A number of messages; None in runs without any."""
+    return lambda sample: total([None if one is None else count(one) for one in _effects(sample)])
 
+
+def _lost(sample: Sample) -> float | None:
+    effects = _effects(sample)
+    lost = total([None if one is None or one.is_too_soon else len(one.lost) for one in effects])
+    if lost is None and (waiting := sum(len(one.lost) for one in effects if one is not None)):
+        raise NoValue(f"consumers were still at work at the last read, so {waiting:,} missing messages may yet come")
+    return lost
+
+
+def _membership(run: Recording) -> Membership:
+    found = membership(run)
+    if not found.is_certain:
+        raise NoValue("the keeper changed its leader, and the run does not record which changes were committed")
+    return found
+
+
+def _rebalances(sample: Sample) -> float | None:
+    run = sample.recording
+    if run.system_events is None:
+        return None
+    changes = (one for one in _membership(run).changes if run.topology.focus in ("", one.keeper))
+    return sum(one.time_ns >= run.warm_up_ns for one in changes)
+
+
+def _evictions(sample: Sample) -> float | None:
+    """Of a service: those of its own consumers, and those from the groups that it keeps."""
+    run = sample.recording
+    if run.system_events is None:
+        return None
+    found, focus = _membership(run), run.topology.focus
+    kept = {one.group for one in found.changes if one.keeper == focus}
+    nodes = {str(node) for node in run.topology.servers}  # a member's name begins with its node
+    return sum(
+        time_ns >= run.warm_up_ns and (not focus or group in kept or member.partition(".")[0] in nodes)
+        for (group, member), time_ns in found.evictions.items()
+    )
+
+
+def _readers(run: Recording) -> list[Reader]:
+    """Each group in each partition; of a service, those that its servers have read."""
+    return [one for one in progress(run).readers.values() if not one.nodes.isdisjoint(run.topology.servers)]
+
+
+def _of_lags(value: Callable[[list[Reader]], int]) -> Callable[[Sample], float | None]:
     def measure(sample: Sample) -> float | None:
-        operations = sample.of_model("messages")
-        effects = None if operations is None else effects_in(operations, run=sample.recording)
-        return None if effects is None else count(effects)
-
-    return summed("messages", measure)
-
-
-def _number_of(kind: type[Event]) -> Callable[[Sample], float | None]:
-    """The number of such events after the warm-up; None if the system may not emit them."""
-
-    def measure(sample: Sample) -> float | None:
-        if sample.recording.system_events is None:
-            return None
-        since_ns = sample.recording.warm_up_ns
-        return sum(seen.time_ns >= since_ns for seen in of_kinds(sample.recording.events, kind))
+        run = sample.recording
+        if any(seen.node in run.topology.servers for seen in progress(run).without_offsets):
+            raise NoValue("the run does not record its consumers' offsets; run it again with this version")
+        readers = _readers(run)
+        return value(readers) if readers else None
 
     return measure
 
 
-def _lagged(recording: Recording) -> list[Lagged]:
-    return [seen.event for seen in of_kinds(recording.events, Lagged) if isinstance(seen.event, Lagged)]
-
-
-def _lag_max(sample: Sample) -> float | None:
-    if sample.recording.system_events is None:
-        return None
-    return max((event.records for event in _lagged(sample.recording)), default=0)
-
-
 def lags(recording: Recording) -> dict[str, float | None]:
-    """How far each group was behind in each partition at its last commit, as labelled metrics."""
-    return {f"lag[group={one.group},partition={one.partition}]": one.records for one in _lagged(recording)}
-
-
-def _lag(sample: Sample) -> float | None:
-    if sample.recording.system_events is None:
-        return None
-    return sum(records or 0 for records in lags(sample.recording).values())
+    """How far each group was behind in each partition when the run ended, as labelled metrics."""
+    found = Counter[str]()
+    if recording.system_events is None or _Watermark in recording.system_events:
+        for (_, group, partition), reader in progress(recording).readers.items():
+            found[f"lag[group={group},partition={partition}]"] += reader.lag
+    return dict(found)
 
 
 def _missed(sample: Sample) -> float | None:
-    if sample.recording.system_events is None:
+    run = sample.recording
+    if run.system_events is None:
         return None
-    missed = (seen.event for seen in of_kinds(sample.recording.events, Missed))
-    return sum(event.records for event in missed if isinstance(event, Missed))
+    unplaced = (seen.event for seen in progress(run).without_offsets if seen.node in run.topology.servers)
+    skips = [event for event in unplaced if isinstance(event, Missed) and event.records]
+    if len({(one.group, one.partition) for one in skips}) < len(skips):
+        raise NoValue("the run does not record which offsets were skipped, and some may have been skipped twice")
+    return sum(one.records for one in skips) + sum(one.missed for one in _readers(run))
 
+
+_WHOLE_RUN = "It covers the whole run, warm-up included, as `delivered` does."
+_OFFSETS = (
+    "The lag is the partition's high watermark minus the group's first unprocessed offset, so transaction marks count. "
+    "It also grows while no consumer runs. Your own consumer has processed a record when it commits or polls again."
+)
 
 MESSAGES = (
     Metric(
         "lost_messages",
         "count",
         "acknowledged messages without an effect by the last read; no value if consumers were still at work then",
-        _of_effects(lambda effects: None if effects.is_too_soon else len(effects.lost)),
+        _lost,
         "lower",
+        more=_WHOLE_RUN,
     ),
     Metric(
         "undelivered_messages",
@@ -74,6 +115,7 @@ MESSAGES = (
         "acknowledged messages without an effect by the last read, whether they are lost or still wait for a consumer",
         _of_effects(lambda effects: len(effects.lost)),
         "lower",
+        more=_WHOLE_RUN,
     ),
     Metric(
         "doubled_messages",
@@ -81,12 +123,13 @@ MESSAGES = (
         "messages that had their effect more than once by the last read",
         _of_effects(lambda effects: len(effects.doubled)),
         "lower",
+        more=_WHOLE_RUN,
     ),
     Metric(
         "rebalances",
         "count",
         "times that partitions were reassigned because a consumer joined or left",
-        _number_of(Rebalanced),
+        _rebalances,
         "lower",
         events=(Rebalanced,),
     ),
@@ -94,32 +137,34 @@ MESSAGES = (
         "evictions",
         "count",
         "consumers that were removed from their group: silent for too long, or too slow to poll",
-        _number_of(Evicted),
+        _evictions,
         "lower",
         events=(Evicted,),
     ),
     Metric(
         "lag_max",
         "count",
-        "most records that a consumer was behind in a partition when it committed",
-        _lag_max,
+        "most records of one partition that waited for a group of consumers at one time",
+        _of_lags(lambda readers: max(one.lag_max for one in readers)),
         "lower",
-        events=(Lagged,),
+        events=(Lagged, _Watermark),
+        more=_OFFSETS,
     ),
     Metric(
         "lag",
         "count",
-        "records that consumers were behind at their last commits, in total or by group and partition",
-        _lag,
+        "records that waited for consumers when the run ended, in total or by group and partition",
+        _of_lags(lambda readers: sum(one.lag for one in readers)),
         "lower",
         labels=("group", "partition"),
-        events=(Lagged,),
+        events=(Lagged, _Watermark),
         of_run=True,
+        more=_OFFSETS,
     ),
     Metric(
         "missed_records",
         "count",
-        "offsets that consumers skipped because the records had been removed before they read them",
+        "offsets that consumers skipped because the records had been removed before they read them, warm-up included",
         _missed,
         "lower",
         events=(Missed,),

@@ -76,7 +76,8 @@ class Held:
         self.next = offset  # where the next read begins; below 0: at the end, wherever that is
         self.epoch = epoch  # of the last batch before `next`; 0: unknown
         self.high = offset  # the high watermark at the last read
-        self.lag = -1  # lag in records at the last commit; -1: no commit yet
+        self.lag = -1  # records behind `high` at the last `Lagged`; -1: there was none yet
+        self._processed = -1  # the offset of the last `Lagged`
         self.records: deque[Record] = deque()  # fetched, but not yet returned by `poll`
         self.reading = False
         self.is_in_work = False  # whether `poll` has returned records of it since the last commit
@@ -195,6 +196,7 @@ class Consumer:
             wait_ns: how long to wait for a record; 0: without limit.
         """
         self.polling = True
+        self.tell_lag()
         over = self.service.sleep(wait_ns) if wait_ns else self.service.promise()
         try:
             while True:
@@ -202,6 +204,7 @@ class Consumer:
                 if self.commit_on_revoke:
                     await self.commit_revoked()
                 self.settle()
+                self.tell_lag()
                 if not self.name:
                     self.service.spawn(self.attend())
                 for number, held in self.holds.items():
@@ -276,6 +279,8 @@ class Consumer:
                 for place, (key, value) in enumerate(zip(keys, values, strict=True))
                 if key is not None and first + place >= begin
             )
+            if self.polling and self.holds.get(number) is held:  # it may have passed marks or aborted records
+                self._report(number, held.done)
         held.reading = False
         self.news.end()
 
@@ -284,13 +289,13 @@ class Consumer:
         held.epoch, end = fork
         if end < held.next:
             held.next = end
-            self.service.node.emit(Missed(self.group, number, 0))
+            self.service.node.emit(Missed(self.group, number, 0, self.route.log, end))
 
     async def read_elsewhere(self, number: int, held: Held) -> None:
         """Reset the offset because the next record has been removed, and emit `Missed`."""
         with suppress(Failed):  # `read` tries again
             before, held.next, held.epoch = held.next, await self.reset(number), 0
-            self.service.node.emit(Missed(self.group, number, max(0, held.next - before)))
+            self.service.node.emit(Missed(self.group, number, max(0, held.next - before), self.route.log, held.next))
 
     async def reset(self, number: int) -> int:
         """The offset at which to start in a partition, by the setting `reset`."""
@@ -314,11 +319,16 @@ class Consumer:
         return self.name, commits, self.serial, epochs
 
     def tell_lag(self) -> None:
-        """Emit `Lagged` for each partition whose lag behind the high watermark has changed."""
+        """Report all records that `poll` has returned as processed."""
         for number, held in self.holds.items():
-            before, held.lag = held.lag, max(0, held.high - held.done)
-            if held.lag != before:
-                self.service.node.emit(Lagged(self.group, number, held.lag))
+            self._report(number, held.done)
+
+    def _report(self, number: int, offset: int) -> None:
+        """Emit `Lagged` if the offset before which a partition is processed has changed."""
+        held = self.holds[number]
+        if offset >= 0 and offset != held._processed:
+            held._processed, held.lag = offset, max(0, held.high - offset)
+            self.service.node.emit(Lagged(self.group, number, held.lag, self.route.log, held.since, offset))
 
     def done(self) -> tuple[Any, ...]:
         """The offsets for a producer to commit with its transaction, with the group's name first; () if there are none.

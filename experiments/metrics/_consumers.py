@@ -1,0 +1,144 @@
+"""Consumer groups of a run: their lag behind the logs, the records that they skip, and changes of their members."""
+
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.streams import Evicted, Lagged, Missed, Rebalanced, _GroupsRestored, _Watermark
+from splitbrain.actors.message import NodeId
+from splitbrain.experiments.metrics._once import once_per_run
+from splitbrain.experiments.recording import Observed, Recording, of_kinds
+from splitbrain.experiments.recording.services import services_of_nodes
+
+
+@dataclass
+class Reader:
+    """One group in one partition."""
+
+    generation: int = 0  # in which its present member got the partition
+    offset: int = -1  # before it all is processed; -1: not known yet
+    furthest: int = 0  # before it all was processed or skipped by some member
+    lag: int = 0
+    lag_max: int = 0  # after the warm-up
+    missed: int = 0
+    nodes: set[NodeId] = field(default_factory=set)  # of the members that have held it
+
+
+@dataclass
+class Partition:
+    """One partition of a log, with the groups that read it."""
+
+    epoch: int = 0
+    high: int = 0
+    readers: dict[str, Reader] = field(default_factory=dict)
+
+    def take(self, event: _Watermark) -> None:
+        """The high watermark falls only if a new leader lacks committed records."""
+        if event.epoch >= self.epoch:
+            self.epoch, self.high = event.epoch, min(max(self.high, event.high), event.end)
+
+    def update_lags(self, *, is_measured: bool) -> None:
+        """Compute each group's lag anew. The old one lasted until now, so it counts after the warm-up too."""
+        for reader in self.readers.values():
+            before, reader.lag = reader.lag, max(0, self.high - reader.offset) if reader.offset >= 0 else 0
+            reader.lag_max = max(reader.lag_max, before, reader.lag) if is_measured else reader.lag
+
+
+class Progress(NamedTuple):
+    """How far the groups of a run came."""
+
+    readers: dict[tuple[str, str, int], Reader]  # by log, group and partition
+    without_offsets: list[Observed]  # `Lagged` and `Missed` as earlier versions recorded them
+
+
+@once_per_run
+def progress(run: Recording) -> Progress:
+    """Follow each group's position and each partition's high watermark through the run."""
+    service_of = services_of_nodes(run.topology)
+    partitions: dict[tuple[str, int], Partition] = {}
+    found = Progress({}, [])
+    for seen in of_kinds(run.events, _Watermark, Lagged, Missed):
+        event = seen.event
+        assert isinstance(event, _Watermark | Lagged | Missed)
+        if not isinstance(event, _Watermark) and event.offset < 0:
+            found.without_offsets.append(seen)
+            continue
+        log = service_of[seen.node] if isinstance(event, _Watermark) else event.log
+        partition = partitions.get((log, event.partition)) or partitions.setdefault((log, event.partition), Partition())
+        if isinstance(event, _Watermark):
+            partition.take(event)
+        else:
+            if event.group not in partition.readers:
+                partition.readers[event.group] = found.readers[log, event.group, event.partition] = Reader()
+            _advance(partition.readers[event.group], seen.node, event)
+        partition.update_lags(is_measured=seen.time_ns >= run.warm_up_ns)
+    return found
+
+
+def _advance(reader: Reader, node: NodeId, event: Lagged | Missed) -> None:
+    reader.nodes.add(node)
+    if isinstance(event, Lagged):
+        reader.furthest = max(reader.furthest, event.offset)
+        if event.generation >= reader.generation:  # an evicted member may still be at work
+            reader.generation, reader.offset = event.generation, event.offset
+    elif event.records:  # a member that starts from the last commit skips some offsets a second time
+        reader.missed += max(0, min(event.records, event.offset - reader.furthest))
+        reader.furthest = max(reader.furthest, event.offset)
+    else:  # the log was truncated, and its offsets are given anew
+        reader.furthest = min(reader.furthest, event.offset)
+
+
+class Change(NamedTuple):
+    """A member joined or left a group."""
+
+    time_ns: int
+    keeper: str
+    group: str
+    generation: int
+    evicted: str  # the member, if the keeper evicted it
+
+
+class Membership(NamedTuple):
+    """The changes of a run's groups that took effect."""
+
+    changes: list[Change]
+    evictions: dict[tuple[str, str], int]  # (group, member) -> when; the member and the keeper may both report it
+    is_certain: bool  # False: a keeper changed its leader, and the run has no record of what that one had committed
+
+
+@once_per_run
+def membership(run: Recording) -> Membership:
+    """A leader of a keeper emits a change before it is committed; those that its successor lacks are left out."""
+    service_of = services_of_nodes(run.topology)
+    events = list(of_kinds(run.events, Rebalanced, Evicted, _GroupsRestored))
+    changes: list[Change] = []
+    evictions: list[tuple[int, str, str]] = []
+    leaders: dict[str, NodeId] = {}
+    evicted: dict[NodeId, str] = {}  # the keeper emits `Evicted` just before its `Rebalanced`
+    for seen in events:
+        event, service = seen.event, service_of[seen.node]
+        if isinstance(event, _GroupsRestored):
+            leaders[service], kept = seen.node, dict(event.generations)
+            changes = [one for one in changes if one.keeper != service or one.generation <= kept.get(one.group, 0)]
+        elif isinstance(event, Evicted) and event.why == "silent":
+            evicted[seen.node] = event.member
+        elif isinstance(event, Evicted):
+            evictions.append((seen.time_ns, event.group, event.member))
+        elif isinstance(event, Rebalanced):
+            member = evicted.pop(seen.node, "")
+            if leaders.get(service, seen.node) == seen.node:
+                changes.append(Change(seen.time_ns, service, event.group, event.generation, member))
+    evictions += [(one.time_ns, one.group, one.evicted) for one in changes if one.evicted]
+    first_ns = {(group, member): time_ns for time_ns, group, member in sorted(evictions, reverse=True)}
+    unrestored = {one.keeper for one in changes} - leaders.keys()
+    return Membership(changes, first_ns, is_certain=not _changed_leader(run, unrestored))
+
+
+def _changed_leader(run: Recording, services: Iterable[str]) -> bool:
+    servers = run.topology.services
+    replicated = {node: name for name in services if len(servers[name]) > 1 for node in servers[name]}
+    roles = of_kinds(run.events, RoleChanged) if replicated else ()
+    elected = (seen.node for seen in roles if isinstance(seen.event, RoleChanged) and seen.event.role == "leader")
+    return any(count > 1 for count in Counter(replicated[node] for node in elected if node in replicated).values())
