@@ -21,3 +21,6 @@ class RegionMarked(Event, frozen=True):
 
     region: str
     state: str
+    service: str = ""  # whose servers it checks; "": not recorded
+    answered_ago_ns: int = -1  # if down: since it sent the last check that was answered; -1: unknown
+    failed_ago_ns: int = -1  # if down: since the first check after that one failed; -1: unknown

@@ -1,122 +1,138 @@
 """Metrics of several regions: conflicts, replication lag, and failover times."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import Any
 
-from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.regions import ChangeHeld, RegionMarked
+from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.carts import Fates, fates_of, missing_in, read_too_soon
 from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE, faults_in, settle_times_in
-from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
-from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms, summed
-from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.metrics._delays import delay_ms
+from splitbrain.experiments.metrics._failovers import outages, recovery_ns
+from splitbrain.experiments.metrics._once import once_per_run
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms, total
+from splitbrain.experiments.recording import Recording, of_kinds
+
+_Change = tuple[NodeId, int]
+"""(origin, number)"""
 
 
-def _of_carts(count: Callable[[Fates], int]) -> Callable[[Sample], float | None]:
-    """The largest figure of any store."""
+def _carts(sample: Sample) -> list[Sequence[Operation]]:
+    """The operations on the carts of each store, warm-up included."""
+    found = (Sample(one.recording, one.recording.history).of_model("carts") for one in sample.systems)
+    return [operations for operations in found if operations]
+
+
+def _versions_max(sample: Sample) -> float | None:
+    return max((fates.versions for fates in map(fates_of, _carts(sample)) if fates is not None), default=None)
+
+
+def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sample], float | None]:
+    """The number of items with some fate; no value where `carts-kept` says unknown: their last reads came too soon."""
 
     def measure(sample: Sample) -> float | None:
-        found = (fates_of(one.of_model("carts") or ()) for one in sample.systems)
-        return max((count(fates) for fates in found if fates is not None), default=None)
+        run, counts, uncertain = sample.recording, list[int | None](), 0
+        for operations in _carts(sample):
+            fates = fates_of(operations)
+            if fates is None or not (found := items(fates)):
+                counts.append(None if fates is None else 0)
+                continue
+            early = read_too_soon(operations, faults_in(run), settle_times_in(run, REGIONS_SETTLE))
+            uncertain += len(early.intersection(found))
+            counts.append(sum(one not in early for one in found) or None)
+        if uncertain and total(counts) is None:
+            raise NoValue(f"the last reads came while the changes of {uncertain:,} items could still be in flight")
+        return total(counts)
 
     return measure
 
 
-def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sample], float | None]:
-    """The number of items with some fate; None where `carts-kept` says unknown: their last reads came too soon."""
-
-    def count(sample: Sample) -> int | None:
-        run, operations = sample.recording, sample.of_model("carts") or ()
-        if (fates := fates_of(operations)) is None:
-            return None
-        if not (found := items(fates)):
-            return 0
-        early = read_too_soon(operations, faults_in(run), settle_times_in(run, REGIONS_SETTLE))
-        return sum(one not in early for one in found) or None
-
-    return summed("carts", count)
-
-
 def _stale_share(sample: Sample) -> float | None:
-    missing = [missing > 0 for one in sample.systems for missing in missing_in(one.of_model("carts") or ())]
+    """Reads of the warm-up are left out; its adds are not, since later reads must show them."""
+    since_ns = sample.recording.warm_up_ns
+    stores = (
+        [one for one in those if one.function != "read" or one.intended_ns >= since_ns] for those in _carts(sample)
+    )
+    missing = [missing > 0 for operations in stores for missing in missing_in(operations)]
     return sum(missing) / len(missing) if missing else None
 
 
-def _ways(recording: Recording) -> dict[tuple[NodeId, int], dict[NodeId, int]]:
-    """(origin, number) of each change -> the servers that have had it, and since when."""
-    ways: dict[tuple[NodeId, int], dict[NodeId, int]] = defaultdict(dict)
-    for seen in of_kinds(recording.events, ChangeHeld):
+@once_per_run
+def _arrivals(run: Recording) -> dict[_Change, dict[str, int]]:
+    """Each change -> the regions that have had it, and since when."""
+    arrivals: dict[_Change, dict[str, int]] = defaultdict(dict)
+    for seen in of_kinds(run.events, ChangeHeld):
         assert isinstance(seen.event, ChangeHeld)
-        ways[seen.event.origin, seen.event.number].setdefault(seen.node, seen.time_ns)
-    return ways
+        arrivals[seen.event.origin, seen.event.number].setdefault(run.topology.regions[seen.node], seen.time_ns)
+    return arrivals
 
 
-def _lag(sample: Sample, permille: int) -> float | None:
-    """A percentile of the time that a change took from its origin to each other server."""
-    since_ns = sample.recording.warm_up_ns
-    lags_ns = [
-        held_ns - way[origin]
-        for (origin, _), way in _ways(sample.recording).items()
-        for server, held_ns in way.items()
-        if server != origin and way.get(origin, -1) >= since_ns
-    ]
-    return in_ms(percentile(sorted_ns(lags_ns), permille))
+def _lag(sample: Sample, per_mille: int) -> float | None:
+    """A percentile of the time that a change took from its origin to the first server of each other region."""
+    run, topology = sample.recording, sample.recording.topology
+    others = {
+        node: {topology.regions[peer] for peer in topology.peers(node)} - {topology.regions[node]}
+        for node in topology.servers
+    }
+    ended_ns, open_ns = list[int](), list[int]()
+    for (origin, _), arrivals in _arrivals(run).items():
+        made_ns = arrivals.get(topology.regions[origin], -1)
+        for region in others.get(origin, ()) if made_ns >= run.warm_up_ns else ():
+            (ended_ns if region in arrivals else open_ns).append(arrivals.get(region, run.end_ns) - made_ns)
+    return delay_ms(ended_ns, open_ns, per_mille, "changes had not reached another region")
+
+
+def _exposures_ns(run: Recording) -> Iterator[int]:
+    """The age of each change when the last running server that had it stopped; 0 for each stop of a replica.
+
+    A change in flight is not exposed: it arrives at another server before one of those that had it restarts.
+    """
+    replicas = {
+        node
+        for name, known in run.known_of.items()
+        if ChangeHeld in known.system_events
+        for node in run.topology.services[name]
+    }
+    made_ns: dict[_Change, int] = {}
+    copies: dict[_Change, int] = defaultdict(int)  # on running servers
+    held: dict[NodeId, set[_Change]] = defaultdict(set)
+    ages_ns: dict[_Change, int] = {}  # of the changes that no running server has
+    for seen in of_kinds(run.events, ChangeHeld, NodeStopped, NodeStarted):
+        event, has = seen.event, held[seen.node]
+        if isinstance(event, ChangeHeld):
+            change = event.origin, event.number
+            made_ns.setdefault(change, seen.time_ns)
+            copies[change] += change not in has
+            has.add(change)
+            ages_ns.pop(change, None)
+        elif isinstance(event, NodeStarted):  # it emits again what its disk still has
+            yield from (ages_ns.pop(change) for change in held.pop(seen.node) if change in ages_ns)
+        elif has or seen.node in replicas:
+            yield 0
+            for change in has:
+                copies[change] -= 1
+                if not copies[change]:
+                    ages_ns[change] = seen.time_ns - made_ns[change]
+    yield from ages_ns.values()
 
 
 def _rpo(sample: Sample) -> float | None:
-    """The age of the oldest change that only a stopped server had. Changes in flight count as replicated."""
-    run = sample.recording
-    lives = [seen for seen in of_kinds(run.events, NodeStarted, NodeStopped) if seen.node in run.topology.servers]
-    back_ns: dict[NodeId, int] = {}
-    longest_ns = None
-    ways = _ways(run)
-    for seen in reversed(lives):
-        if isinstance(seen.event, NodeStarted):
-            back_ns[seen.node] = seen.time_ns
-            continue
-        longest_ns = longest_ns or 0
-        for (origin, _), way in ways.items():
-            made_ns = way.get(origin, run.end_ns)
-            elsewhere_ns = min((held_ns for server, held_ns in way.items() if server != origin), default=run.end_ns)
-            if origin == seen.node and made_ns <= seen.time_ns and elsewhere_ns >= back_ns.get(origin, run.end_ns):
-                longest_ns = max(longest_ns, seen.time_ns - made_ns)
-    return in_ms(longest_ns)
-
-
-def _found_down(run: Recording) -> Iterator[tuple[str, int, FaultRecord]]:
-    """Each region that the directory marked as down, the time of that, and the last fault that had hit the region."""
-    for seen in of_kinds(run.events, RegionMarked):
-        if isinstance(seen.event, RegionMarked) and seen.event.state == "down":
-            region = seen.event.region
-            hits = [
-                fault
-                for fault in run.faults
-                if fault.injected_ns <= seen.time_ns and region in {run.topology.regions[node] for node in fault.nodes}
-            ]
-            if hits:
-                yield region, seen.time_ns, max(hits, key=lambda fault: fault.injected_ns)
+    if not any(of_kinds(sample.recording.events, NodeStopped)):
+        return None
+    return in_ms(max(_exposures_ns(sample.recording), default=None))
 
 
 def _detection(sample: Sample) -> float | None:
-    found_ns = [marked_ns - fault.injected_ns for _, marked_ns, fault in _found_down(sample.recording)]
-    return in_ms(max(found_ns, default=None))
+    return in_ms(max((one.marked_ns - one.begin_ns for one in outages(sample.recording)), default=None))
 
 
 def _rto(sample: Sample) -> float | None:
-    run = sample.recording
-    found_ns = [
-        one.invoke_ns - fault.injected_ns
-        for region, _, fault in _found_down(run)
-        for one in sample.operations
-        if run.topology.regions[one.node] == region
-        and fault.injected_ns <= one.invoke_ns < (fault.healed_ns or run.end_ns)
-        and not is_answered(one)
-    ]
-    return in_ms(max(found_ns, default=None))
+    found_ns = (recovery_ns(sample.recording, outage) for outage in outages(sample.recording))
+    return in_ms(max((one for one in found_ns if one is not None), default=None))
 
 
 _of_items = partial(Metric, better="lower", of_run=True)
@@ -127,18 +143,16 @@ REGIONS = (
     _of_items(
         "items_lost",
         "count",
-        "items whose add to a cart was acknowledged, and that are missing in the end",
+        "items whose add to a cart was acknowledged, and that are missing in the end, warm-up included",
         _certain(lambda fates: fates.lost),
     ),
     _of_items(
         "items_returned",
         "count",
-        "items whose removal from a cart was acknowledged, and that are back in the end",
+        "items whose removal from a cart was acknowledged, and that are back in the end, warm-up included",
         _certain(lambda fates: fates.returned),
     ),
-    _of_items(
-        "cart_versions_max", "count", "most versions of one cart in the end", _of_carts(lambda fates: fates.versions)
-    ),
+    _of_items("cart_versions_max", "count", "most versions of one cart in the end", _versions_max),
     _of_items(
         "stale_carts_share",
         "share",
@@ -162,22 +176,24 @@ REGIONS = (
     _of_changes(
         "rpo_ms",
         "ms",
-        "age of the oldest change that only one server had when it stopped; the maximum over all stops",
+        "age of the oldest change that only stopped servers had when the last one stopped; the run's maximum",
         _rpo,
-        more="Recovery point objective: the changes of this period would be gone if the server's disk had been lost "
-        "as well.",
+        more="Recovery point objective: the changes of this period would be gone if the disks of these servers had "
+        "been lost as well. Changes in flight count as replicated, and those not yet acknowledged count too.",
     ),
     _of_failover(
         "detection_ms",
         "ms",
-        "longest time from a fault that hits a region until the directory marks the region as down",
+        "longest time from the start of a region's outage until the directory marks the region as down",
         _detection,
+        more="The outage starts with the fault that made the first of the failed health checks fail.",
     ),
     _of_failover(
         "rto_ms",
         "ms",
-        "longest time from a fault that hits a region until its users send their last unanswered request",
+        "longest time from the start of a region's outage until its users send the last request that fails by it",
         _rto,
-        more="Recovery time objective: from then on another region serves all of them.",
+        more="Recovery time objective: from then on another region serves all of them, or the region is back. "
+        "Requests that another fault leaves unanswered don't count.",
     ),
 )

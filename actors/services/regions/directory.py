@@ -50,6 +50,8 @@ class Directory(Service):
         places = by_region(self.node, self.settings.of)
         kept = self.node.load().facts.get("states") or {}
         self.states = {region: str(kept.get(region, READY)) for region in places}
+        self._answered_ns: dict[str, int] = {}  # by region: when the last check that was answered was sent
+        self._failed_ns: dict[str, int] = {}  # by region: when the first check after that one failed
         for region, servers in places.items():
             self.spawn(self.watch(region, servers))
 
@@ -58,8 +60,13 @@ class Directory(Service):
         await self.sleep(self.node.random(region).randrange(self.settings.check_every_ns))
         failures = 0
         while True:
+            sent_ns = self.node.monotonic_ns()
             found = await self.look_at(servers)
             failures = failures + 1 if found == DOWN else 0
+            if failures == 0:
+                self._answered_ns[region] = sent_ns
+            elif failures == 1:
+                self._failed_ns[region] = self.node.monotonic_ns()
             if found != DOWN or failures >= self.settings.failures:
                 self.mark(region, found)
             await self.sleep(self.settings.check_every_ns)
@@ -81,7 +88,9 @@ class Directory(Service):
         if self.states[region] != state:
             self.states[region] = state
             self.node.save(states=dict(self.states))
-            self.node.emit(RegionMarked(region, state))
+            now_ns, times = self.node.monotonic_ns(), (self._answered_ns, self._failed_ns)
+            ago_ns = [now_ns - one[region] if state == DOWN and region in one else -1 for one in times]
+            self.node.emit(RegionMarked(region, state, self.settings.of, *ago_ns))
 
     def on_find(self, _: str, trips: Any) -> tuple[str, int]:
         """The best region for a user with these round trips, and the lifetime of that answer.
