@@ -4,7 +4,11 @@ from splitbrain.actors.message import Event
 
 
 class Promoted(Event, frozen=True):
-    """The emitting server is the primary from now on; its log holds earlier primaries' up to this position."""
+    """The emitting server is the primary from now on; its log holds earlier primaries' up to this position.
+
+    Its own first entry, at the next position, is a no-op.
+    """
 
     term: int
     position: int
+    last_term: int = -1  # of the entry at that position; -1: not recorded

@@ -8,8 +8,8 @@ from typing import NamedTuple
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.standbys import Promoted
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
-from splitbrain.experiments.metrics.sample import MS, Metric, Sample, in_ms
+from splitbrain.experiments.metrics._delays import delay_ms
+from splitbrain.experiments.metrics.sample import MS, Metric, NoValue, Sample
 from splitbrain.experiments.recording import Observed, of_kinds
 
 
@@ -21,7 +21,7 @@ class Confirmed(NamedTuple):
 
 
 class Loss(NamedTuple):
-    """The confirmed entries that a new primary lacked."""
+    """The confirmed writes that a new primary lacked."""
 
     entries: int
     span_ns: int  # from the last confirmation that it has to the last one overall
@@ -43,50 +43,108 @@ def databases(sample: Sample) -> Iterator[Database]:
             yield Database(servers, here)
 
 
-def lags_ns(database: Database, warm_up_ns: int) -> list[int]:
-    """From each confirmation by the primary until each standby has applied what it confirms.
+class _Replication:
+    """Follows the confirmed writes of a database through its promotions. An entry is named by its term and position."""
 
-    Confirmations during the warm-up, and those that no standby reached in the same term, are left out.
+    def __init__(self, database: Database, warm_up_ns: int = 0) -> None:
+        self.warm_up_ns = warm_up_ns
+        self.lags_ns: list[int] = []
+        self.losses: list[Loss] = []
+        self.is_certain = True  # False: logs have diverged, and the run does not record a promoted server's last term
+        self.awaited = {node: deque[Confirmed]() for node in database.servers}  # the writes that each has yet to apply
+        self._log: list[tuple[int, int]] = []  # term and time of each confirmed entry that the primary has
+        self._terms: dict[int, tuple[NodeId, int, int]] = {}  # -> its primary; position and term of the entry before it
+        self._term = 0
+        self._no_ops: set[tuple[int, int]] = set()
+        self._lost: set[tuple[int, int]] = set()
+        for seen in database.events:
+            event = seen.event
+            if isinstance(event, Promoted):
+                self._promote(seen.node, event)
+            elif isinstance(event, Committed) and self._terms.get(event.term, (None,))[0] == seen.node:
+                self._confirm(seen.node, event, seen.time_ns)
+            elif isinstance(event, Committed):
+                self._apply(seen.node, event.index, seen.time_ns)
+
+    def _term_at(self, position: int, term: int) -> int:
+        """The term of an entry in the log of a term's primary."""
+        while term in self._terms and position <= self._terms[term][1]:
+            term = self._terms[term][2]
+        return term
+
+    def _promote(self, node: NodeId, event: Promoted) -> None:
+        log, last_term = self._log, event.last_term
+        if last_term < 0:
+            self.is_certain &= not self._lost
+            last_term = self._term_at(event.position, self._term)
+        self._terms.setdefault(event.term, (node, event.position, last_term))
+        self._term = event.term
+        self._no_ops.add((event.term, event.position + 1))
+        if not log:
+            return
+        lost_ns = []
+        while log and (len(log) > event.position or log[-1][0] != self._term_at(len(log), event.term)):
+            entry, (_, time_ns) = (log[-1][0], len(log)), log.pop()
+            if self._lose(entry):
+                lost_ns.append(time_ns)
+        kept_ns = next((time_ns for _, time_ns in reversed(log) if lost_ns and time_ns < lost_ns[-1]), 0)
+        self.losses.append(Loss(len(lost_ns), lost_ns[0] - kept_ns if lost_ns else 0))
+        for waiting in self.awaited.values():
+            while waiting and waiting[-1].position > len(log):
+                waiting.pop()
+
+    def _lose(self, entry: tuple[int, int]) -> bool:
+        """Note that an entry is lost. Returns whether it is a write that was not lost before."""
+        if entry in self._no_ops or entry in self._lost:
+            return False
+        self._lost.add(entry)
+        return True
+
+    def _confirm(self, node: NodeId, event: Committed, time_ns: int) -> None:
+        if event.term < self._term:  # a replaced primary goes on, and its successor lacks what it confirms
+            entry = event.term, event.index
+            if self.losses and self._term_at(event.index, self._term) != event.term and self._lose(entry):
+                self.losses[-1] = self.losses[-1]._replace(entries=self.losses[-1].entries + 1)
+            return
+        self._apply(node, event.index, time_ns)
+        for position in range(len(self._log) + 1, event.index + 1):
+            term = self._term_at(position, event.term)
+            self._log.append((term, time_ns))
+            if time_ns >= self.warm_up_ns and (term, position) not in self._no_ops:
+                for standby in self.awaited.keys() - {node}:
+                    self.awaited[standby].append(Confirmed(position, time_ns))
+
+    def _apply(self, node: NodeId, position: int, time_ns: int) -> None:
+        waiting = self.awaited[node]
+        while waiting and waiting[0].position <= position:
+            self.lags_ns.append(time_ns - waiting.popleft().time_ns)
+
+
+def lags_ns(database: Database, warm_up_ns: int) -> list[int]:
+    """From the confirmation of each write until each standby has applied it.
+
+    Writes that are confirmed during the warm-up, and those that a standby never applies, are left out.
     """
-    primary: NodeId | None = None
-    awaited: dict[NodeId, deque[Confirmed]] = {}
-    found: list[int] = []
-    for seen in database.events:
-        event = seen.event
-        if isinstance(event, Promoted):
-            primary = seen.node
-            awaited = {node: deque() for node in database.servers if node != primary}
-        elif isinstance(event, Committed) and seen.node == primary:
-            for waiting in awaited.values() if seen.time_ns >= warm_up_ns else ():
-                waiting.append(Confirmed(event.index, seen.time_ns))
-        elif isinstance(event, Committed):
-            waiting = awaited.get(seen.node, deque())
-            while waiting and waiting[0].position <= event.index:
-                found.append(seen.time_ns - waiting.popleft().time_ns)
-    return found
+    return _Replication(database, warm_up_ns).lags_ns
 
 
 def losses(database: Database) -> list[Loss]:
-    """One for each promotion after the first."""
-    confirmed: list[Confirmed] = []
-    found: list[Loss] = []
-    for seen in database.events:
-        event = seen.event
-        if isinstance(event, Committed) and event.index > (confirmed[-1].position if confirmed else 0):
-            confirmed.append(Confirmed(event.index, seen.time_ns))
-        elif isinstance(event, Promoted) and confirmed:
-            last = confirmed[-1]
-            while confirmed and confirmed[-1].position > event.position:
-                confirmed.pop()
-            kept_ns = confirmed[-1].time_ns if confirmed else 0
-            found.append(Loss(max(0, last.position - event.position), last.time_ns - kept_ns))
-    return found
+    """One for each promotion after the first confirmation.
+
+    Raises: NoValue if logs have diverged, and the run does not record which of them a promoted server had.
+    """
+    replication = _Replication(database)
+    if not replication.is_certain:
+        raise NoValue("the servers' logs diverged, and the run does not record which of them a later primary had")
+    return replication.losses
 
 
 def _lag(per_mille: int, sample: Sample) -> float | None:
-    warm_up_ns = sample.recording.warm_up_ns
-    lags = [lag_ns for database in databases(sample) for lag_ns in lags_ns(database, warm_up_ns)]
-    return in_ms(percentile(sorted_ns(lags), per_mille))
+    run = sample.recording
+    followed = [_Replication(database, run.warm_up_ns) for database in databases(sample)]
+    open_ns = [run.end_ns - write.time_ns for one in followed for waiting in one.awaited.values() for write in waiting]
+    ended_ns = (lag_ns for one in followed for lag_ns in one.lags_ns)
+    return delay_ms(ended_ns, open_ns, per_mille, "a standby had not applied some writes")
 
 
 def _lost(sample: Sample) -> int:

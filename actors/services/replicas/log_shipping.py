@@ -155,7 +155,7 @@ class LogShipping(Service):
         """Become the primary. Earlier primaries' entries are confirmed along with this one's first entry."""
         self.leading = self.leading_type(self.log.end, self.others)
         self.node.emit(RoleChanged("leader", self.term))
-        self.node.emit(Promoted(self.term, self.log.end))
+        self.node.emit(Promoted(self.term, self.log.end, self.log.term_at(self.log.end)))
         self.write(Entry(self.term, NOBODY, 0, "", None))
 
     def step_down(self) -> None:
