@@ -1,79 +1,76 @@
 """Metrics of event stores: replayed events, and the lag and cost of read models."""
 
-from bisect import bisect_right
-from collections.abc import Iterator
+from collections import defaultdict
 from functools import partial
 from statistics import mean
 
-from splitbrain.actors.events.event_stores import EventsKept, EventsShown, ModelReplaced, Replayed
+from splitbrain.actors.events.event_stores import EventsShown, ModelReplaced, Replayed
 from splitbrain.actors.service_engine import Worked
-from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
-from splitbrain.experiments.metrics.sample import Metric, Sample, in_ms
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.metrics._delays import delay_ms
+from splitbrain.experiments.metrics._read_models import ReadModels, read_models
+from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
+from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory
+
+_STRETCH_WORK = ("pause", "slow_cpu", "clock_drift")
+"""Faults that change how long a server says that its work takes."""
 
 
 def _replayed(sample: Sample) -> int | None:
-    seen = of_kinds(sample.recording.events, Replayed)
+    seen = (one for one in of_kinds(sample.recording.events, Replayed) if one.time_ns >= sample.recording.warm_up_ns)
     return max((one.event.events for one in seen if isinstance(one.event, Replayed)), default=None)
 
 
-def _lags_ns(sample: Sample) -> Iterator[int]:
-    """For each append and each copy of a read model: from the append until that copy shows it.
-
-    Events that a new read model processes before it starts to answer are left out.
-    """
-    events = sample.recording.events
-    answers_ns = _replaced_ns(sample)
-    positions, kept_ns = list[int](), list[int]()
-    shown: dict[tuple[int, str], int] = {}  # node and model -> appends that it shows
-    for one in of_kinds(events, EventsKept, EventsShown):
-        event = one.event
-        if isinstance(event, EventsKept):
-            if not positions or event.position > positions[-1]:  # a new leader may have lost unacknowledged events
-                positions.append(event.position)
-                kept_ns.append(one.time_ns)
-        elif isinstance(event, EventsShown):
-            copy = one.node, event.model
-            since, until = shown.get(copy, 0), bisect_right(positions, event.position)
-            shown[copy] = until
-            if one.time_ns > answers_ns.get(copy, sample.recording.warm_up_ns):
-                yield from (one.time_ns - time_ns for time_ns in kept_ns[since:until])
-
-
-def _replaced_ns(sample: Sample) -> dict[tuple[int, str], int]:
-    """When each rebuilt read model replaced the old one, by node and model."""
-    seen = of_kinds(sample.recording.events, ModelReplaced)
-    return {(one.node, one.event.model): one.time_ns for one in seen if isinstance(one.event, ModelReplaced)}
-
-
 def _lag(sample: Sample, per_mille: int) -> float | None:
-    return in_ms(percentile(sorted_ns(_lags_ns(sample)), per_mille))
+    """Over each append and each copy of a read model that answers: from the append until that copy shows it."""
+    models = read_models(sample.recording)
+    for service, stores in models.follows.items():
+        if len(stores) > 1 and not models.copies.keys().isdisjoint(models.servers[service]):
+            raise NoValue(
+                f"{service} follows several event stores, and the run does not record which model shows which"
+            )
+    return delay_ms(models.lags_ns, models.open_lags_ns(), per_mille, "a read model had not shown some appends")
 
 
 def _rebuild_max(sample: Sample) -> float | None:
-    seen = of_kinds(sample.recording.events, ModelReplaced)
-    return in_ms(max((one.event.took_ns for one in seen if isinstance(one.event, ModelReplaced)), default=None))
+    models = read_models(sample.recording)
+    if any(one.building_since_ns is not None for copies in models.copies.values() for one in copies.values()):
+        raise NoValue("a new read model had not caught up when the run ended")
+    return in_ms(max(models.rebuilds_ns, default=None))
+
+
+def _read_times_ns(run: Recording, models: ReadModels) -> tuple[dict[str, list[int]], dict[str, list[int]]]:
+    """By service, the working times of the reads of databases, and those of the looks at read models."""
+    readers = {models.service_of[node] for node in models.copies}
+    stores = {store for stores in models.follows.values() for store in stores}
+    reads, looks = defaultdict[str, list[int]](list), defaultdict[str, list[int]](list)
+    for one in of_kinds(run.events, Worked):
+        event, service = one.event, models.service_of[one.node]
+        assert isinstance(event, Worked)
+        function, times_ns = ("look", looks) if service in readers else ("read", reads)
+        if event.function == function and one.time_ns >= run.warm_up_ns and service not in stores:
+            times_ns[service].append(event.worked_ns)
+    return reads, looks
 
 
 def _break_even(sample: Sample) -> float | None:
-    """None unless both kinds of reads occur and the read model saves work."""
-    rows_ns, events, positions = 0, 0, dict[tuple[int, str], int]()
-    reads_ns: dict[str, list[int]] = {"read": [], "look": []}
-    for one in of_kinds(sample.recording.events, Worked, EventsShown):
-        event, counts = one.event, one.time_ns >= sample.recording.warm_up_ns
-        if isinstance(event, EventsShown):
-            copy = one.node, event.model
-            if counts:
-                rows_ns += event.worked_ns
-                events += event.position - positions.get(copy, 0)
-            positions[copy] = event.position
-        elif isinstance(event, Worked) and counts and event.function in reads_ns:
-            reads_ns[event.function].append(event.worked_ns)
-    if not (events and all(reads_ns.values())):
+    """None unless both kinds of reads occur. Each copy of the read model does the work for each event."""
+    run, models = sample.recording, read_models(sample.recording)
+    reads, looks = _read_times_ns(run, models)
+    if not (reads and looks):
         return None
-    saved_ns = mean(reads_ns["read"]) - mean(reads_ns["look"])
-    return rows_ns / events / saved_ns if saved_ns > 0 else None
+    if len(reads) > 1 or len(looks) > 1:
+        raise NoValue(f"it compares one database with one read model, but there are {', '.join([*reads, *looks])}")
+    ((database, reads_ns),), ((model, looks_ns),) = reads.items(), looks.items()
+    servers = {*models.servers[database], *models.servers[model]}
+    for fault in run.faults:
+        if fault.fault in _STRETCH_WORK and servers & set(fault.nodes) and run.fault_end_ns(fault) > run.warm_up_ns:
+            raise NoValue(f"the fault {fault.fault} changed the working times of {database} or {model}")
+    if (saved_ns := mean(reads_ns) - mean(looks_ns)) <= 0:
+        raise NoValue(f"a look at {model} takes no less work than a read of {database}, so it never pays off")
+    copies = [one for node in models.servers[model] for one in models.copies.get(node, {}).values()]
+    rows_ns = [one.worked_ns / one.events for one in copies if one.events and not one.is_replaced]
+    return sum(rows_ns) / saved_ns if rows_ns else None
 
 
 def _overdrawn(sample: Sample) -> int | None:
@@ -118,8 +115,8 @@ EVENT_STORES = (
     Metric(
         "break_even_reads",
         "count",
-        "reads per write above which a read model saves work: its work per event / the extra work of a `read` of the "
-        "database over a `look` at the read model",
+        "reads per write above which a read model saves work: the work of all its copies per event / the extra work of "
+        "a `read` of the database over a `look` at the read model",
         _break_even,
         "lower",
         0.1,
@@ -131,7 +128,7 @@ EVENT_STORES = (
     Metric(
         "overdrawn",
         "count",
-        "movements of money that left an account below 0",
+        "acknowledged movements of money that left an account below 0",
         _overdrawn,
         "lower",
         events=(Replayed,),

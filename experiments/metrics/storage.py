@@ -9,8 +9,9 @@ def _amplification(sample: Sample) -> float | None:
     given = written = 0
     for seen in of_kinds(sample.recording.events, RowsWritten):
         assert isinstance(seen.event, RowsWritten)
-        given += seen.event.row_bytes
-        written += seen.event.disk_bytes
+        if seen.time_ns >= sample.recording.warm_up_ns:
+            given += seen.event.row_bytes
+            written += seen.event.disk_bytes
     return written / given if given else None
 
 
