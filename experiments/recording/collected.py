@@ -19,7 +19,7 @@ WAITING = 20_000  # most operations that may wait for an earlier one to end
 NO_TIME = -1
 
 COLUMNS = f"""process, node::INTEGER AS node, region, workload, function, key, value, intended_ns, invoke_ns,
-    nullif(return_ns, {NO_TIME}) AS return_ns, outcome, answered, result, error,
+    nullif(return_ns, {NO_TIME}) AS return_ns, outcome, answered, result, error::VARCHAR AS error,
     nullif(ended_ns, {NO_TIME}) AS ended_ns, place"""
 
 
