@@ -13,12 +13,11 @@ each: `elections[group=7]`. A metric without data is None. So is one whose assum
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 import msgspec
 
 from splitbrain.actors.errors import is_answered
-from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.metrics.caches import CACHES
@@ -76,6 +75,7 @@ SERVICE = "service"
 """The label that names the service, in a run with several."""
 
 CONFIGURATIONS = "configurations_committed"
+COMMITS = "commits"
 
 KEY_METRICS = (
     "availability",
@@ -114,7 +114,8 @@ def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> di
     shared = SharedCounts(recording)
     views = by_service(recording) if views is None else views
     if views:
-        recording = _with_sums(recording, views)
+        counts = together(view.counts for view in views.values() if view.counts)
+        recording = msgspec.structs.replace(recording, counts=counts)
     whole = Sample(recording, counted, unsent, shared=shared)
     figures = {name: metric.outcome(whole) for name, metric in METRICS.items()}
     for label, sample in _labels(recording, counted, shared):
@@ -131,10 +132,18 @@ def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> di
     figures |= _of_groups(recording)
     for name, view in views.items():
         figures |= _of_service(view, f"{SERVICE}={name}")
-    for metric in LOGS if views else ():  # some services may have groups, and others not
-        parts = [figures[f"{metric.name}[{SERVICE}={name}]"] for name in views]
-        figures[metric.name] = _sum(parts) if any(part is not None for part in parts) else None
-    return figures
+    return figures | _of_all_logs(figures, views, recording.traffic.sent)
+
+
+def _of_all_logs(figures: Mapping[str, Outcome], services: Collection[str], messages: int) -> dict[str, Outcome]:
+    """The metrics of logs, added up over the services: each log has indexes of its own."""
+    found: dict[str, Outcome] = {}
+    for name in (COMMITS, *(metric.name for metric in LOGS)):
+        parts = [figures[f"{name}[{SERVICE}={service}]"] for service in services]
+        found[name] = _sum(parts) if any(part is not None for part in parts) else figures[name]
+    if isinstance(commits := found[COMMITS], int) and commits:
+        found["messages_per_commit"] = messages / commits
+    return found
 
 
 def _sum(parts: Iterable[Outcome]) -> Outcome:
@@ -145,16 +154,6 @@ def _sum(parts: Iterable[Outcome]) -> Outcome:
             return part
         found += part or 0
     return found
-
-
-def _with_sums(recording: Recording, views: Mapping[str, Recording]) -> Recording:
-    """A recording with the counts and the commits of all its services together."""
-    logs = [view for view in views.values() if Committed in (view.system_events or ())]
-    reach = recording.reach
-    if len(logs) > 1:
-        reach = sum(Sample(view, ()).reach or 0 for view in logs) or None
-    counts = together(view.counts for view in views.values() if view.counts)
-    return msgspec.structs.replace(recording, counts=counts, reach=reach)
 
 
 def _of_groups(recording: Recording, label: str = "") -> dict[str, Outcome]:
@@ -168,6 +167,8 @@ def _of_groups(recording: Recording, label: str = "") -> dict[str, Outcome]:
     whole = f"[{label.removeprefix(',')}]" if label else ""
     for metric in LOGS if samples else ():
         figures[metric.name + whole] = _sum(figures[f"{metric.name}[group={group}{label}]"] for group in samples)
+    if samples:
+        figures[COMMITS + whole] = sum(sample.reach or 0 for sample in samples.values()) or None
     return figures
 
 

@@ -94,7 +94,7 @@ TRAFFIC = (
     Metric(
         "commits",
         "count",
-        "largest log index that a node knew to be committed",
+        "largest log index that a node knew to be committed, added up over services and groups",
         _commits,
         "higher",
         0.05,
@@ -103,7 +103,7 @@ TRAFFIC = (
     Metric(
         "messages_sent",
         "count",
-        "messages given to links, warm-up included; by type with record: messages",
+        "messages that nodes sent, warm-up included; by type, without those to themselves, with record: messages",
         _sent,
         labels=BY,
         of_run=True,

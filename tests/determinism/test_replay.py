@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
+from support.command import splitbrain, write
 from support.plans.random_plans import digest_of, plan_of
 
 from splitbrain.actors.settings import MS
@@ -210,3 +211,10 @@ def test_a_run_whose_disks_fail_is_replayed_like_any_other() -> None:
     again = replayed(plan, None)
     assert again.hexdigest() == digest_of(plan)
     assert any(one.line.what == "fail" for lines in again.reel.last.values() for one in lines)
+
+
+@pytest.mark.parametrize("more", ["", "warm_up: 500ms", "warm_up: 900ms\nchaos: {stop_when: [commit > 3]}"])
+def test_a_run_with_modelled_cpus_is_replayed_with_its_digest(tmp_path: Path, more: str) -> None:
+    text = "name: cpus\ncluster: {nodes: 3, cpu: {message: 1ms}}\nsystem: raft\nworkload: {register: {rate: 50/s}}\n"
+    splitbrain("run", write(tmp_path, f"{text}duration: 1s\n{more}"), store=tmp_path)
+    assert splitbrain("replay", "@last", "--json", store=tmp_path).document["same"] is True

@@ -67,6 +67,7 @@ def test_the_command_warns_and_goes_on(tmp_path: Path, command: str) -> None:
     assert "small.yaml:6: expect[0]: rejected is a count, so 5% is just the number 0.05" in said.out + said.err
 
 
+@pytest.mark.long
 def test_no_file_of_the_catalogue_is_warned_of() -> None:
     specs = [load_spec(path) for path in (ROOT / "experiments" / "catalog").glob("*.yaml")]
     assert specs

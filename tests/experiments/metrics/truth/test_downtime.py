@@ -1,0 +1,70 @@
+"""Metrics of outages and recoveries, against runs in which it is known when the servers could not answer."""
+
+from typing import Any
+
+import pytest
+from support.histories.long import lengthened
+from support.watched_run import watched_run
+
+from splitbrain.experiments.metrics import columns, measure, measure_with_reasons, recoveries
+
+RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
+COVERS = (*RECOVERIES, "uptime", "longest_outage_ms", "unrecovered", "faults_injected")
+
+CLOSE_MS = 150  # several times the mean time between two operations of a region
+PAUSE = {"at": "3s", "pause": {"nodes": ["api3", "api4"]}, "for": "2s"}  # the servers of eu
+IN_WARM_UP = {"at": "200ms", "pause": {"nodes": "api"}, "for": "1200ms"}
+
+
+def document(*chaos: dict[str, Any]) -> dict[str, Any]:
+    """Clients use the servers of their own region, and wait longer than any fault lasts. Measured: 2 s to 7 s."""
+    workload = {"clients": 400, "rate": "80/s", "mix": {"read": "50%", "write": "50%"}, "timeout": "3s"}
+    return {
+        "cluster": {"latency": {"us": {"eu": "20ms"}}},
+        "services": {
+            "api": {"regions": {"us": 2, "eu": 2}, "database": {}},
+            "other": {"regions": {"us": 1}, "api": {}},
+        },
+        "workload": {"register": workload},
+        "duration": "7s",
+        "warm_up": "2s",
+        "chaos": list(chaos),
+    }
+
+
+def clock_jump(at_ms: int) -> dict[str, Any]:
+    return {"at": f"{at_ms}ms", "clock_jump": {"nodes": "other", "by": "1ms"}}
+
+
+@pytest.mark.parametrize("at_ms", [2_500, 3_300, 4_500, 6_000])
+def test_an_unrelated_fault_changes_nothing_about_the_outage_of_a_region(at_ms: int) -> None:
+    found, reasons = measure_with_reasons(watched_run(document(PAUSE, clock_jump(at_ms)))[0])
+    for name in ("longest_outage_ms[region=eu]", "recovery_max_ms", *(f"{one}[fault=pause]" for one in RECOVERIES)):
+        assert found[name] == pytest.approx(2_000, abs=CLOSE_MS), name
+    assert found["longest_outage_ms"] < 2 * CLOSE_MS, "the clients of us are answered all the time"
+    for label, up in (("", 0.8), ("[service=api]", 0.8), ("[op=write]", 0.8), ("[region=eu]", 0.6), ("[region=us]", 1)):
+        assert found[f"uptime{label}"] == pytest.approx(up, abs=0.03), label
+    assert (found["faults_injected"], found["faults_injected[fault=pause]"], found["unrecovered"]) == (2, 1, 0)
+    if 3_000 < at_ms < 5_000:
+        assert "already failing" in reasons["recovery_max_ms[fault=clock_jump]"]
+    else:
+        assert found["recovery_max_ms[fault=clock_jump]"] < CLOSE_MS
+
+
+def test_an_outage_in_the_warm_up_has_a_recovery_and_costs_no_uptime() -> None:
+    found = measure(watched_run(document(IN_WARM_UP))[0])
+    assert found["recovery_max_ms"] == pytest.approx(1_200, abs=CLOSE_MS)
+    assert (found["uptime"], found["longest_outage_ms"] < CLOSE_MS) == (1, True)
+
+
+def test_an_outage_that_lasts_to_the_end_in_memory_and_in_a_file(monkeypatch: pytest.MonkeyPatch) -> None:
+    run, _ = watched_run(document(IN_WARM_UP, {"at": "5s", "crash": {"nodes": "api"}}, clock_jump(5_400)))
+    found = measure(run)
+    for name in ("longest_outage_ms", "recovery_max_ms", "recovery_max_ms[fault=crash]"):
+        assert found[name] == pytest.approx(2_000, abs=CLOSE_MS), name
+    assert found["uptime"] == pytest.approx(0.6, abs=0.03)
+    assert [found[f"unrecovered[fault={kind}]"] for kind in ("pause", "crash", "clock_jump")] == [0, 1, None]
+    in_memory = recoveries(run)
+    monkeypatch.setattr(columns, "MOST", 0)
+    with lengthened(run) as long:
+        assert recoveries(long) == in_memory
