@@ -23,7 +23,18 @@ variants:
   reads-100: {}
   reads-1000: {workload.register.keys: 2}
 claim:
-  - {id: C10, says: "XFetch refills a value about 3 times per expiry", metric: "reads-100.queries_per_expiry", figure: 3, within: 35%, verdict: holds}
-  - {id: C10, says: "XFetch refills about as often with more readers", metric: "reads-1000.queries_per_expiry", figure: 3, within: 50%, verdict: holds}
+  - id: C10
+    says: XFetch refills a value about 3 times per expiry
+    metric: reads-100.queries_per_expiry
+    figure: 3
+    within: 35%
+    measures: database queries per expiry, at 100 reads/s of each key
+    input: beta is 1, and queries take 100 ms
+  - id: C10
+    says: XFetch refills about as often with more readers
+    metric: reads-1000.queries_per_expiry
+    figure: 3
+    within: 50%
+    measures: database queries per expiry, at 1,000 reads/s of each key
 expect:
   - "availability >= 99%"

@@ -1,6 +1,7 @@
 # Claim C18. A million requests a second, of 10 kB each. `splitbrain size million-rps` shows the sums. This run has a thousandth of
 # that load, and pages and network cards are scaled down by a further factor of ten. A core makes 100 pages or answers 50 queries a
-# second. All pages are equally popular, so the cache's hit rate depends only on its lifetime: 30 pages are reloaded every 5 s.
+# second. The cache's hit rate is an input, not a finding: 30 equally popular pages are reloaded every 5 s, which was chosen to give
+# the text's 99% of 600 requests/s. With 60 pages it is 98%.
 name: million-rps
 description: Edge, balancers, stateless servers, cache, shards and a queue for deferred work; and what happens with less of each.
 cluster: {latency: lan, bandwidth: 1Mbit/s, density: 20}
@@ -26,8 +27,18 @@ variants:
   no-cache: {services.cache.cache.lifetime: 1ms, services.site.site.cure: none}
   no-edge: {workload.1.service: balancer}
 claim:
-  - {id: C18, says: "one network card cannot carry all responses", shown_by: "one-balancer: availability[workload=pages] <= 10%"}
-  - {id: C18, says: "the database sees only the 1% of requests that miss the cache", shown_by: "whole.operations[service=db] <= 0.02 * whole.operations[workload=pages]"}
+  - id: C18
+    headline: true
+    says: one network card cannot carry all responses
+    shown_by: "one-balancer: availability[workload=pages] <= 10%"
+    measures: the share of page requests that are answered in time through a single balancer
+    input: about 4.6 Mbit/s of pages for a card of 1 Mbit/s; the text has 80 Gbit/s
+  - id: C18
+    headline: true
+    says: with 99% cache hits, the database sees only the misses
+    shown_by: "whole.operations[service=db] <= 0.02 * whole.operations[workload=pages]"
+    measures: database queries against page requests
+    input: the hit rate; 30 pages with a lifetime of 5 s make 6 misses of 600 requests a second
 expect:
   - "whole: availability >= 99%"
   - "one-balancer: availability[workload=pages] <= 10%"
@@ -42,7 +53,7 @@ size:
     page: 10 kB
     card: 10 Gbit/s
     dynamic: 60% # the others are for files, which the edge has
-    pages: 50000 # distinct pages that are requested
+    pages: 50000 # distinct pages that are requested, all equally often; our assumption, like the lifetime
     lifetime: 5 s
     making: 0.1 ms # CPU time per page
     slow_server: 16/s # a text's two figures for what one server answers
@@ -50,11 +61,14 @@ size:
   sums:
     answered: {sum: requests, measured: whole.throughput_ops_s}
     answers: {sum: requests * page, says: 80 Gbit/s}
-    cards: {sum: answers / card, says: 8}
+    cards: ceil(answers / card) # of edge servers and balancers together
     slow_servers: {sum: requests / slow_server, says: 62500}
     fast_servers: {sum: requests / fast_server, says: 100}
     cores: # the CPU time per page decides between these two figures
       sum: requests * dynamic * making
       measured: 9 * (whole.utilisation_max[service=site] + whole.utilisation_min[service=site]) / 2
-    misses: {sum: pages / lifetime, says: 10000/s, measured: "whole.throughput_ops_s[service=db]"}
+    misses: # a page is cached for its lifetime, and missed by the next request after that
+      sum: pages / (lifetime + pages / (requests * dynamic))
+      measured: "whole.throughput_ops_s[service=db]"
+      because: its 99% hits are an input; we chose pages and lifetime to give about that
   run: {requests: 1000/s, page: 1 kB, card: 1 Mbit/s, pages: 30, making: 10 ms}

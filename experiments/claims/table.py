@@ -52,7 +52,7 @@ CLAIMS = (
     Claim("C15", "write overload has several remedies; write-behind can lose writes", "write-overload"),
     Claim("C16", "two-phase commit blocks; a saga exposes partial results", "distributed-transactions", ("outbox",)),
     Claim("C17", "a spike in tail latency can be traced to its cause", "latency-spike", (), "traced:statements"),
-    Claim("C18", "a million requests a second need few servers, if most hit a cache", "million-rps"),
+    Claim("C18", "a million requests a second need several balancers, and a cache", "million-rps"),
     Claim(
         "C19",
         "no placement of 3 Raft voters gives three continents writes under 100 ms",

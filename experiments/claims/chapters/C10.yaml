@@ -3,9 +3,9 @@ text:
   - A cache keeps a popular page for a limited time. When the page expires, every request goes to the database until the page is
     cached again. This is a cache stampede. The queries share the database's cores, so the more there are, the longer the first
     one takes, and the more arrive in the meantime.
-  - One query is enough to refill the page. A lock on each web server (local-lock) allows one query per server, and a lock in the
-    cache (shared-lock) allows one in total. Alternatively, each reader refreshes the page early with a small probability that
-    rises as the expiry approaches (early), so the stampede never starts.
+  - One query is enough to refill the page. A lock on each web server (local-lock) allows one query per server, which can still be too many.
+    A lock in the cache (shared-lock) allows one in total. Alternatively, each reader refreshes the page early with a small probability that
+    rises as the expiry approaches (early), so the page rarely expires at all.
 picture: queries_per_expiry
 look_at: none
 questions:

@@ -4,16 +4,16 @@ text:
     a model apart from the data that is written is called CQRS (command query responsibility segregation). The read model must be
     updated on every write, and it always lags a little.
   - How many reads per write make it worthwhile? Texts say ten, or a hundred. There is no fixed number, because the break-even
-    point is the extra cost of a write divided by the saving on a read. With joins and updates that each take 3 to 100 ms, it
-    ranges from far less than one read per write to about forty.
+    point is the extra cost of a write divided by the saving on a read. Those costs are inputs. With joins and updates
+    that each take 3 to 100 ms, it ranges from far less than one read per write to about fifty, and cheaper joins raise it further.
 picture: break_even_reads
 look_at: ""
 questions:
   - ask: How many reads per write are needed to break even if a join takes 200 ms?
     run: 'run cqrs-ratio --repeat 1 --set "matrix={services.db.database.query: [200ms]}"'
     look: break_even_reads
-  - ask: How far does the read model lag with ten times as many writes?
-    run: 'run cqrs-ratio --repeat 1 --set workload.0.ledger.rate=200/s --set "matrix={services.balances.balances.row: [3ms]}"'
+  - ask: How far does the read model lag with ten times as many writes, if a row takes 30 ms?
+    run: 'run cqrs-ratio --repeat 1 --set workload.0.ledger.rate=50/s --set "matrix={services.balances.balances.row: [30ms]}"'
     look: model_lag_p50_ms
   - ask: How does the break-even point depend on the two costs? The report of the whole experiment draws it as a surface.
     run: report @last-group --open

@@ -1,11 +1,11 @@
 title: A million requests a second
 text:
   - Most of the design is arithmetic. A million replies of 10 kB per second are 80 Gbit/s, which fills eight 10 Gbit/s network
-    cards, so you need at least eight load balancers. The number of servers behind them depends on the CPU time per page. Texts
+    cards, so one load balancer is not enough. The number of servers behind the balancers depends on the CPU time per page. Texts
     assume different values and arrive at 100 or 62,500 servers.
   - The database could not handle this load, and does not have to. Edge servers (a CDN) deliver static files, a cache delivers
-    pages, and work that can wait goes into a queue. Only cache misses reach the database, and the lifetime of cache entries
-    decides how many there are. A run at a thousandth of the scale checks the calculation.
+    pages, and work that can wait goes into a queue. Only cache misses reach the database. The hit rate of 99% is an assumption,
+    which follows from the number of pages and their lifetime in the cache. A run at a thousandth of the scale checks the formulas.
 picture: availability
 look_at: no-cache
 questions:
