@@ -233,7 +233,7 @@ LATE = ("keys", "mutants")
 KEYS_TOO = {
     *("accounts", "because", "clients", "commit", "group", "keeper", "lag", "lease", "log", "longest", "measured"),
     *("messages", "metric", "monitor", "partitions", "queue", "quorum", "raft", "random", "region", "run", "says"),
-    *("seed", "setting", "size", "staleness", "verdict", "when"),
+    *("kind", "seed", "setting", "size", "staleness", "verdict", "when"),
 }
 """Words that have another meaning besides that of a key. A test compares them with the lists."""
 
