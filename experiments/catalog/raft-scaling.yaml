@@ -41,13 +41,14 @@ claim:
     measures: throughput of 5 servers against 3, without batching
 expect:
   # Batching hides part of the effect: the busier the leader, the more commands share a message and its reply. The batch size is
-  # partly up to chance, so in some runs 9 servers are faster than 5.
+  # partly up to chance, so 5 servers commit 450 to 690 a second, and 15 commit 290 to 470: only without batching is their
+  # order certain.
   - "nodes-3.throughput_ops_s <= 1 * nodes-1.throughput_ops_s"
-  - "nodes-15.throughput_ops_s <= 1 * nodes-5.throughput_ops_s"
   - "nodes-15.throughput_ops_s <= 0.8 * nodes-3.throughput_ops_s"
   - "nodes-15.latency_p50_ms >= 1.25 * nodes-3.latency_p50_ms"
   - "nodes-15.utilisation_max >= 4 * nodes-15.utilisation_min"
   # Without batching, a leader of n handles a request and n - 1 replies per commit: 15 messages against 3, so a fifth of the
   # throughput. 5 servers have three fifths.
+  - "unbatched-15.throughput_ops_s <= 0.5 * unbatched-5.throughput_ops_s"
   - "unbatched-5.throughput_ops_s <= 0.8 * unbatched-3.throughput_ops_s"
   - "unbatched-15.throughput_ops_s <= 0.3 * unbatched-3.throughput_ops_s"
