@@ -1,14 +1,18 @@
-"""How often the cause of a spike is found: hidden causes drawn by seed, and runs without any.
+"""How often the cause of a spike is found: hidden causes drawn by seed, runs without any, and faults in other files.
 
-The names of the steps in the experiment are the right answers. The diagnosis gets the run alone.
+The names of the steps in the experiment are the right answers; for other files see `why_faults.py`. The diagnosis gets
+the run alone.
 """
 
 import tempfile
-from collections.abc import Callable, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 import msgspec
 
+from splitbrain.benchmarks.why_faults import HELD_OUT, SCORES, File, Score, plan_of, score
 from splitbrain.experiments.claims.traced import hidden_cause
 from splitbrain.experiments.diagnosis.why import Diagnosis, why
 from splitbrain.experiments.plan import Plan
@@ -16,26 +20,41 @@ from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.spec import load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.store import find_run
+from splitbrain.experiments.store import StoredRun, find_run
 
 FILE = CATALOG / "latency-spike.yaml"
 SPIKES, CALM = 100, 10  # runs of each kind
+FAULTS = 112  # runs of other files: two for each file and fault
 FIRST = 20_001  # the first seed
 
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
-    """How many causes were found, and for how many calm runs none was reported."""
+    """How many causes were found, for how many calm runs none was reported, and the scores of other faults."""
     right = {"spike": 0, "calm": 0}
     for plan in plans(FIRST, spikes=SPIKES, calm=CALM):
         hidden, found = hidden_cause(plan), diagnosed(plan)
         right[plan.variant or ""] += found.cause == hidden
         progress(f"seed {plan.seed}: {hidden}, {'found' if found.cause == hidden else f'taken for {found.cause}'}")
+    scores = scored(HELD_OUT, range(FIRST, FIRST + FAULTS), progress)
     return {
         "spikes": SPIKES,
         "causes_found": right["spike"],
         "calm_runs": CALM,
         "calm_runs_without_a_cause": right["calm"],
+        "faults": FAULTS,
+        **{f"faults_{one}": scores[one] for one in SCORES},
     }
+
+
+def scored(files: Sequence[File], seeds: Iterable[int], progress: Callable[[object], None]) -> Counter[Score]:
+    """The scores of the diagnoses of one run for each seed."""
+    scores = Counter[Score]()
+    for seed in seeds:
+        with stored_run(plan_of(files, seed)) as stored:
+            found = why(stored)
+            scores[judged := score(stored, found)] += 1
+            progress(f"seed {seed}: {stored.plan.experiment}, {found.cause}: {judged}")
+    return scores
 
 
 def plans(first: int, *, spikes: int, calm: int) -> Sequence[Plan]:
@@ -47,6 +66,13 @@ def plans(first: int, *, spikes: int, calm: int) -> Sequence[Plan]:
 
 def diagnosed(plan: Plan) -> Diagnosis:
     """Run a plan, and ask why its p99 rose."""
+    with stored_run(plan) as stored:
+        return why(stored)
+
+
+@contextmanager
+def stored_run(plan: Plan) -> Iterator[StoredRun]:
+    """Run a plan in a store that is deleted afterwards."""
     with tempfile.TemporaryDirectory(prefix="splitbrain-bench-why-") as folder:
         execute(msgspec.structs.replace(plan, claims=()), Path(folder), group="why", watch=lambda _: None)
-        return why(find_run(Path(folder), "@last"))
+        yield find_run(Path(folder), "@last")

@@ -1,3 +1,4 @@
-"""Explains a latency spike in a run from what an operator would have: traces and the figures of servers. Read `why.py`
-first. It uses `evidence.py` to read the run, `spike.py` to find the spike, and `causes.py` to trace it.
+"""Explains a latency spike in a run from what an operator would have: traces and the reports of servers. Read `why.py`
+first. It uses `evidence.py` to read the run, `spike.py` to find the spike, `inquiry.py` to compare it with calm time,
+and `causes.py` to attribute the added wait.
 """

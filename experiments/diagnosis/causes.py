@@ -1,186 +1,353 @@
-"""Traces slow operations to their cause: the resource that they waited for, and why it was held longer than before.
+"""Attributes the added wait of slow operations to causes, place by place.
 
-A wait for a shared resource (a worker, a lock, the processor) is not a cause by itself. It grows when more requests
-need the resource, or when its holders keep it longer; then the cause is what they do meanwhile.
+More time in a place is not a cause by itself. A link, a disk or a processor counts if it has become slower. A wait for
+a shared resource (a worker, a lock) grows when its holders keep it longer; then the cause is what they do meanwhile.
+Else more requests must need the place. What fits none of these stays unexplained.
 """
 
-from bisect import bisect_left, bisect_right
-from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from functools import cached_property
-from typing import NamedTuple, TypeAlias
+from itertools import groupby
+from typing import Literal, NamedTuple, TypeAlias
 
-from splitbrain.experiments.diagnosis.evidence import Change, Evidence
+from splitbrain.actors.message import NodeId
+from splitbrain.experiments.diagnosis import words
+from splitbrain.experiments.diagnosis.inquiry import MORE, Ends, Growth, Inquiry, Rise, growths
+from splitbrain.experiments.diagnosis.message_log import Change
 from splitbrain.experiments.diagnosis.portions import CLIENTS, Place, Portion, Spent
-from splitbrain.experiments.diagnosis.spike import Spike, surprise
 
-SHARED = ("worker", "connection", "lock", "another request", "a flow", "free client")
-"""Resources that one request holds while others wait, and keeps while it waits for something else."""
-MORE = 1.3  # times as many requests, reads or calls: less may be chance
-LONGER = 0.25  # of the earlier holding time; a smaller increase explains no queue
-AS_WELL = 0.8  # of a spike's surprise: another start with this much is as plausible
+Cause: TypeAlias = Literal[
+    "none",
+    "unclear",
+    "slow-disk",
+    "slow-queries",
+    "slow-processor",
+    "slow-code",
+    "saturated-workers",
+    "saturated-connections",
+    "lock-contention",
+    "pause",
+    "memory-pressure",
+    "network",
+    "partition",
+    "message-loss",
+    "deployment",
+    "configuration-change",
+    "restart",
+    "crash",
+    "more-calls",
+    "traffic-surge",
+    "hot-key",
+]
+DEVICES: dict[str, tuple[str, Cause]] = {
+    "network": ("network", "network"),
+    "disk write": ("disk write", "slow-disk"),
+    "handling": ("handling", "slow-processor"),
+    "queue": ("handling", "slow-processor"),
+}
+"""What was waited for -> the device, and the cause if that has become slower."""
+SHARED: dict[str, Cause] = {
+    "worker": "saturated-workers",
+    "connection": "saturated-connections",
+    "lock": "lock-contention",
+    "another request": "lock-contention",
+    "a flow": "unclear",
+    "free client": "unclear",
+}
+"""Resources that one request holds while others wait -> the cause, if the holders wait for nothing else."""
+OUTAGES = ("down", "lost", "standstill")
+OF_LINKS = ("network", "partition", "message-loss")
+ANYWHERE = (*OF_LINKS, "traffic-surge", "hot-key")  # causes that show in several services at once
+OF_CODE = ("slow-queries", "slow-processor", "slow-code", "memory-pressure", "more-calls", *SHARED.values())
+"""Causes that a new version or setting can bring about."""
+
+MUCH = 1.7  # times as many requests: they may well be why a device takes longer
+LONGER = 1.25  # times the earlier holding time; a smaller increase explains no queue
 PART = 0.05  # of the slow operations' additional time; smaller parts are ignored
+FEW_LOSSES = 3  # in a row; fewer don't show that a link is cut
 
 
-Counts: TypeAlias = Callable[[Portion], bool]
+class Finding(NamedTuple):
+    """A cause, with the added wait that it explains."""
 
-
-class Growth(NamedTuple):
-    """The time spent at a place during the spike and in calm time, per operation and per visit."""
-
-    place: Place
-    spike_ns: float  # per operation
-    calm_ns: float
-    spike_visits: float  # per operation
-    calm_visits: float
+    cause: Cause
+    service: str | None
+    at: dict[Ends, float]  # the added wait of a slow operation in ns, by where the cause is
+    because: str = ""  # the evidence, as a sentence
 
     @property
     def more_ns(self) -> float:
-        """The additional time per operation."""
-        return self.spike_ns - self.calm_ns
+        """All the added wait that it explains."""
+        return sum(self.at.values())
 
-    @property
-    def visit_ns(self) -> tuple[float, float]:
-        """How long one visit takes: in the spike, in calm time."""
-        return self.spike_ns / (self.spike_visits or 1), self.calm_ns / (self.calm_visits or 1)
+    def scaled(self, factor: float) -> "Finding":
+        """The same with a multiple of the added wait."""
+        return self._replace(at={ends: time_ns * factor for ends, time_ns in self.at.items()})
 
 
-class Inquiry:
-    """One spike, with the operations inside and outside it."""
+class Attribution:
+    """The causes of one spike."""
 
-    def __init__(self, evidence: Evidence, spike: Spike) -> None:
-        self.evidence = evidence
-        self.spike = spike
-        counted = [one for one in evidence.operations if evidence.from_ns <= one.begin_ns < evidence.to_ns]
-        self.counted = counted
-        self.during = [one for one in counted if spike.begin_ns <= one.begin_ns <= spike.end_ns]
-        self.calm = [one for one in counted if not spike.begin_ns <= one.begin_ns <= spike.end_ns]
-        self.slow = [one for one in self.during if one.took_ns > spike.calm_p99_ns]
+    def __init__(self, inquiry: Inquiry) -> None:
+        self._inquiry = inquiry
+        self._topology = inquiry.evidence.topology
+
+    def findings(self) -> list[Finding]:
+        """The causes, `unclear` among them; the one that explains most comes first."""
+        by_cause: dict[tuple[Cause, str | None], list[Finding]] = defaultdict(list)
+        for one in self._of_all(self._inquiry.excess, frozenset()):
+            by_cause[one.cause, None if one.cause in ANYWHERE else one.service].append(one)
+        return sorted(map(self._joined, by_cause.values()), key=lambda one: -one.more_ns)
+
+    def _joined(self, alike: list[Finding]) -> Finding:
+        """One finding of several with the same cause. It stands where most of the wait is."""
+        top, at = max(alike, key=lambda one: one.more_ns), defaultdict[Ends, float](float)
+        for one in alike:
+            for ends, time_ns in one.at.items():
+                at[ends] += time_ns
+        return top._replace(at=dict(at))
+
+    def _of_all(self, found: Iterable[Growth], seen: frozenset[Place]) -> Iterator[Finding]:
+        for growth in found:
+            if growth.more_ns > 0:
+                growth = growth._replace(at=_scaled_to(growth.at, growth.more_ns))
+                yield from (self._or_change(one, growth) for one in self._of(growth, seen))
+
+    def _of(self, growth: Growth, seen: frozenset[Place]) -> Iterator[Finding]:
+        """The causes of the additional time at a place; their waits add up to it."""
+        what = growth.place.what
+        if what in OUTAGES:
+            yield from self._of_outage(growth)
+        elif what in DEVICES:
+            yield from self._of_device(growth)
+        elif what in SHARED:
+            yield from self._of_shared(growth, seen)
+        elif what in ("cpu", "disk read", "time"):
+            yield self._of_timers(growth) or self._of_work(growth)
+        else:
+            yield _unexplained(growth)
+
+    # outages
+
+    def _of_outage(self, growth: Growth) -> Iterator[Finding]:
+        inquiry, (what, service, _) = self._inquiry, growth.place
+        for ends, time_ns in growth.at.items():
+            at, node = {ends: time_ns}, ends[0]
+            if what == "standstill":
+                cause: Cause = "unclear" if service == CLIENTS else "pause"
+                yield Finding(cause, service, at, words.on_standstill(inquiry, node))
+            elif what == "down":
+                stops = [one for one in inquiry.evidence.changes if one.node == node and one.time_ns <= inquiry.last_ns]
+                stop = next((one for one in stops if one.started_ns >= inquiry.spike.begin_ns), stops[-1])
+                yield self._of_change(stop, at)
+            else:
+                yield self._of_loss(ends, time_ns)
+
+    def _of_change(self, change: Change, at: dict[Ends, float]) -> Finding:
+        evidence, deployed = self._inquiry.evidence, change.deployed
+        cause: Cause = "restart" if change.started_ns < evidence.to_ns else "crash"
+        if deployed is not None:
+            cause = "configuration-change" if deployed.settings and not deployed.version else "deployment"
+        return Finding(cause, self._topology.service_of(change.node), at, words.on_change(self._topology, change))
+
+    def _of_loss(self, link: Ends, time_ns: float) -> Finding:
+        """A partition, if nearly all losses of the link follow each other. A link with few goes by the worst one."""
+        losses = self._inquiry.losses
+        sent = losses.get(link, ())
+        if sum(one.due_ns is None for one in sent) < FEW_LOSSES:
+            sent = max(losses.values(), key=lambda sent: sum(one.due_ns is None for one in sent), default=())
+        if not sent:
+            return Finding("unclear", None, {link: time_ns})
+        runs = [list(run) for is_lost, run in groupby(sent, key=lambda one: one.due_ns is None) if is_lost]
+        longest = max(runs, key=len)
+        if len(longest) >= max(FEW_LOSSES, 0.8 * sum(map(len, runs))):
+            return Finding("partition", None, {link: time_ns}, words.on_loss(self._topology, longest))
+        return Finding("message-loss", None, {link: time_ns}, words.on_loss(self._topology, sent))
 
     @cached_property
-    def excess(self) -> list[Growth]:
-        """Where slow operations spend more time than operations did in calm time, most first."""
-        return growths(self.slow, self.calm)
+    def _outages(self) -> list[Growth]:
+        """The outages that slow operations waited for. Each leaves a backlog that needs no other cause."""
+        least_ns = PART * self._inquiry.excess_ns
+        return [one for one in self._inquiry.excess if one.place.what in OUTAGES and one.more_ns >= least_ns]
 
-    @property
-    def excess_ns(self) -> float:
-        """The additional time of a slow operation."""
-        return sum(growth.more_ns for growth in self.excess)
+    def _of_backlog(self, growth: Growth) -> Finding:
+        """A queue is due to an outage of its own server; whether to that of another one is not known."""
+        for outage in self._outages:
+            if outage.place.what == "standstill" and set(growth.nodes) <= set(outage.nodes):
+                return next(self._of_outage(outage))._replace(at=growth.at)
+        return _unexplained(growth)
 
-    def chain(self) -> list[Growth]:
-        """The chain of waits: what slow operations waited for, what its holders waited for, and so on to the cause."""
-        found = [self.excess[0]]
-        while found[-1].place.what in SHARED:
-            held = self._held_for(found[-1].place, {one.place for one in found})
-            if held is None:
-                break
-            found.append(held)
-        return found
+    # devices and shared resources
 
-    def _held_for(self, place: Place, known: set[Place]) -> Growth | None:
-        """Where the holders of a resource spend more time than before; None if they don't hold it much longer."""
+    def _of_device(self, growth: Growth) -> Iterator[Finding]:
+        (device, cause), rest = DEVICES[growth.place.what], dict(growth.at)
+        for ends, time_ns in growth.at.items():
+            slower = self._inquiry.slowdown((device, *ends))
+            if slower is None:
+                continue
+            # The time on a link includes its queue, which more messages lengthen.
+            load = self._inquiry.traffic(ends) if device == "network" else None
+            if load is not None and (load.times >= MUCH or slower.times < MORE * load.times or not slower.steady):
+                if (slower.steady or load.times < MUCH) and slower.times >= load.times**2:  # either may be the cause
+                    yield _unexplained(growth._replace(at={ends: rest.pop(ends)}))
+                continue
+            slower_ns = growth.spike_ns * max(0, 1 - 1 / max(slower.times, 1e-9))  # the rest is due to more visits
+            share = 1.0 if growth.place.what == "queue" else min(1, slower_ns / growth.more_ns)
+            rest[ends] -= time_ns * share
+            because = words.on_slowdown(self._inquiry, (device, *ends), slower)
+            yield Finding(cause, growth.place.service, {ends: time_ns * share}, because)
+        if left := {ends: time_ns for ends, time_ns in rest.items() if time_ns > 0}:
+            growth = growth._replace(at=left)
+            yield self._of_load(growth) or self._of_backlog(growth)
+
+    def _of_shared(self, growth: Growth, seen: frozenset[Place]) -> Iterator[Finding]:
+        place = growth.place
+        held, load = self._held(place, seen), self._load_of(growth)
+        longer = sum(one.spike_ns for one in held) / max(1, sum(one.calm_ns for one in held))
+        if longer >= max(LONGER, 0 if load is None else load.times):
+            factor = growth.more_ns / sum(max(0, one.more_ns) for one in held)
+            yield from (one.scaled(factor) for one in self._of_all(held, seen | {place}))
+        elif found := self._of_load(growth) or (SHARED[place.what] == "lock-contention" and self._of_key(growth)):
+            yield found
+        elif self._outages:
+            yield self._of_backlog(growth)
+        elif all(one.answered for one in self._inquiry.during):  # else the traces lack a part of the holding time
+            yield Finding(SHARED[place.what], place.service, growth.at, words.changed(growth))
+        else:
+            yield _unexplained(growth)
+
+    def _held(self, place: Place, seen: frozenset[Place]) -> list[Growth]:
+        """Where the requests that got a resource spend their time."""
         holder = place.detail if place.what == "connection" else place.service
+        waits = {(one.what, one.service) for one in (place, *seen)}
 
         def is_held(portion: Portion) -> bool:
-            own = portion.place.what == place.what and portion.place.service == place.service
-            return not own and (holder in portion.within or holder == CLIENTS)
+            at = portion.place
+            is_inside = (
+                holder in portion.within or holder == CLIENTS or (place.what == "connection" and holder in at[1:])
+            )
+            return is_inside and (at.what, at.service) not in waits
 
-        found = growths(self.during, self.calm, is_held)
-        before_ns = sum(growth.calm_ns for growth in found)
-        if not found or found[0].place in known or found[0].more_ns < LONGER * before_ns:
+        def has_held(one: Spent) -> bool:
+            got_ns = max((portion.end_ns for portion in one.portions if portion.place == place), default=0)
+            return any(is_held(portion) and portion.begin_ns >= got_ns for portion in one.portions)
+
+        during, calm = (list(filter(has_held, some)) for some in (self._inquiry.during, self._inquiry.calm))
+        return growths(during, calm, is_held, of=f"an operation that gets past the wait {words.for_resource(place)}")
+
+    def _of_timers(self, growth: Growth) -> Finding | None:
+        """A slow processor delays the timers that end a wait, too."""
+        inquiry, service = self._inquiry, growth.place.service
+        places = (Place("queue", service), Place("handling", service))
+        if sum(one.more_ns for one in inquiry.excess if one.place in places) < growth.more_ns / 3:
             return None
-        return found[0]
-
-    def queue_behind(self, place: Place) -> Growth | None:
-        """The queue that forms because requests take longer at a place; None if that delays no other request."""
-        for growth in self.excess:
-            if growth.place.what in SHARED and growth.place.service == place.service:
-                return growth if growth.more_ns >= PART * self.excess_ns else None
+        for node in growth.nodes:
+            if slower := inquiry.slowdown(device := ("handling", node, node)):
+                return Finding("slow-processor", service, growth.at, words.on_slowdown(inquiry, device, slower))
         return None
 
-    def servers(self, place: Place) -> tuple[str, ...]:
-        """The servers of a service at which its additional time is spent; () if that is all of them."""
-        topology, more_ns = self.evidence.topology, defaultdict[int, float](float)
-        for operations, sign in ((self.slow, 1), (self.calm, -1)):
-            for one in operations:
-                for portion in one.portions:
-                    if portion.place == place:
-                        more_ns[portion.node] += sign * (portion.end_ns - portion.begin_ns) / max(1, len(operations))
-        most_ns = max(more_ns.values(), default=0)
-        hit = tuple(sorted(node for node, time_ns in more_ns.items() if time_ns >= most_ns / 10))
-        there = topology.services.get(place.service, ())
-        return () if len(hit) >= len(there) else tuple(map(topology.name, hit))
+    def _of_work(self, growth: Growth) -> Finding:
+        """Queries and reads report their wait and their work as one, so a rise in load hides a slowdown."""
+        load, (what, service, _) = self._load_of(growth), growth.place
+        is_longer = growth.spike_ns * growth.calm_visits >= MORE * growth.calm_ns * growth.spike_visits
+        if load is not None and not is_longer and load.times**2 * growth.calm_visits >= growth.spike_visits:
+            return self._of_load(growth) or self._of_backlog(growth)
+        if what == "time":
+            return Finding(self._queue_in(service), service, growth.at, words.changed(growth))
+        if load is not None:
+            return (load.times >= MUCH and self._of_load(growth)) or self._of_backlog(growth)
+        if what == "cpu":
+            if self._outages or not is_longer:
+                return self._of_backlog(growth)
+            return Finding("slow-queries", service, growth.at, words.changed(growth))
+        cause: Cause = "memory-pressure" if growth.spike_visits >= MORE * growth.calm_visits else "slow-disk"
+        return Finding(cause, service, growth.at, words.changed(growth))
 
-    def end_of_slow_links(self) -> str:
-        """The service that slow links have in common; of two, the one that is called."""
-        more_ns, depth = Counter[str](), dict[str, int]()
-        for growth in self.excess:
-            if growth.place.what == "network":
-                for end in (growth.place.service, growth.place.detail):
-                    more_ns[end] += round(growth.more_ns) if end != CLIENTS else 0
-        for one in self.slow:
-            for portion in one.portions:
-                depth.update({service: place for place, service in enumerate(portion.within)})
-        most_ns = max(more_ns.values())
-        return max((end for end in more_ns if more_ns[end] >= 0.9 * most_ns), key=lambda end: (depth.get(end, 0), end))
+    def _queue_in(self, service: str) -> Cause:
+        """The cause where a service's code waits longer: the queue that forms behind it, if one does."""
+        for growth in self._inquiry.excess:
+            is_queue = growth.place.service == service and SHARED.get(growth.place.what, "unclear") != "unclear"
+            if is_queue and growth.more_ns >= PART * self._inquiry.excess_ns:
+                return SHARED[growth.place.what]
+        return "slow-code"
 
-    # changes in load and in servers
+    # load and changes
 
-    def requests(self, service: str) -> tuple[float, float]:
-        """Requests per second to a service: in the spike, in calm time. Those of clients count for CLIENTS."""
-        begins_ns = self.evidence.requests.get(service, ())
-        if service == CLIENTS:
-            begins_ns = [*(one.begin_ns for one in self.evidence.operations), *self.evidence.unanswered_ns]
-        begin_ns, end_ns = self.spike.begin_ns, self.spike.end_ns
-        during = sum(begin_ns <= time_ns <= end_ns for time_ns in begins_ns)
-        counted = sum(self.evidence.from_ns <= time_ns < self.evidence.to_ns for time_ns in begins_ns)
-        rest_ns = self.evidence.to_ns - self.evidence.from_ns - (end_ns - begin_ns)
-        return during * 1e9 / max(1, end_ns - begin_ns), (counted - during) * 1e9 / max(1, rest_ns)
+    def _servers_of(self, growth: Growth) -> tuple[NodeId, ...]:
+        """The servers whose requests load a place; of a link or a connection, those that are called."""
+        what, service, other = growth.place
+        if what not in ("network", "connection"):
+            return () if service == CLIENTS else growth.nodes
+        called = max({service, other} - {CLIENTS}, key=lambda one: (self._inquiry.depths[one], one))
+        return tuple(self._topology.services[called])
 
-    def on_the_way(self) -> set[str]:
-        """The services that slow operations passed through."""
-        return {service for one in self.slow for portion in one.portions for service in portion.within}
+    @cached_property
+    def _surge(self) -> Rise | None:
+        return self._inquiry.rise(self._inquiry.of_clients)
 
-    def changes(self) -> list[Change]:
-        """The restarts of servers on the path of slow operations, at times when the spike may have begun."""
-        way, service_of = self.on_the_way(), self.evidence.topology.service_of
-        return [
-            change
-            for change in self.evidence.changes
-            if service_of(change.node) in way and self.may_begin_at(change.time_ns)
-        ]
+    def _load_of(self, growth: Growth) -> Rise | None:
+        """The rise in the requests for a place, or else in those of clients."""
+        return self._inquiry.rise(self._inquiry.at(self._servers_of(growth))) or self._surge
 
-    def may_begin_at(self, time_ns: int) -> bool:
-        """Whether slow operations cluster about as clearly from this time on as from the start of the spike."""
-        if time_ns >= self.spike.end_ns:
-            return False
-        begins_ns = [one.begin_ns for one in self.counted]
-        slow = [one.took_ns > self.spike.limit_ns for one in self.counted]
-        begin, end = bisect_left(begins_ns, time_ns), bisect_right(begins_ns, self.spike.end_ns)
-        return surprise(slow, begin, end) >= AS_WELL * self.spike.surprise
+    def _of_load(self, growth: Growth) -> Finding | None:
+        """Why more requests need a place; None if they don't, or that is not known."""
+        inquiry, load, servers = self._inquiry, self._load_of(growth), self._servers_of(growth)
+        if load is None:
+            return None
+        service = self._topology.service_of(servers[0]) if servers else None
+        if self._surge is not None and self._surge.times**2 >= load.times:
+            if self._outages and self._surge.times < MUCH:
+                return None
+            return Finding("traffic-surge", service, growth.at, words.on_rate(inquiry, "clients have", self._surge))
+        if found := self._of_key(growth):
+            return found
+        everywhere = self._topology.services[service or ""]
+        calls = inquiry.rise(inquiry.at(everywhere))
+        if (
+            calls is None or self._outages or not self._inquiry.depths[service or ""]
+        ):  # requests have moved, or piled up
+            return None
+        return Finding("more-calls", service, growth.at, words.on_rate(inquiry, f"{service} is sent", calls))
+
+    def _of_key(self, growth: Growth) -> Finding | None:
+        inquiry, servers = self._inquiry, self._servers_of(growth)
+        of_clients, of_servers = inquiry.hot_key(inquiry.of_clients), inquiry.hot_key(inquiry.at(servers))
+        if of_clients is None or of_servers is None:
+            return None
+        because = words.on_key(inquiry, self._topology.names(servers), *of_servers)
+        return Finding("hot-key", self._topology.service_of(servers[0]), growth.at, because)
+
+    def _or_change(self, finding: Finding, growth: Growth) -> Finding:
+        """The restart that is behind a finding, if the time and the place fit one; else the finding."""
+        if finding.cause not in OF_CODE or growth.place.what in (*SHARED, "no answer", "no leader"):
+            return finding
+        is_called = finding.cause == "more-calls"
+        for change in self._changes:
+            service = self._topology.service_of(change.node)
+            fits = service != finding.service if is_called else any(change.node in ends for ends in finding.at)
+            if fits and (change.deployed is not None or finding.cause == "memory-pressure"):  # or its cache is empty
+                servers = [one.node for one in self._changes if self._topology.service_of(one.node) == service]
+                at = {(node, node): finding.more_ns / len(set(servers)) for node in servers}
+                return self._of_change(change, at)
+        if is_called and self._changes:  # such as of a cache, whose misses no trace links to it
+            return finding._replace(cause="unclear")
+        return finding
+
+    @cached_property
+    def _changes(self) -> list[Change]:
+        """The stops of servers, of the services in which one is at a time when the spike may have begun."""
+        inquiry, service_of = self._inquiry, self._topology.service_of
+        fit = [one for one in inquiry.evidence.changes if inquiry.may_begin_at(one.time_ns)]
+        first_ns = {service_of(one.node): one.time_ns for one in reversed(fit)}
+        changes = (one for one in inquiry.evidence.changes if one.time_ns < inquiry.spike.end_ns)
+        return [one for one in changes if one.time_ns >= first_ns.get(service_of(one.node), one.time_ns + 1)]
 
 
-def growths(spike: Sequence[Spent], calm: Sequence[Spent], counts: Counts = lambda _: True) -> list[Growth]:
-    """The time per operation at each place, in two sets of operations; the largest difference first."""
-    (spike_ns, spike_visits), (calm_ns, calm_visits) = (_spent(one, counts) for one in (spike, calm))
-    found = [
-        Growth(
-            place,
-            spike_ns[place] / max(1, len(spike)),
-            calm_ns[place] / max(1, len(calm)),
-            spike_visits[place] / max(1, len(spike)),
-            calm_visits[place] / max(1, len(calm)),
-        )
-        for place in sorted(spike_ns | calm_ns)
-    ]
-    return sorted(found, key=lambda growth: -growth.more_ns)
+def _unexplained(growth: Growth) -> Finding:
+    return Finding("unclear", None, growth.at)
 
 
-def _spent(operations: Iterable[Spent], counts: Counts) -> tuple[Counter[Place], Counter[Place]]:
-    times_ns, visits = Counter[Place](), Counter[Place]()
-    for one in operations:
-        for portion in one.portions:
-            if counts(portion):
-                times_ns[portion.place] += portion.end_ns - portion.begin_ns
-                visits[portion.place] += 1
-    return times_ns, visits
+def _scaled_to(at: dict[Ends, float], total_ns: float) -> dict[Ends, float]:
+    factor = total_ns / (sum(at.values()) or 1)
+    return {ends: time_ns * factor for ends, time_ns in at.items()}

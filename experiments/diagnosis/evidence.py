@@ -1,37 +1,50 @@
-"""The evidence from a run: its operations with a breakdown of their time, and the events that its servers emitted.
+"""The evidence from a run: its operations with a breakdown of their time, and what its servers, disks and links did.
 
-Nothing here reads the plan's chaos or the records of faults: an operator has neither.
+Nothing here reads the plan's chaos or the records of faults and pauses: an operator has neither.
 """
 
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from operator import attrgetter
+from typing import NamedTuple, TypeAlias
 
 import msgspec
 
-from splitbrain.actors.events.queries import SlowQuery
-from splitbrain.actors.history import CallBegan
+from splitbrain.actors.history import Abandoned, CallBegan
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import Deployed, Entry, NodeStarted, NodeStopped, Waited
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.diagnosis.portions import Notes, Spent, Splitter, Standstills
-from splitbrain.experiments.exporters.causes import REQUESTS, Step
-from splitbrain.experiments.exporters.entries import entries
-from splitbrain.experiments.exporters.spans import Traced, happenings
+from splitbrain.experiments.diagnosis.message_log import Change, MessageLog, changes, standstills
+from splitbrain.experiments.diagnosis.portions import CLIENTS, Name, Notes, Place, Portion, Spent, Standstills
+from splitbrain.experiments.diagnosis.splitter import Splitter, name_of, parsed, with_calls
+from splitbrain.experiments.exporters.causes import Message, Step, Sync
+from splitbrain.experiments.exporters.entries import entries, operations
+from splitbrain.experiments.exporters.spans import Span, Traced, happenings
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.store import StoredRun
 
-STILL_NS = 20_000_000  # a shorter delay means that the server was busy, not stalled
-TOLD = (Waited, Worked, CallBegan, Deployed, NodeStarted, NodeStopped, SlowQuery)
+REPORTS = (Waited, Worked, CallBegan, Deployed, NodeStarted, NodeStopped, Abandoned)
+SMALL_BYTES = 255  # smaller messages take about equally long
+
+Device: TypeAlias = tuple[str, NodeId, NodeId]
+"""A link, a disk or a processor: what is waited for there, its node, and the link's other end or that node again."""
 
 
-class Change(NamedTuple):
-    """A restart of a server."""
+class Use(NamedTuple):
+    """A message on a link or a processor, or a sync of a disk."""
 
-    time_ns: int  # when it stopped
-    node: NodeId
-    deployed: Deployed | None  # its new version or settings, if they changed
+    time_ns: int
+    took_ns: int
+    kind: tuple[str, int]  # the message's type and the order of magnitude of its size; of a sync, its batch
+
+
+class Arrival(NamedTuple):
+    """A request at a server; its copies don't count."""
+
+    time_ns: int
+    key: str | None
 
 
 class Evidence(msgspec.Struct, frozen=True, kw_only=True):
@@ -39,69 +52,107 @@ class Evidence(msgspec.Struct, frozen=True, kw_only=True):
 
     topology: Topology
     from_ns: int  # the end of the warm-up
-    to_ns: int  # when clients stopped asking
-    operations: Sequence[Spent]  # of clients, in order of their start; unanswered ones are left out
-    unanswered_ns: Sequence[int]  # when the unanswered ones began
-    requests: Mapping[str, Sequence[int]]  # service -> the arrival times of its requests, copies included
+    to_ns: int  # when clients stopped sending
+    operations: Sequence[Spent]  # of clients, answered or not, in order of their start
+    arrivals: Mapping[NodeId, Sequence[Arrival]]
+    uses: Mapping[Device, Sequence[Use]]
+    messages: Sequence[Message]
     changes: Sequence[Change]
-    slow_queries: Sequence[tuple[int, NodeId, SlowQuery]]
+    standstills: Mapping[NodeId, Sequence[tuple[int, int]]]
 
 
 def gather(stored: StoredRun) -> Evidence:
     """Read a run. Raises BadRequest if it was recorded without its messages, StoreError if it can't be read."""
-    topology, steps, traced = topology_of(stored.plan), list[Step](), list[Traced]()
+    topology, steps = topology_of(stored.plan), list[tuple[Step, Message | None]]()
+    traced, lost, syncs = list[Traced](), list[Message](), list[Sync]()
     for happened in happenings(stored):
         if happened.step is not None:
-            steps.append(happened.step)
-        elif happened.traced is not None and happened.traced.span.kind == "operation":
+            steps.append((happened.step, happened.step.message))  # a step forgets its message later
+        elif happened.traced is not None:
             traced.append(happened.traced)
-    events = list(entries(stored, TOLD))
-    splitter = Splitter(topology, Notes(events), Standstills(standstills(steps)))
-    answered = [one for one in traced if one.operation.return_ns is not None]
+        elif happened.lost is not None:
+            lost.append(happened.lost)
+        elif happened.sync is not None:
+            syncs.append(happened.sync)
+    events, log, still = list(entries(stored, REPORTS)), MessageLog(topology, steps, lost), standstills(steps)
+    stops = sorted(changes(events), key=attrgetter("time_ns"))
+    splitter = Splitter(
+        topology, log, notes=Notes(events), standstills=Standstills(still), changes=stops, calls=_calls(traced)
+    )
+    spent = [
+        Spent(span.start_ns, span.end_ns, splitter.split(span), one.operation.return_ns is not None, one.operation.key)
+        for one in traced
+        if (span := one.span).kind == "operation"
+    ]
+    end_ns = steps[-1][0].time_ns if steps else 0
     return Evidence(
         topology=topology,
         from_ns=stored.plan.warm_up_ns,
         to_ns=stored.plan.duration_ns,
-        operations=sorted(map(splitter.split, answered), key=lambda one: one.begin_ns),
-        unanswered_ns=sorted(one.span.start_ns for one in traced if one.operation.return_ns is None),
-        requests=_requests(steps, topology),
-        changes=list(_changes(events)),
-        slow_queries=[(one.time_ns, one.node, one.item) for one in events if isinstance(one.item, SlowQuery)],
+        operations=sorted([*spent, *_untraced(stored, events, end_ns)], key=attrgetter("begin_ns")),
+        arrivals=_arrivals(traced, log),
+        uses={**_of_messages(log), **_of_disks(log, syncs)},
+        messages=log.messages,
+        changes=stops,
+        standstills=still,
     )
 
 
-def _changes(events: Iterable[Entry]) -> Iterable[Change]:
-    deployed = {(one.time_ns, one.node): one.item for one in events if isinstance(one.item, Deployed)}
-    stopped_ns: dict[NodeId, int] = {}
+def _untraced(stored: StoredRun, events: Iterable[Entry], end_ns: int) -> Iterator[Spent]:
+    """The operations that found no free client, and those that were still open at the end."""
+
+    def spent(what: str, node: NodeId, times_ns: tuple[int, int], key: str | None) -> Spent:
+        return Spent(*times_ns, (Portion(Place(what, CLIENTS), node, *times_ns, (), node),), False, key)
+
     for time_ns, node, item in events:
-        if isinstance(item, NodeStopped):
-            stopped_ns[node] = time_ns
-        elif isinstance(item, NodeStarted) and item.incarnation:
-            yield Change(stopped_ns.get(node, time_ns), node, deployed.get((time_ns, node)))
+        if isinstance(item, Abandoned):
+            yield spent("free client", node, (item.intended_ns, time_ns), None)
+    for one in operations(stored):
+        if one.ended_ns is None:
+            yield spent("no answer", one.node, (one.intended_ns, max(end_ns, one.invoke_ns)), one.key)
 
 
-def _requests(steps: Iterable[Step], topology: Topology) -> dict[str, list[int]]:
-    found: dict[str, list[int]] = {service: [] for service in topology.services}
-    for step in steps:
-        if step.kind in REQUESTS:
-            found[topology.service_of(step.node)].append(step.time_ns)
+def _calls(traced: Sequence[Traced]) -> dict[Name, list[Span]]:
+    """The calls that were made for each request, in order of their start."""
+    found: dict[Name, list[Span]] = defaultdict(list)
+    for span in with_calls(one.span for one in traced):
+        found[name_of(span)] += [child for child in span.children if child.kind == "call"]
+    for one in traced:
+        if one.parent:
+            found[parsed(one.parent)].append(one.span)
+    return {name: sorted(calls, key=attrgetter("start_ns")) for name, calls in found.items()}
+
+
+def _arrivals(traced: Sequence[Traced], log: MessageLog) -> dict[NodeId, list[Arrival]]:
+    found: dict[NodeId, list[Arrival]] = defaultdict(list)
+    for span in with_calls(one.span for one in traced):
+        assert span.operation is not None
+        requests = log.sent(span.node, span.operation.process, span.operation.invoke_ns, span.end_ns)
+        for server, time_ns in {one.target: one.asked_ns for one in reversed(requests)}.items():
+            found[server].append(Arrival(time_ns, span.operation.key))
     return found
 
 
-def standstills(steps: Iterable[Step]) -> dict[NodeId, list[tuple[int, int]]]:
-    """When each node ran no handler though a message waited, and its processor was not at work on another one."""
-    found: dict[NodeId, list[tuple[int, int]]] = defaultdict(list)
-    ended_ns: dict[NodeId, int] = {}
-    idle: dict[NodeId, tuple[int, int]] = {}  # the last time in which it ran nothing
-    for step in steps:
-        node, message = step.node, step.message
-        if step.served_ns - ended_ns.get(node, step.served_ns) >= STILL_NS:
-            idle[node] = ended_ns[node], step.served_ns
-        ended_ns[node] = max(ended_ns.get(node, 0), step.end_ns)
-        since_ns, until_ns = idle.get(node, (0, 0))
-        if message is not None and message.due_ns is not None and until_ns - message.due_ns >= STILL_NS:
-            since_ns = max(since_ns, message.due_ns)
-            if found[node] and found[node][-1][1] == until_ns:
-                since_ns = min(since_ns, found[node].pop()[0])
-            found[node].append((since_ns, until_ns))
+def _of_disks(log: MessageLog, syncs: Iterable[Sync]) -> dict[Device, list[Use]]:
+    """A sync that follows another one writes what the handlers saved meanwhile, and may take longer for that alone."""
+    found: dict[Device, list[Use]] = defaultdict(list)
+    runs_ns: dict[NodeId, list[int]] = defaultdict(list)
+    for step in log.handled:
+        runs_ns[step.node].append(step.time_ns)
+    for node, start_ns, end_ns in syncs:
+        uses, batch = found["disk write", node, node], 0
+        if uses and start_ns <= uses[-1].time_ns + uses[-1].took_ns:
+            batch = bisect_right(runs_ns[node], start_ns) - bisect_left(runs_ns[node], uses[-1].time_ns)
+        uses.append(Use(start_ns, end_ns - start_ns, ("", batch)))
+    return found
+
+
+def _of_messages(log: MessageLog) -> dict[Device, list[Use]]:
+    found: dict[Device, list[Use]] = defaultdict(list)
+    for one in log.messages:
+        kind = one.kind, max(one.bytes, SMALL_BYTES).bit_length()
+        if one.due_ns is not None:
+            found["network", one.source, one.target].append(Use(one.left_ns, one.due_ns - one.left_ns, kind))
+        if (step := one.handled) is not None:
+            found["handling", step.node, step.node].append(Use(step.served_ns, step.time_ns - step.served_ns, kind))
     return found

@@ -1,26 +1,16 @@
-"""Splits the time of each operation into portions, each with a place and what was waited for there.
-
-Spans give the path of an operation. Where a span shows only that a request waited in a server, that server's events
-give the reason: a worker, a connection, a lock, the processor.
-"""
+"""The portions of an operation's time, each with a place and what was waited for there."""
 
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.actors.history import CallBegan, Operation
+from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import Entry, Waited
-from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.exporters.spans import Span, Traced
 
 CLIENTS = "clients"
-NO_ANSWER = ("wait: timer retry", "wait: timer pause", "wait: timer deadline")
-"""Waits of a caller before it retries or gives up."""
-OF_PARTS = {"link": "network", "queue": "queue", "cpu": "handling", "disk": "disk write", "backlog": "free client"}
-"""Kind of span -> what was waited for."""
 
 Name: TypeAlias = tuple[int, int]
 """A request: its process, and its serial there."""
@@ -42,15 +32,17 @@ class Portion(NamedTuple):
     begin_ns: int
     end_ns: int
     within: tuple[str, ...]  # the services that were at work on it, the caller first
+    target: NodeId  # the other end of a link; elsewhere `node` again
 
 
 class Spent(NamedTuple):
     """An operation of a client, with a breakdown of its time."""
 
-    operation: Operation
     begin_ns: int
-    end_ns: int
+    end_ns: int  # without an answer: when its client gave up
     portions: tuple[Portion, ...]
+    answered: bool
+    key: str | None  # None: it found no free client, so it never got one
 
     @property
     def took_ns(self) -> int:
@@ -120,59 +112,3 @@ class Standstills:
             begin_ns = min(went_on_ns, end_ns)
         if begin_ns < end_ns:
             yield begin_ns, end_ns, False
-
-
-class Splitter:
-    """Splits the time of operations."""
-
-    def __init__(self, topology: Topology, notes: Notes, standstills: Standstills) -> None:
-        servers = [topology.service_of(node) for node in range(topology.server_count)]
-        self._services = (*servers, *(CLIENTS for _ in topology.clients))  # of each node
-        self._notes = notes
-        self._standstills = standstills
-
-    def split(self, traced: Traced) -> Spent:
-        """The breakdown of an operation's time."""
-        span = traced.span
-        return Spent(traced.operation, span.start_ns, span.end_ns, tuple(self._split(span, _name(span), ())))
-
-    def _split(self, span: Span, name: Name, within: tuple[str, ...]) -> Iterator[Portion]:
-        for child in span.children:
-            if not child.on_path:
-                continue
-            if child.kind == "call":
-                caller = self._service(child.node)
-                yield from self._split(child, _name(child), within if caller in within else (*within, caller))
-            elif child.children:
-                yield from self._split(child, name, within)
-            elif child.end_ns > child.start_ns:
-                yield from self._leaf(child, name, within)
-
-    def _leaf(self, span: Span, name: Name, within: tuple[str, ...]) -> Iterator[Portion]:
-        node, service = span.node, self._service(span.node)
-        if span.kind == "link":
-            assert span.target is not None
-            other = self._service(span.target)
-            here = within if other in (*within, CLIENTS) or service in (*within, CLIENTS) else (*within, service)
-            yield Portion(Place("network", service, other), node, span.start_ns, span.end_ns, here)
-            return
-        here = within if service in (*within, CLIENTS) else (*within, service)
-        for begin_ns, end_ns, still in self._standstills.within(node, span.start_ns, span.end_ns):
-            if still:
-                yield Portion(Place("standstill", service), node, begin_ns, end_ns, here)
-            elif span.kind not in ("wait", "unknown"):
-                place = Place(OF_PARTS.get(span.kind, span.kind), service)
-                yield Portion(place, node, begin_ns, end_ns, here)
-            else:
-                unknown = ("no answer", "") if span.name in NO_ANSWER else ("other", span.name)
-                for note in self._notes.within(node, name, begin_ns, end_ns):
-                    what, detail = (note.what, note.detail) if note.what else unknown
-                    yield Portion(Place(what, service, detail), node, note.begin_ns, note.end_ns, here)
-
-    def _service(self, node: NodeId) -> str:
-        return self._services[node]
-
-
-def _name(span: Span) -> Name:
-    process, _, serial = span.id.partition(".")
-    return int(process), int(serial)

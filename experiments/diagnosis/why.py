@@ -1,47 +1,21 @@
-"""Why p99 rose in a run: the place, the kind of cause, since when, and the evidence in two sentences."""
+"""Why p99 rose in a run: the place, the kind of cause, since when, and the evidence in a few sentences."""
 
-from typing import Literal, TypeAlias
+from collections import defaultdict
 
 import msgspec
 
+from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.diagnosis import spike as spikes
-from splitbrain.experiments.diagnosis.causes import MORE, Growth, Inquiry
+from splitbrain.experiments.diagnosis import words
+from splitbrain.experiments.diagnosis.causes import PART, Attribution, Cause
 from splitbrain.experiments.diagnosis.evidence import Evidence, gather
-from splitbrain.experiments.diagnosis.portions import CLIENTS
-from splitbrain.experiments.diagnosis.words import changed, in_place, ms, on_change, rate, spread
+from splitbrain.experiments.diagnosis.inquiry import Inquiry
+from splitbrain.experiments.diagnosis.location import locate
+from splitbrain.experiments.plan.actors import workload_of
 from splitbrain.experiments.store import StoredRun
 
-Cause: TypeAlias = Literal[
-    "none",
-    "unclear",
-    "slow-disk",
-    "slow-queries",
-    "slow-processor",
-    "slow-code",
-    "saturated-workers",
-    "saturated-connections",
-    "lock-contention",
-    "pause",
-    "memory-pressure",
-    "network",
-    "deployment",
-    "configuration-change",
-    "restart",
-    "more-calls",
-    "traffic-surge",
-]
-OF_PLACE: dict[str, Cause] = {
-    "standstill": "pause",
-    "network": "network",
-    "disk write": "slow-disk",
-    "handling": "slow-processor",
-    "worker": "saturated-workers",
-    "connection": "saturated-connections",
-    "lock": "lock-contention",
-    "another request": "lock-contention",
-    "time": "slow-code",
-}
-"""The last resource in the chain of waits -> the cause, where that alone decides it."""
+MOST = 0.6  # of the added wait: a cause that explains less is not named
+UNEVEN = 3.0  # times the p99 of another quarter of the run: with more, p99 has changed
 
 
 class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
@@ -54,8 +28,10 @@ class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
     until_ms: float | None = None
     p99_ms: float | None = None  # in the spike
     calm_p99_ms: float | None = None  # in the rest of the run
-    evidence: tuple[str, ...] = ()  # two sentences
+    evidence: tuple[str, ...] = ()  # sentences
     spent: dict[str, float] = {}  # the additional time of slow operations, by place
+    explained: dict[str, float] = {}  # the share of that time that each cause explains; `unclear`: none does
+    unanswered: int = 0  # operations without a definite answer: in the spike, or without one in the whole time
 
 
 def why(stored: StoredRun, from_ns: int | None = None, to_ns: int | None = None) -> Diagnosis:
@@ -64,67 +40,84 @@ def why(stored: StoredRun, from_ns: int | None = None, to_ns: int | None = None)
         too_small = "the machine was too small for this run: its latencies mean nothing; run it again on an idle one"
         return Diagnosis(cause="unclear", evidence=(f"Unclear, because {too_small}.",))
     evidence = gather(stored)
+
+    def between(begin_ns: int, end_ns: int) -> Diagnosis:
+        return explain(msgspec.structs.replace(evidence, from_ns=begin_ns, to_ns=end_ns))
+
     begin_ns = evidence.from_ns if from_ns is None else from_ns
     end_ns = evidence.to_ns if to_ns is None else min(to_ns, evidence.to_ns)
-    return explain(msgspec.structs.replace(evidence, from_ns=begin_ns, to_ns=end_ns))
+    settle_ns = max((getattr(workload_of(one), "settle_ns", 0) for one in stored.plan.workloads), default=0)
+    reads_ns = evidence.to_ns - settle_ns  # from here on clients only read, so their latencies can't be compared
+    is_split = begin_ns < reads_ns < end_ns
+    last_ns = reads_ns if is_split else end_ns
+    found = between(begin_ns, last_ns)
+    if found.since_ms is None and from_ns is None and begin_ns:  # a lasting rise may leave only the warm-up calm
+        earlier = between(0, last_ns)
+        if earlier.until_ms is not None and earlier.until_ms > words.ms(last_ns - SECOND):
+            return earlier
+    if found.since_ms is None and is_split and (later := between(reads_ns, end_ns)).since_ms is not None:
+        return later
+    return found
 
 
 def explain(evidence: Evidence) -> Diagnosis:
     """Like `why`, from evidence that was already gathered."""
     timed = [spikes.Timed(one.begin_ns, one.took_ns) for one in evidence.operations]
     try:
-        spike, calm_ns = spikes.find(timed, evidence.from_ns, evidence.to_ns)
+        spike, _ = spikes.find(timed, evidence.from_ns, evidence.to_ns)
     except spikes.TooFew as error:
         return Diagnosis(cause="unclear", evidence=(f"Unclear, because {error}.",))
-    if spike is None:
-        sentences = [f"p99 is {spread(calm_ns)} all the time."]
-        if lost := len(evidence.unanswered_ns):
-            sentences.append(f"{lost:,} operations got no answer, and don't count.")
-        return Diagnosis(cause="none", calm_p99_ms=ms(calm_ns), evidence=tuple(sentences))
-    inquiry = Inquiry(evidence, spike)
-    cause, service, because = cause_of(inquiry)
-    servers = inquiry.servers(inquiry.excess[0].place)
+    return _without_spike(evidence) if spike is None else _of_spike(Inquiry(evidence, spike))
+
+
+def _without_spike(evidence: Evidence) -> Diagnosis:
+    """`none`, unless operations got no answer or p99 varies much."""
+    counted = [one for one in evidence.operations if evidence.from_ns <= one.begin_ns < evidence.to_ns]
+    timed = [spikes.Timed(one.begin_ns, one.took_ns) for one in counted]
+    p99_ns, size = spikes.p99_ns(timed), len(timed)
+    parts_ns = [spikes.p99_ns(timed[size * part // 4 : size * (part + 1) // 4]) for part in range(4)]
+    sentence = (
+        f"No spike stands out {words.period(evidence.from_ns, evidence.to_ns)}: p99 is {words.spread(p99_ns)}, and "
+        f"between {words.spread(min(parts_ns))} and {words.spread(max(parts_ns))} in each quarter of the operations."
+    )
+    unanswered = sum(not one.answered for one in counted)
+    is_lossy = any(not one.answered and one.key is not None for one in counted)  # arrivals are dropped at the end
     return Diagnosis(
-        cause=cause,
-        service=service,
-        servers=servers,
-        since_ms=ms(spike.begin_ns),
-        until_ms=ms(spike.end_ns),
-        p99_ms=ms(spike.p99_ns),
-        calm_p99_ms=ms(spike.calm_p99_ns),
-        evidence=(in_place(inquiry, servers), because),
-        spent={" ".join(filter(None, one.place)): ms(one.more_ns) for one in inquiry.excess[:5]},
+        cause="unclear" if is_lossy or max(parts_ns) > UNEVEN * min(parts_ns) else "none",
+        calm_p99_ms=words.ms(p99_ns),
+        evidence=(sentence, *words.on_unanswered(counted)),
+        unanswered=unanswered,
     )
 
 
-def cause_of(inquiry: Inquiry) -> tuple[Cause, str, str]:
-    """The cause, the service where it is, and a sentence on it."""
-    chain = inquiry.chain()
-    last = chain[-1]
-    if changes := inquiry.changes():
-        deployed = next((one.deployed for one in changes if one.deployed is not None), None)
-        cause: Cause = "restart" if deployed is None else "deployment" if deployed.version else "configuration-change"
-        return cause, inquiry.evidence.topology.service_of(changes[0].node), on_change(inquiry, changes)
-    now, before = inquiry.requests(CLIENTS)
-    if now >= MORE * before and last.place.what not in ("standstill", "network"):
-        return "traffic-surge", last.place.service, f"Clients send requests {rate(now)} instead of {rate(before)}."
-    return _by_place(inquiry, last)
-
-
-def _by_place(inquiry: Inquiry, last: Growth) -> tuple[Cause, str, str]:
-    what, service, _ = last.place
-    if what == "disk read":
-        more = last.spike_visits >= MORE * last.calm_visits
-        return ("memory-pressure" if more else "slow-disk"), service, changed(last)
-    if what in ("cpu", "queue"):
-        now, before = inquiry.requests(service)
-        if now >= MORE * before:
-            return "more-calls", service, f"{service} is called {rate(now)} instead of {rate(before)}."
-        return ("slow-queries" if what == "cpu" else "slow-processor"), service, changed(last)
-    if what == "time" and (queue := inquiry.queue_behind(last.place)) is not None:
-        return OF_PLACE[queue.place.what], service, changed(last)
-    if what == "network":
-        service = inquiry.end_of_slow_links()
-    if what not in OF_PLACE:
-        return "unclear", service, changed(last)
-    return OF_PLACE[what], service, changed(last)
+def _of_spike(inquiry: Inquiry) -> Diagnosis:
+    spike = inquiry.spike
+    findings, shares = Attribution(inquiry).findings(), defaultdict[str, float](float)
+    total_ns = sum(one.more_ns for one in findings)
+    for one in findings:
+        shares[one.cause] += one.more_ns / total_ns
+    best = next((one for one in findings if one.cause != "unclear" and one.more_ns >= PART * total_ns), None)
+    is_named = best is not None and best.more_ns >= MOST * total_ns
+    service, servers = locate(inquiry, best) if best is not None and is_named else (None, ())
+    because = [f"No cause that the traces show explains even {PART:.0%} of the added wait."]
+    if best is not None:
+        share = f"{int(100 * best.more_ns / total_ns + 1e-6)}%"
+        too_little = f"No cause explains {MOST:.0%} of the added wait; the largest, {best.cause}, explains {share}."
+        because = (
+            [best.because, f"This explains {share} of the added wait."] if is_named else [too_little, best.because]
+        )
+    return Diagnosis(
+        cause=best.cause if best is not None and is_named else "unclear",
+        service=service,
+        servers=tuple(map(inquiry.evidence.topology.name, servers)),
+        since_ms=words.ms(spike.begin_ns),
+        until_ms=words.ms(spike.end_ns),
+        p99_ms=words.ms(spike.p99_ns),
+        calm_p99_ms=words.ms(spike.calm_p99_ns),
+        evidence=(words.in_place(inquiry), *because, *words.on_unanswered(inquiry.during), *words.on_others(inquiry)),
+        spent={
+            " ".join(filter(None, one.place)): words.ms(one.more_ns) for one in inquiry.excess[:5] if one.more_ns > 0
+        },
+        explained={cause: round(share, 2) for cause, share in shares.items() if share >= 0.005},
+        unanswered=sum(not one.answered for one in inquiry.during),
+    )

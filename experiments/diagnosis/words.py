@@ -2,15 +2,22 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.diagnosis.causes import Growth, Inquiry
-from splitbrain.experiments.diagnosis.evidence import Change
-from splitbrain.experiments.diagnosis.portions import Place
+from splitbrain.actors.message import NodeId
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.diagnosis.evidence import Device
+from splitbrain.experiments.diagnosis.inquiry import Growth, Inquiry, Rise
+from splitbrain.experiments.diagnosis.message_log import NEVER, Change
+from splitbrain.experiments.diagnosis.portions import Place, Spent
+from splitbrain.experiments.exporters.causes import Message
 
 SPENT = {
-    "network": "on the network from {service} to {detail}",
+    "network": "on the network{between}",
     "disk write": "on writes to the disk of {service}",
     "disk read": "on reads from the disk of {service}",
-    "standstill": "while {service} was paused",
+    "standstill": "waiting for a server of {service} that stands still",
+    "down": "waiting because a server of {service} went down",
+    "lost": "waiting because messages{between} are lost",
+    "no leader": "waiting for {service} to have a leader",
     "worker": "waiting for a worker of {service}",
     "connection": "waiting for a connection from {service} to {detail}",
     "lock": "waiting for a lock in {service}",
@@ -18,25 +25,16 @@ SPENT = {
     "queue": "in the queue for the processor of {service}",
     "handling": "on the processor of {service}",
     "time": "in {detail} of {service}",
-    "no answer": "waiting for an answer that did not come",
+    "no answer": "waiting in {service}, for something that the traces don't show",
     "free client": "waiting for a free client",
 }
 """What was waited for -> how time was spent there."""
-
-
-VISIT = {
-    "network": "A message from {service} to {detail}",
-    "disk write": "A write to the disk of {service}",
-    "disk read": "A read from the disk of {service}",
-    "standstill": "A pause of {service}",
-    "worker": "The wait for a worker of {service}",
-    "connection": "The wait for a connection from {service} to {detail}",
-    "cpu": "Running a query in {service}",
-    "queue": "The wait for the processor of {service}",
-    "handling": "Handling a message in {service}",
-    "time": "A wait in {detail} of {service}",
+USE = {
+    "network": "a message from {node} to {target}",
+    "disk write": "a sync of the disk of {node}",
+    "handling": "handling a message in {node}",
 }
-"""What was waited for -> the name of one such wait."""
+"""Device -> the name of one use of it."""
 
 
 def ms(time_ns: float) -> float:
@@ -46,52 +44,113 @@ def ms(time_ns: float) -> float:
 
 def spread(time_ns: float) -> str:
     """A time in ms, rounded and with its unit."""
-    return f"{ms(time_ns):,g} ms"
+    return f"{ms(time_ns) if time_ns >= 1e6 else round(time_ns / 1e6, 2):,g} ms"
 
 
-def rate(per_s: float) -> str:
-    """A rate in words."""
-    return f"{per_s:,.0f} times a second"
+def period(begin_ns: int, end_ns: int) -> str:
+    """A stretch of the run."""
+    return f"from {_at(begin_ns)} to {_at(end_ns)}"
+
+
+def _at(time_ns: int) -> str:
+    return f"{time_ns / 1e9:.2f} s"
+
+
+def _sentence(text: str) -> str:
+    return f"{text[0].upper()}{text[1:]}."
 
 
 def spent_on(place: Place) -> str:
     """How time was spent in a place."""
-    words = SPENT.get(place.what, "waiting for {what} in {service}")
-    return words.format(what=place.what, service=place.service, detail=place.detail)
+    what, service, detail = place
+    between = f" between the servers of {service}" if service == detail else f" from {service} to {detail}"
+    words = SPENT.get(what, "waiting for {what} in {service}")
+    return words.format(what=what, service=service, detail=detail, between=between)
 
 
-def in_place(inquiry: Inquiry, servers: Sequence[str]) -> str:
-    """A sentence on when p99 is higher, and where the extra time is spent."""
+def for_resource(place: Place) -> str:
+    """What a wait for a shared resource is for."""
+    return spent_on(place).removeprefix("waiting ")
+
+
+def in_place(inquiry: Inquiry) -> str:
+    """A sentence on when p99 is higher, and where most of the extra time is spent."""
     spike, top = inquiry.spike, inquiry.excess[0]
-    only = f", only at {' and '.join(servers)}" if servers else ""
-    return (
-        f"From {spike.begin_ns / 1e9:.1f} s to {spike.end_ns / 1e9:.1f} s p99 is {spread(spike.p99_ns)} instead of "
-        f"{spread(spike.calm_p99_ns)}: slow operations take {spread(inquiry.excess_ns)} longer, and spend "
-        f"{spread(top.more_ns)} of that {spent_on(top.place)}{only}."
+    return _sentence(
+        f"{period(spike.begin_ns, spike.end_ns)} p99 is {spread(spike.p99_ns)} instead of {spread(spike.calm_p99_ns)}: "
+        f"on average slow operations take {spread(inquiry.excess_ns)} longer, and spend {spread(top.more_ns)} more "
+        f"{spent_on(top.place)}"
     )
+
+
+def on_unanswered(operations: Sequence[Spent]) -> list[str]:
+    """A sentence on the operations that got no answer, if there are any."""
+    count = sum(not one.answered for one in operations)
+    total = f"{count:,} of the {len(operations):,} operations of that time"
+    return [f"{total} got no definite answer; they count with the time that they waited."] if count else []
+
+
+def on_others(inquiry: Inquiry) -> list[str]:
+    """A sentence on the other stretches of slow operations, if there are any."""
+    others = inquiry.spike.others
+    first = ", ".join(period(*one) for one in others[:3]) + (" and later" if len(others) > 3 else "")
+    return [f"Slow operations also cluster {first}, which is left out; see --from and --until."] if others else []
 
 
 def changed(growth: Growth) -> str:
-    """A sentence on the change in a place: the time that each visit takes, or the number of visits."""
-    (now_ns, before_ns), visits, before = growth.visit_ns, growth.spike_visits, growth.calm_visits
-    place = growth.place
-    what = VISIT.get(place.what, "A wait for {what} in {service}").format(
-        what=place.what, service=place.service, detail=place.detail
+    """A sentence on the change in a place: the number of waits there, and the time that each takes."""
+    now = f"{growth.spike_visits:.2f} times for {spread(growth.spike_ns / growth.spike_visits)}"
+    before = "never"
+    if growth.calm_visits:
+        before = f"{growth.calm_visits:.2f} times for {spread(growth.calm_ns / growth.calm_visits)}"
+    return f"On average {growth.of} spends time {spent_on(growth.place)} {now}; in calm time {before}."
+
+
+def on_slowdown(inquiry: Inquiry, device: Device, rise: Rise) -> str:
+    """A sentence on a slower link, disk or processor."""
+    (what, node, target), name = device, inquiry.evidence.topology.name
+    use = USE[what].format(node=name(node), target=name(target))
+    when = period(inquiry.spike.begin_ns, rise.until_ns)
+    return _sentence(f"{when} {use} takes {spread(rise.now)} on average instead of {spread(rise.before)}")
+
+
+def on_rate(inquiry: Inquiry, who: str, rise: Rise) -> str:
+    """A sentence on more requests; `who` is its subject and verb."""
+    when = period(inquiry.spike.begin_ns, rise.until_ns)
+    return _sentence(f"{when} {who} {rise.now:,.0f} requests a second instead of {rise.before:,.0f}")
+
+
+def on_key(inquiry: Inquiry, servers: str, key: str, share: Rise) -> str:
+    """A sentence on a hot key."""
+    when = period(inquiry.spike.begin_ns, share.until_ns)
+    return _sentence(
+        f"{when} {share.now:.0%} of the requests to {servers} are for {key}, instead of {share.before:.0%}"
     )
-    if before and now_ns / max(1, before_ns) < visits / before:
-        return f"{what} occurs {visits:.2g} times per operation instead of {before:.2g} times."
-    normally = f" instead of {spread(before_ns)}" if before else ", and normally does not occur"
-    return f"{what} takes {spread(now_ns)}{normally}."
 
 
-def on_change(inquiry: Inquiry, changes: Sequence[Change]) -> str:
-    """A sentence on the servers that restarted: when, and with which version or settings."""
-    name = inquiry.evidence.topology.name
-    nodes = ", ".join(dict.fromkeys(name(one.node) for one in changes))
-    first = min(one.time_ns for one in changes) / 1e9
-    deployed = next((one.deployed for one in changes if one.deployed is not None), None)
+def on_standstill(inquiry: Inquiry, node: NodeId) -> str:
+    """A sentence on the longest standstill of a node in a spike."""
+    known = inquiry.evidence.standstills[node]
+    during = [one for one in known if one[1] >= inquiry.spike.begin_ns and one[0] <= inquiry.last_ns]
+    longest = max(during or known, key=lambda one: one[1] - one[0])
+    often = f", the longest of {len(during)} such times" if len(during) > 1 else ""
+    return f"{inquiry.evidence.topology.name(node)} handled nothing {period(*longest)} though messages waited{often}."
+
+
+def on_loss(topology: Topology, sent: Sequence[Message]) -> str:
+    """A sentence on the messages of one link."""
+    lost, first = sum(one.due_ns is None for one in sent), sent[0]
+    link = f"the link from {topology.name(first.source)} to {topology.name(first.target)}"
+    return _sentence(f"{period(first.left_ns, sent[-1].left_ns)} {link} lost {lost:,} of {len(sent):,} messages")
+
+
+def on_change(topology: Topology, change: Change) -> str:
+    """A sentence on a server that stopped: for how long, and with which version or settings it came back."""
+    name, deployed = topology.name(change.node), change.deployed
+    if change.started_ns == NEVER:
+        return f"{name} was down from {_at(change.time_ns)} on."
+    down = f"{name} was down {period(change.time_ns, change.started_ns)}"
     if deployed is None:
-        return f"{nodes} restarted, beginning at {first:.1f} s."
-    settings = ", ".join(f"{setting}: {value}" for setting, value in deployed.settings)
-    as_what = f"as version {deployed.version}" if deployed.version else f"with {settings}"
-    return f"{nodes} restarted {as_what}, beginning at {first:.1f} s."
+        return f"{down}."
+    new = [f"version {deployed.version}"] * bool(deployed.version) + [f"{key}: {to}" for key, to in deployed.settings]
+    return f"{down}, and restarted with {', '.join(new) or 'its first version and settings'}."

@@ -38,6 +38,22 @@ def test_a_surge_that_holds_nearly_all_operations_is_a_spike():
     assert abs(spike.begin_ns - 3 * SECOND) < 20 * MS
 
 
+@pytest.mark.parametrize("times", [3, 10])
+def test_a_lasting_rise_is_a_spike_though_little_of_the_run_is_calm(times):
+    spike, _ = find(operations(1, 1500 * MS, END_NS, times), 0, END_NS)
+    assert abs(spike.begin_ns - 1500 * MS) < SECOND / 2
+    assert spike.end_ns > 9 * SECOND
+
+
+def test_one_spike_does_not_hide_another():
+    slow = [(0, 300 * MS), (7 * SECOND, 8 * SECOND)]
+    begins_ns = range(0, END_NS, 10 * MS)
+    timed = [Timed(at_ns, SECOND if any(a <= at_ns <= b for a, b in slow) else MS) for at_ns in begins_ns]
+    spike, calm_ns = find(timed, 0, END_NS)
+    assert [*spike.others, (spike.begin_ns, spike.end_ns)] == slow
+    assert calm_ns == MS
+
+
 def test_operations_that_are_slow_by_chance_are_no_spike():
     assert sum(find(operations(seed), 0, END_NS)[0] is not None for seed in range(200)) <= 2
 

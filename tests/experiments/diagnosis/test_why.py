@@ -3,7 +3,8 @@
 import msgspec
 import pytest
 
-from splitbrain.benchmarks.why import diagnosed, hidden_cause, plans
+from splitbrain.benchmarks.why import diagnosed, hidden_cause, plans, scored
+from splitbrain.benchmarks.why_faults import DEVELOPED_ON, HELD_OUT
 from splitbrain.experiments.diagnosis.why import why
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.execute import execute
@@ -16,7 +17,7 @@ services:
   kitchen: {nodes: 2, use: kitchen.py:Kitchen}
   stove: {use: kitchen.py:Stove}
 workload: {calls: {clients: 200, rate: 100/s, mix: {cook: 100%}}}
-duration: 8s
+duration: 6s
 record: messages
 """
 KITCHEN = """
@@ -61,7 +62,9 @@ def plan_of(folder, chaos):
         ("pause: {nodes: stove}, for: 500ms", "pause", "stove"),
         ("buggify: {nodes: stove, point: cold, share: 20%}", "lock-contention", "stove"),
         ("surge: {factor: 6}", "traffic-surge", "stove"),
-        ("crash: {nodes: stove}, for: 300ms", "none", None),  # who asks then gets no answer at all
+        ("crash: {nodes: stove}, for: 300ms", "restart", "stove"),
+        ("partition: {isolate: stove}, for: 1s", "partition", "stove"),
+        ("loss: {nodes: stove, share: 20%}", "message-loss", "stove"),
     ],
 )
 def test_a_service_of_ones_own_needs_nothing_for_it(tmp_path, chaos, cause, service):
@@ -84,3 +87,10 @@ def test_hidden_causes_are_found():
     """The figures of `splitbrain bench why`, with other seeds."""
     wrong = [plan.seed for plan in plans(30_001, spikes=100, calm=10) if diagnosed(plan).cause != hidden_cause(plan)]
     assert len(wrong) <= 5
+
+
+@pytest.mark.long
+def test_a_wrong_cause_is_named_for_under_2_of_100_faults_in_ordinary_files():
+    scores = scored((*DEVELOPED_ON, *HELD_OUT), range(30_001, 30_316), lambda _: None)
+    assert scores["wrong"] < 0.02 * scores.total(), scores
+    assert scores["right"] >= 4 * scores["unclear"], scores

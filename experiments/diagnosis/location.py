@@ -1,0 +1,59 @@
+"""The service and the servers at which a cause is."""
+
+from collections import Counter
+from collections.abc import Collection
+
+from splitbrain.actors.message import NodeId
+from splitbrain.experiments.diagnosis.causes import OF_LINKS, Finding
+from splitbrain.experiments.diagnosis.inquiry import Inquiry
+
+NEARLY_ALL = 0.9  # of the wait on links
+
+
+def locate(inquiry: Inquiry, finding: Finding) -> tuple[str | None, tuple[NodeId, ...]]:
+    """The service of a cause, and its servers there; () for all of them."""
+    topology = inquiry.evidence.topology
+    if finding.cause in OF_LINKS:
+        hit = _shared_end(inquiry, finding)
+        service = max(map(topology.service_of, hit), key=inquiry.depths.__getitem__, default=None)
+    else:
+        service, of_node = finding.service, Counter[NodeId]()
+        for ends, time_ns in finding.at.items():
+            of_node.update(dict.fromkeys(ends, round(time_ns)))
+        there = topology.services.get(service or "", ())
+        most_ns = max((of_node[node] for node in there), default=0)
+        hit = tuple(node for node in there if of_node[node] >= most_ns / 10)
+    return service, () if hit == tuple(topology.services.get(service or "", ())) else hit
+
+
+def _shared_end(inquiry: Inquiry, finding: Finding) -> tuple[NodeId, ...]:
+    """The server or service that the links have in common; () if there is none.
+
+    Of several, those with the fewest healthy links: both ends of a link, if nothing shows which is at fault.
+    """
+    topology = inquiry.evidence.topology
+
+    def is_shared(nodes: Collection[NodeId]) -> bool:
+        time_ns = sum(time_ns for (one, other), time_ns in finding.at.items() if one in nodes or other in nodes)
+        return time_ns >= NEARLY_ALL * finding.more_ns
+
+    found: list[tuple[NodeId, ...]] = []
+    for servers in topology.services.values():
+        single = [(node,) for node in servers if is_shared((node,))]
+        found += single or ([tuple(servers)] if is_shared(servers) else [])
+    bad = {nodes: round(_bad_share(inquiry, finding, nodes), 1) for nodes in found}
+    return tuple(node for nodes in found if bad[nodes] == max(bad.values()) for node in nodes)
+
+
+def _bad_share(inquiry: Inquiry, finding: Finding, nodes: Collection[NodeId]) -> float:
+    """The share of some servers' links, of those in use, that lose messages or are slower."""
+    spike, servers = inquiry.spike, inquiry.evidence.topology.servers
+    during = (one for one in inquiry.evidence.messages if spike.begin_ns <= one.left_ns <= spike.end_ns)
+    links = {(one.source, one.target) for one in during if one.source in nodes or one.target in nodes}
+    if finding.cause == "network":
+        bad = [inquiry.slowdown(("network", one, other)) is not None for one, other in links if one != other]
+    else:  # clients may reach both sides of a partition
+        between = {frozenset(link) for link in links if link[0] != link[1] and all(end in servers for end in link)}
+        cut = set(map(frozenset, inquiry.losses))
+        bad = [link in cut for link in between]
+    return sum(bad) / max(1, len(bad))
