@@ -46,7 +46,7 @@ claim:
     metric: best-placement.latency_p50_ms[region=ap-southeast-1,op=transfer]
     at_least: 100ms
     measures: median latency of a payment from Singapore
-    input: a leader and a majority of 3 voters, in the best placement that `splitbrain place` finds among 33 AWS regions
+    input: a leader and a majority of 3 voters, in the best of all placements over 33 AWS regions
   - id: C19
     says: a group inside one region commits in under 10 ms
     metric: inside-us.latency_p50_ms[region=us-east-1,op=transfer]

@@ -65,14 +65,14 @@ def _ways(rows: Sequence[JudgedRow], place: int) -> Markup:
 def index_page(rows: Sequence[JudgedRow]) -> Page:
     """The page with all chapters."""
     listed: list[list[Child]] = [
-        [row.id, h("a", chapter_of(row.id).title, href=page_of(row.id)), row.says, _verdict(row), row.text_words]
+        [h("a", f"{row.id} {chapter_of(row.id).title}", href=page_of(row.id)), row.says, _verdict(row), row.text_words]
         for row in rows
     ]
     about = (
         "What texts on distributed systems say, run and measured. Chapters end with questions whose answers are runs."
     )
     head = h("header", h("h1", "Distributed systems, measured"), h("p", about, cls="about"), cls="head")
-    body = h("div", h("h2", "Chapters"), table(["claim", "chapter", "says", "verdict", "text"], listed, stack=True))
+    body = h("div", h("h2", "Chapters"), table(["chapter", "says", "verdict", "text statements"], listed, stack=True))
     return Page("Distributed systems, measured", head, [Section("chapters", "Chapters", body)], {})
 
 
@@ -102,7 +102,7 @@ def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Pag
         cls="head",
     )
     sections = [
-        Section("text", "Text", h("div", [h("p", text, cls="prose") for text in chapter.text])),
+        Section("text", "Introduction", h("div", [h("p", text, cls="prose") for text in chapter.text])),
         Section("says", "Statements", statement_tables(row)),
         over,
         *([] if row.lost else [Section("runs", "Runs", _measured(chapter, runs))]),

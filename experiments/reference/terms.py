@@ -137,7 +137,7 @@ TERMS: dict[str, str] = {
     "tags": "Names that you gave to the run.",
     "measured": "The median of the metric over the runs.",
     "says": "The claim or the statement, in short.",
-    "text": "How many of the statements that a claim's text makes hold. What we check beyond it is not counted.",
+    "text-statements": "How many of the statements that a claim's text makes hold. Our own are not counted.",
     "holds-if": "What the measured value must be for the statement to hold: a figure with its tolerance, or a bound.",
     "value": "The value of the metric, with its unit.",
     "expectation": "A line under `expect`, such as availability >= 95%. It must hold in every run that it is about.",

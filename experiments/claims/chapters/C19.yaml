@@ -4,7 +4,7 @@ text:
     three servers on three continents, that takes at least one round trip from the leader to the nearest other server. A customer
     on another continent also pays the round trip to the leader.
   - Customers near the servers can wait much less than 100 ms, but no placement of three servers achieves that for the US, Europe
-    and Singapore at once. But most payments stay within one continent. With a separate Raft group on each continent, these take a
+    and Singapore at once. Most payments stay within one continent. With a separate Raft group on each continent, these take a
     few milliseconds, and only the rare payment between continents is slow.
   - The round trips are inputs. The text assumes 90 ms from the eastern US to the EU, which fits Frankfurt, and 160 ms to
     Singapore. The experiment global-payments-textbook uses those. The runs below use measured ones, 70 ms to Ireland and 219 ms
