@@ -14,37 +14,52 @@ from splitbrain.experiments.recording.services import asked_by
 
 
 class _Refills(NamedTuple):
-    """The queries that refill a cache, and the calls to each service."""
+    """The queries that refill a cache."""
 
     herds: list[Counter[NodeId]]  # for each value that was being replaced after the warm-up: queries by web server
     hides_drops: bool  # whether a key had the same version before a value and after that was dropped
-    calls: Counter[str]  # after the warm-up
 
 
 @once_per_run
 def _refills(run: Recording) -> _Refills:
     herds: dict[tuple[str, int], Counter[NodeId]] = defaultdict(Counter)
     last_ns: dict[tuple[str, int], int] = {}
-    calls = Counter[str]()
-    filled, dropped = set[str](), set[str]()
-    marks_drops = reuses_version = False
-    for seen in of_kinds(run.events, Refill, CallBegan):
-        event = seen.event
-        if isinstance(event, Refill):
-            is_dropped = event.replaces <= -_DROPPED
-            replaced = event.key, -event.replaces - _DROPPED if is_dropped else event.replaces
-            marks_drops |= is_dropped
-            reuses_version |= event.replaces <= 0 and event.key in dropped and replaced in herds
-            herds[replaced][seen.node] += 1
-            last_ns[replaced] = seen.time_ns
-        elif isinstance(event, CallBegan):
-            calls[event.service] += seen.time_ns >= run.warm_up_ns
-            if event.service == "cache" and event.function in ("write", "fill"):
-                filled.add(event.key)
-            elif event.function == "drop" and event.key in filled:
-                dropped.add(event.key)
+    marks_drops = False
+    for seen in of_kinds(run.events, Refill):
+        assert isinstance(seen.event, Refill)
+        version = seen.event.replaces
+        marks_drops |= version <= -_DROPPED
+        replaced = seen.event.key, -version - _DROPPED if version <= -_DROPPED else version
+        herds[replaced][seen.node] += 1
+        last_ns[replaced] = seen.time_ns
     measured = [herd for replaced, herd in herds.items() if last_ns[replaced] >= run.warm_up_ns]
-    return _Refills(measured, reuses_version and not marks_drops, calls)
+    return _Refills(measured, not marks_drops and _may_be_written(run) and _reuses_versions(run))
+
+
+def _webs(run: Recording) -> set[str]:
+    """The services that read through a cache."""
+    return {name for name, known in run.known_of.items() if Refill in known.system_events}
+
+
+def _may_be_written(run: Recording) -> bool:
+    """False if the history shows that nothing was dropped, which saves reading all calls of a long run."""
+    return not set(run.topology.asked) <= _webs(run) or any(Sample(run, run.history).calls_of("write"))
+
+
+def _reuses_versions(run: Recording) -> bool:
+    """Whether a key without a value was refilled under one version before a fill and after the drop that followed."""
+    refilled, filled, dropped = set[Refill](), set[str](), set[str]()
+    for seen in of_kinds(run.events, Refill, CallBegan):
+        match seen.event:
+            case Refill(key, replaces) as refill if replaces <= 0:
+                if key in dropped and refill in refilled:
+                    return True
+                refilled.add(refill)
+            case CallBegan(service="cache", function="write" | "fill", key=key):
+                filled.add(key)
+            case CallBegan(service="cache", function="drop", key=key) if key in filled:
+                dropped.add(key)
+    return False
 
 
 def _of_herds(value: Callable[[list[Counter[NodeId]]], float]) -> Callable[[Sample], float | None]:
@@ -60,25 +75,20 @@ def _of_herds(value: Callable[[list[Counter[NodeId]]], float]) -> Callable[[Samp
 
 def _requests_to_web(sample: Sample) -> int:
     """The requests after the warm-up to the services that read through a cache, by clients and by other services."""
-    run, topology = sample.recording, sample.recording.topology
-    webs = {name for name, known in run.known_of.items() if StaleAnswer in known.system_events}
-    if topology.focus or not webs:
+    run, topology, webs = sample.recording, sample.recording.topology, _webs(sample.recording)
+    if topology.focus or not webs or {*topology.asked, *topology.services.keys() - {"cache", "db"}} <= webs:
         return sample.counted.total
     clients = [node for node in topology.clients if topology.service_of(node) in webs]
-    of_clients = (
-        sample.counted.total if len(clients) == len(topology.clients) else len(asked_by(sample.operations, clients))
-    )
-    return of_clients + sum(_refills(run).calls[name] for name in webs)
+    calls = (seen.event for seen in of_kinds(run.events, CallBegan) if seen.time_ns >= run.warm_up_ns)
+    called = sum(isinstance(call, CallBegan) and call.service in webs for call in calls)
+    return len(asked_by(sample.operations, clients)) + called
 
 
 def _stale_answers(sample: Sample) -> float | None:
-    events = (
-        seen.event
-        for seen in of_kinds(sample.recording.events, StaleAnswer)
-        if seen.time_ns >= sample.recording.warm_up_ns
-    )
+    run = sample.recording
+    events = (seen.event for seen in of_kinds(run.events, StaleAnswer) if seen.time_ns >= run.warm_up_ns)
     stale = {event.request or number for number, event in enumerate(events) if isinstance(event, StaleAnswer)}
-    requests = _requests_to_web(sample)
+    requests = _requests_to_web(sample) if stale else sample.counted.total
     return len(stale) / requests if requests else None
 
 

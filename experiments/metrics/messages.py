@@ -96,7 +96,8 @@ def _missed(sample: Sample) -> float | None:
 
 _WHOLE_RUN = "It covers the whole run, warm-up included, as `delivered` does."
 _OFFSETS = (
-    "The lag is the partition's high watermark minus the group's first unprocessed offset, so transaction marks count. "
+    "The lag is the partition's high watermark minus the group's first unprocessed offset, so transaction marks count, "
+    "and so do records that a new member must read again. "
     "It also grows while no consumer runs. Your own consumer has processed a record when it commits or polls again."
 )
 
