@@ -21,7 +21,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.report import caveats
-from splitbrain.experiments.report.claim_words import measured_text
+from splitbrain.experiments.report.claim_words import measured_text, notes, statement_text, subject_text, verdict_text
 from splitbrain.experiments.report.words import judged_by, recovery_text, seconds, what_broke
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import Expected, Summary
@@ -89,11 +89,12 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
     """Print each claim beside its measurement; nothing if there are no claims."""
     if not claims:
         return
-    table = plain_table("claim", "says", "measured", "", "because")
+    table = plain_table("claim", "says", "measured", "")
     for claim in claims:
         style = GREEN if claim.as_declared else RED
-        verdict = claim.verdict if claim.as_declared else f"{claim.verdict}, not {claim.declared}"
-        table.add_row(claim.id, claim.says, measured_text(claim), Text(verdict, style=style), claim.because)
+        says = Text("\n".join((statement_text(claim), *notes(claim))))
+        measured = Text(f"{subject_text(claim)}: {measured_text(claim)}")
+        table.add_row(claim.id, says, measured, Text(verdict_text(claim), style=style))
     out.print()
     out.print(table)
     out.print()

@@ -100,3 +100,8 @@ def notes(claim: JudgedClaim) -> list[str]:
 def verdict_text(claim: JudgedClaim) -> str:
     """The verdict, and the declared one if that differs."""
     return claim.verdict if claim.as_declared else f"{claim.verdict}, not {claim.declared}"
+
+
+def statement_text(claim: JudgedClaim) -> str:
+    """The statement with its kind, for lists that don't group by kind."""
+    return {"text": "", "beyond": "beyond the text: ", "other-inputs": "other inputs: "}[claim.kind] + claim.says

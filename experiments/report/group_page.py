@@ -13,7 +13,7 @@ from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curv
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report import figures, verdicts
-from splitbrain.experiments.report.claim_words import measured_text
+from splitbrain.experiments.report.claim_words import measured_text, notes, statement_text, subject_text, verdict_text
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.models_map import models_map
 from splitbrain.experiments.report.page import Page, Section
@@ -166,12 +166,9 @@ def _claims(claims: Sequence[JudgedClaim]) -> Markup:
     rows: list[list[Child]] = [
         [
             claim.id,
-            claim.says,
-            measured_text(claim),
-            [
-                word(claim.as_declared, yes=claim.verdict, no=f"{claim.verdict}, not {claim.declared}"),
-                h("span", claim.because, cls="more"),
-            ],
+            [statement_text(claim), [h("span", note, cls="more") for note in notes(claim)]],
+            [measured_text(claim), h("span", subject_text(claim), cls="more")],
+            word(claim.as_declared, yes=claim.verdict, no=verdict_text(claim)),
         ]
         for claim in claims
     ]
