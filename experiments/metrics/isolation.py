@@ -29,10 +29,11 @@ class Seen(NamedTuple):
 
 
 class _Write(NamedTuple):
-    """A write that was committed, or may have been."""
+    """A write of a transaction that was committed, or may have been."""
 
     replaced: Any
     invoke_ns: int
+    is_last: bool  # of its transaction's writes of the key
 
 
 def steps_of(one: Operation) -> tuple[Step, ...]:
@@ -68,18 +69,16 @@ def _first_reads(steps: Iterable[Step]) -> Iterator[Seen]:
             yield from (Seen(at, found) for at, found in value or () if at not in own)
 
 
-def _replacements(steps: Iterable[Step]) -> dict[str, tuple[Any, Any]]:
-    """Key -> (the value that a transaction had last read before it wrote the key, the value that it left there)."""
-    read: dict[str, Any] = {}
-    found: dict[str, tuple[Any, Any]] = {}
+def _replacements(steps: Iterable[Step]) -> Iterator[tuple[str, Any, Any]]:
+    """(key, the value that it replaces as far as the transaction knows, the new value) of each write of a register."""
+    known: dict[str, Any] = {}
     for f, key, value in steps:
-        if f == "r":
-            read[key] = value
+        if f == "w":
+            yield key, known.get(key, _UNREAD), value
+        if f in ("r", "w"):
+            known[key] = value
         elif f == "range":
-            read |= dict(value or ())
-        elif f == "w":
-            found[key] = found[key][0] if key in found else read.get(key, _UNREAD), value
-    return found
+            known |= dict(value or ())
 
 
 class Anomalies:
@@ -162,24 +161,26 @@ class Anomalies:
         """The indexes of the acknowledged transactions that read a value and then replaced it."""
         found: dict[Seen, list[int]] = defaultdict(list)
         for place, (_, steps) in enumerate(self._committed):
-            for key, (replaced, _) in _replacements(steps).items():
-                if replaced is not _UNREAD:
-                    found[Seen(key, replaced)].append(place)
+            for seen in dict.fromkeys(Seen(key, replaced) for key, replaced, _ in _replacements(steps)):
+                if seen.value is not _UNREAD:
+                    found[seen].append(place)
         return dict(found)
 
     @cached_property
     def _writes(self) -> dict[Seen, list[_Write]]:
-        """The writes that may have committed each value or list item."""
+        """The writes of each value or list item, by transactions that may have committed."""
         found: dict[Seen, list[_Write]] = defaultdict(list)
         for one in (*self._transactions, *self._other_writes()):
             steps = steps_of(one) if one.outcome != "fail" else ()
-            appended = [(key, (_UNREAD, item)) for f, key, item in steps if f == "append"]
-            for key, (replaced, value) in (*_replacements(steps).items(), *appended):
-                found[Seen(key, value)].append(_Write(replaced, one.invoke_ns))
+            last = {key: value for f, key, value in steps if f == "w"}
+            appended = [(key, _UNREAD, item) for f, key, item in steps if f == "append"]
+            for key, replaced, value in (*_replacements(steps), *appended):
+                found[Seen(key, value)].append(_Write(replaced, one.invoke_ns, last.get(key, value) == value))
         return dict(found)
 
     def _was_committed(self, seen: Seen, before_ns: int) -> bool:
-        return seen.value is None or any(write.invoke_ns < before_ns for write in self._writes.get(seen, ()))
+        writes = self._writes.get(seen, ())
+        return seen.value is None or any(write.is_last and write.invoke_ns < before_ns for write in writes)
 
     @cached_property
     def _returning_keys(self) -> set[str]:
@@ -199,7 +200,7 @@ class Anomalies:
         """Raise NoValue if a transaction writes a key unread, and one that writes other keys reads that key."""
         unread: set[str] = set()
         for _, steps in self._committed:
-            unread.update(key for key, (replaced, _) in _replacements(steps).items() if replaced is _UNREAD)
+            unread.update(key for key, replaced, _ in _replacements(steps) if replaced is _UNREAD)
             unread.update(key for f, key, _ in steps if f == "append")
         keys = sorted(unread)
         for own, (_, steps) in zip(written, self._committed, strict=True):
@@ -207,14 +208,14 @@ class Anomalies:
                 read = _between(keys, *at) if f == "range" else [at] if f == "r" and at in unread else []
                 if read and (f == "range" or at not in own):
                     raise NoValue(
-                        f"{read[0]} is appended to, or written without being read first, so the history does not show "
+                        f"the key {read[0]} is appended to, or written without being read, so the history hides "
                         "which value a write replaced; use a checker of transactions"
                     )
 
 
 def _named(seen: Seen) -> str:
     held = "was empty" if seen.value is None else f"held {seen.value!r}"
-    return f"equal values can't be told apart: {seen.key} {held}"
+    return f"equal values can't be told apart: the key {seen.key} {held}"
 
 
 def _may_return(replaced: dict[Any, set[Any]]) -> bool:

@@ -118,6 +118,7 @@ class Scripted(TransactionWorkload, frozen=True):
             "unique": lambda: (("w", first, unique()),),
             "count": lambda: (("w", first, had + 1),),
             "move": lambda: (("w", first, had - 1), ("w", second, has + 1)),
+            "twice": lambda: (("w", first, had + 2), ("r", first, None), ("w", first, had + (-1 if is_rare else 1))),
             "reset": lambda: (("w", first, 0 if is_rare else had + 1),),
             "delete": lambda: (("w", third, None if done[2][2] else unique()),),
             "blind": lambda: (("w", first.upper(), unique()), ("r", second.upper(), None)),
@@ -147,7 +148,7 @@ def test_unique_values_give_the_true_anomalies_of_two_stores_after_a_warm_up_and
         assert metrics[metric] == truths["a"][metric] + truths["b"][metric] > 0
 
 
-@pytest.mark.parametrize("does", ["count", "move", "reset", "delete"])
+@pytest.mark.parametrize("does", ["count", "move", "twice", "reset", "delete"])
 @pytest.mark.parametrize("level", ["repeatable-read", "two-phase-locking"])
 def test_repeated_values_show_no_anomaly_that_the_level_forbids(does, level):
     metrics, spied, _ = lives_of(scripted(does, level, clients=2))
