@@ -25,7 +25,7 @@ variants:
   one-balancer: {services.balancer.nodes: 1}
   few-servers: {services.site.nodes: 5}
   no-cache: {services.cache.cache.lifetime: 1ms, services.site.site.cure: none}
-  no-edge: {workload.1.service: balancer}
+  no-edge: {workload.1.service: balancer, duration: 13s} # 11% too much load: its queues take about 8 s to reach the timeout
 claim:
   - id: C18
     headline: true

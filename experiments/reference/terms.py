@@ -204,8 +204,10 @@ TERMS: dict[str, str] = {
     "ms": "Milliseconds: a thousandth of a second.",
     "case": "The unchanged file, or one change to it.",
     "point-of-no-return": (
-        "The smallest trigger from which the service does not recover. After a smaller one it recovers by itself."
+        "The smallest trigger from which a service does not recover. `splitbrain tip` searches for it."
     ),
+    "not-back-from": "The smallest trigger found after which the service was not back in the longest runs.",
+    "longest-runs": "The duration of the longest runs of a search for a tipping point. A later recovery is not seen.",
     "chapter": "A page of the course that `splitbrain claims --report` writes: a claim of the texts, and its runs.",
     # other tables
     "cost": "What a message or a sync costs on this machine.",
