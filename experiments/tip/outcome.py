@@ -11,7 +11,7 @@ BACK, LATE, UNSETTLED, GONE = SIGNS = ("·", "▒", "░", "█")  # what a size
 MEANINGS = {
     BACK: "back in time",
     LATE: "back only in a longer run",
-    UNSETTLED: "not back in time; no longer run",
+    UNSETTLED: "not back in time; not run longer",
     GONE: "not back in the longest runs",
 }
 WIDTH = 48

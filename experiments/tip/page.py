@@ -52,7 +52,7 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
         ),
         Section("seeds", "By seed", h("div", h("h2", "By seed"), by_seed)),
     ]
-    facts = [outcome.trigger, f"{len(outcome.seeds)} seeds", f"{outcome.runs:,} runs on the simulator"]
+    facts = [outcome.trigger, f"seeds: {len(outcome.seeds)}", f"{outcome.runs:,} runs on the simulator"]
     head = h(
         "header",
         h("div", [h("span", fact) for fact in facts], cls="eyebrow"),
