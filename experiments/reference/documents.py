@@ -100,6 +100,7 @@ def metrics_md() -> str:
         "With several services, each has all metrics except those of the whole run, for the requests it received:",
         "from all callers (`latency_p99_ms[service=db]`), and from each (`latency_p99_ms[workload=web,service=db]`).",
         "Operations that were meant to start before the end of `warm_up` count only in verdicts.",
+        "Elections, compactions, background work, detections of crashes and the final state include the warm-up.",
         "",
         "A metric whose assumptions don't hold in a run has no value either. `run`, `show` and the run's page give the",
         "reason. `--json` has it under `no_value`, by metric, and as the `reason` of an unknown expectation.",
