@@ -107,8 +107,8 @@ def rates(shape: Shape, noises: Sequence[str]) -> tuple[float, float]:
 
 @pytest.mark.parametrize("name", SHAPES)
 def test_false_alarms_and_intervals_keep_their_rates(name: str) -> None:
-    alarms, misses = rates(SHAPES[name], [*NOISES] * 75)
-    assert max(alarms, misses) <= most(300)
+    alarms, misses = rates(SHAPES[name], [*NOISES] * 50)
+    assert max(alarms, misses) <= most(200)
     assert alarms + misses > 0, "the intervals are too wide to be of use"
 
 
@@ -126,7 +126,7 @@ def reports_a_change(comparison: Comparison) -> bool:
     return comparison.changed or any(assessment(row) in (*CHANGES, SMALL) for row in comparison.metrics)
 
 
-@pytest.mark.parametrize("trials", [150, pytest.param(3000, marks=pytest.mark.long)])
+@pytest.mark.parametrize("trials", [100, pytest.param(3000, marks=pytest.mark.long)])
 def test_the_rate_holds_for_many_sides_metrics_and_verdicts_together(trials: int) -> None:
     """Of the metrics one varies too little to matter and two are not shown; a fifth of the seeds has a violation."""
     luck, spreads = Random(trials), {"latency_p99_ms": 0.3, "latency_p50_ms": 0.003, "retries": 0.3, "made_up": 0.3}

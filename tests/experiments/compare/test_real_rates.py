@@ -79,11 +79,13 @@ def test_equal_sides_seldom_differ_and_intervals_hold_a_known_change(pool: Pool,
         one.changed or any(assessment(row) == SMALL for row in one.shown)
         for one in drawn(pool, seeds=seeds, paired=paired, ratio=1)
     )
-    misses = fmean(
-        not (row.low or 0) - 1e-9 <= RATIO <= (row.high or 0) + 1e-9
+    intervals = [
+        (row.low, row.high)
         for one in drawn(pool, seeds=seeds, paired=paired, ratio=RATIO)
         for row in one.shown
-        if row.name.startswith("latency")
-    )
+        if row.name.startswith("latency") and row.low is not None and row.high is not None
+    ]
+    assert len(intervals) >= COMPARISONS, "a run may have too few operations for a 99th percentile, but has a median"
+    misses = fmean(not low - 1e-9 <= RATIO <= high + 1e-9 for low, high in intervals)
     print(f"{pool[min(pool)][0].plan.experiment}, {seeds} seeds: false alarms {alarms:.1%}, misses {misses:.1%}")
     assert max(alarms, misses) <= MOST
