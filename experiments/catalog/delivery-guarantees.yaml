@@ -1,4 +1,4 @@
-# Claim C09. The same messages go through the same log to the same consumers, which crash at the same times. The variants differ in
+# Claim C09. The same messages go through the same log to the same consumers, which crash by the same schedule. The variants differ in
 # when the consumers commit, and in whether processing a message again repeats its effect. Processing a message takes 20 ms. The
 # group's times are Kafka's divided by 100, and so are the 5 s between two commits. A poll returns 100 records at most: with Kafka's
 # 500, a backlog would take longer than the 3 s between polls, and consumers would be evicted in turn, as in consumer-rebalance.
@@ -13,7 +13,8 @@ services:
 workload: {messages: {clients: 100, phases: [{for: 12s, rate: 100/s}, {for: 6s, rate: 5/s}], timeout: 5s, settle: 6s}}
 duration: 18s # the crashes can leave a consumer some seconds of work
 chaos:
-  - {at: 2s, repeat: 8, sequence: [{crash: {nodes: random of consumer}, for: 300ms}, {wait: 700ms}]}
+  # Each crash waits for an effect, whose consumer is then between the work on a record and its next commit.
+  - {when: each EventTaken, count: 6, sequence: [{crash: {nodes: consumer}, for: 300ms, max_affected: all}, {wait: 1200ms}]}
   - {at: 5s, crash: {nodes: random of log}, for: 2s}
 check: [messages of log]
 variants:
