@@ -20,7 +20,7 @@ from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.actors import workload_of
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, load_recording
-from splitbrain.experiments.store.origin import versions
+from splitbrain.experiments.store.origin import ENGINE, versions
 
 COMPARED = ("latency_p99_ms", "latency_p50_ms", "throughput_ops_s", "availability", "recovery_max_ms", "elections")
 """The metrics shown by default. Few: each further metric makes a change in any other harder to detect."""
@@ -74,16 +74,16 @@ def _measured_alike(sides: Sequence[Ready]) -> tuple[list[Ready], list[str]]:
     releases = {_release(run) for one in sides for run in one.runs}
     if len(releases) < 2:
         return list(sides), []
-    here = versions().get("splitbrain")
+    here = versions().get("splitbrain"), ENGINE
     alike = [
         one._replace(runs=[run if _release(run) == here else _measured_anew(run) for run in one.runs]) for one in sides
     ]
-    others = ", ".join(sorted(str(release or "another release") for release in releases - {here}))
+    others = ", ".join(sorted({version or "another release" for version, _ in releases - {here}}))
     return alike, [f"runs recorded by splitbrain {others} were measured again, so that the figures are comparable"]
 
 
-def _release(run: StoredRun) -> str | None:
-    return run.origin.versions.get("splitbrain")
+def _release(run: StoredRun) -> tuple[str | None, int]:
+    return run.origin.versions.get("splitbrain"), run.origin.engine
 
 
 def _measured_anew(run: StoredRun) -> StoredRun:

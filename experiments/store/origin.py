@@ -13,7 +13,7 @@ LIBRARIES = ("splitbrain", "msgspec", "msgpack", "numpy", "duckdb", "pyzmq", "ra
 GIT_TIMEOUT_S = 5
 INSTALLED = ".dist-info"
 # Under version 1, two copies of a request could get contradicting answers. Invariants were not checked if messages
-# were recorded, or if the file named only those of one service.
+# were recorded, or if the file named only those of one service. Some metrics had other definitions.
 ENGINE = 2
 HEAD = "# branch.oid "  # prefix of the commit in the output of `git status`
 
