@@ -23,12 +23,6 @@ matrix:
   services.balances.balances.row: [3ms, 10ms, 30ms, 100ms]
 claim:
   - id: C12
-    headline: true
-    says: for given costs, there is a ratio of reads to writes above which a read model pays off
-    shown_by: break_even_reads > 0
-    measures: reads per write at which both designs cost the same, over 16 pairs of costs
-    input: joins and rows of 3 to 100 ms, and reads of the read model of 1 ms; the ratio is row / (join - 1 ms)
-  - id: C12
     says: a read model pays off above about 10 reads per write
     metric: break_even_reads
     at_least: 5
@@ -44,6 +38,12 @@ claim:
     measures: reads per write at which both designs cost the same, over 16 pairs of costs
     verdict: disagrees
     because: it is no constant; 100 is right only where a row costs 100 times what a read saves, as with rows of 100 ms and joins of 2 ms
+  - id: C12
+    headline: true
+    says: for given costs, there is a ratio of reads to writes above which a read model pays off
+    shown_by: break_even_reads > 0
+    measures: reads per write at which both designs cost the same, over 16 pairs of costs
+    input: joins and rows of 3 to 100 ms, and reads of the read model of 1 ms; the ratio is row / (join - 1 ms)
   - id: C12
     says: reads may be stale by the lag of the read model
     shown_by: model_lag_p50_ms >= 1ms
