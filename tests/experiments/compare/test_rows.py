@@ -70,7 +70,9 @@ class TestWords:
         assert (found.to_json()["metrics"][0]["word"], found.changed) == ("no detectable change", False)
 
     def test_an_interval_around_zero_is_no_small_change(self) -> None:
-        assert headline(compared("latency_p99_ms", BASE, times(1.0)), "b").endswith("that matters was found between a and b.")
+        assert headline(compared("latency_p99_ms", BASE, times(1.0)), "b").endswith(
+            "that matters was found between a and b."
+        )
 
     def test_nor_is_one_that_may_be_chance_among_so_many_metrics(self) -> None:
         a, b = (
