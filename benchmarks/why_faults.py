@@ -127,7 +127,7 @@ def score(stored: StoredRun, found: Diagnosis) -> Score:
 
 def _had_effect(stored: StoredRun, fault: FaultRecord) -> bool:
     """Whether ten operations, and 1% of all, took three times as long as the slowest one before the fault."""
-    plan, before, after = stored.plan, [0], []
+    plan, before, after = stored.plan, [0], list[int]()
     for one in operations(stored):
         if plan.warm_up_ns <= one.intended_ns < plan.duration_ns:
             ended_ns = one.ended_ns or plan.duration_ns + SECOND

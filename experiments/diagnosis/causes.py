@@ -65,6 +65,7 @@ OF_CODE = ("slow-queries", "slow-processor", "slow-code", "memory-pressure", "mo
 MUCH = 1.7  # times as many requests: they may well be why a device takes longer
 LONGER = 1.25  # times the earlier holding time; a smaller increase explains no queue
 PART = 0.05  # of the slow operations' additional time; smaller parts are ignored
+BEYOND_CHANCE = 3.0  # times the calm p99; a busy queue reaches less by chance
 FEW_LOSSES = 3  # in a row; fewer don't show that a link is cut
 
 
@@ -212,10 +213,18 @@ class Attribution:
             yield found
         elif self._outages:
             yield self._of_backlog(growth)
-        elif all(one.answered for one in self._inquiry.during):  # else the traces lack a part of the holding time
+        elif self._is_contended(growth):
             yield Finding(SHARED[place.what], place.service, growth.at, words.changed(growth))
         else:
             yield _unexplained(growth)
+
+    def _is_contended(self, growth: Growth) -> bool:
+        """Whether a queue is more than a chance burst, though neither its load nor its holders show why."""
+        inquiry = self._inquiry
+        if not all(one.answered for one in inquiry.during):  # the traces lack a part of the holding time
+            return False
+        is_deployed = any(one.deployed is not None and one.node in growth.nodes for one in self._changes)
+        return is_deployed or inquiry.spike.p99_ns >= BEYOND_CHANCE * inquiry.spike.calm_p99_ns
 
     def _held(self, place: Place, seen: frozenset[Place]) -> list[Growth]:
         """Where the requests that got a resource spend their time."""
@@ -320,7 +329,8 @@ class Attribution:
 
     def _or_change(self, finding: Finding, growth: Growth) -> Finding:
         """The restart that is behind a finding, if the time and the place fit one; else the finding."""
-        if finding.cause not in OF_CODE or growth.place.what in (*SHARED, "no answer", "no leader"):
+        is_elsewhere = finding.cause == "unclear" and growth.place.what in (*SHARED, "no answer", "no leader")
+        if finding.cause not in OF_CODE or is_elsewhere:
             return finding
         is_called = finding.cause == "more-calls"
         for change in self._changes:

@@ -56,6 +56,7 @@ class Evidence(msgspec.Struct, frozen=True, kw_only=True):
     operations: Sequence[Spent]  # of clients, answered or not, in order of their start
     arrivals: Mapping[NodeId, Sequence[Arrival]]
     uses: Mapping[Device, Sequence[Use]]
+    syncs_take_time: bool  # by the disks' model; else a healthy disk has no recorded syncs
     messages: Sequence[Message]
     changes: Sequence[Change]
     standstills: Mapping[NodeId, Sequence[tuple[int, int]]]
@@ -92,6 +93,7 @@ def gather(stored: StoredRun) -> Evidence:
         operations=sorted([*spent, *_untraced(stored, events, end_ns)], key=attrgetter("begin_ns")),
         arrivals=_arrivals(traced, log),
         uses={**_of_messages(log), **_of_disks(log, syncs)},
+        syncs_take_time=stored.plan.cluster.fsync_ns > 0,
         messages=log.messages,
         changes=stops,
         standstills=still,

@@ -96,6 +96,8 @@ class Inquiry:
         for use in uses:
             if self._is_calm(use.time_ns) and not self.spike.begin_ns <= use.time_ns <= self.last_ns:
                 calm[use.kind].append(use.took_ns)
+        if not calm and device[0] == "disk write" and not self.evidence.syncs_take_time:
+            calm["", 0].append(0)
         if not calm:
             return None
         usual_ns = {kind: fmean(times_ns) for kind, times_ns in calm.items()}

@@ -87,6 +87,22 @@ def test_a_rise_that_began_in_the_warm_up_is_compared_with_the_time_before(tmp_p
     assert found.since_ms == pytest.approx(2200, abs=300)
 
 
+def test_a_disk_whose_syncs_took_no_time_can_become_slow(tmp_path):
+    system = DYNAMO.replace("nodes: 3", "nodes: 3, fsync: 0ms")
+    with run(tmp_path, system, "{at: 3s, slow_fsync: {nodes: n2, time: 50ms}}") as stored:
+        found = why(stored)
+    assert (found.cause, found.servers) == ("slow-disk", ("n2",))
+
+
+def test_fewer_workers_are_a_change_of_the_configuration(tmp_path):
+    chaos = "{at: 2500ms, configure: {nodes: db, setting: workers, to: 1, down: 1ms}}"
+    system = "services: {db: {database: {query: 20ms, workers: 8}}}\n"
+    with run(
+        tmp_path, system + "workload: {register: {clients: 200, rate: 60/s, mix: {read: 100%}}}\n", chaos
+    ) as stored:
+        assert why(stored).cause == "configuration-change"
+
+
 def test_a_hot_key_is_no_slow_processor(tmp_path):
     with run(tmp_path, SHARDS, "{at: 3s, hot_key: {share: 90%}, for: 1s}") as stored:
         found = why(stored)
