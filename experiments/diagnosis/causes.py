@@ -13,7 +13,7 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.diagnosis import words
-from splitbrain.experiments.diagnosis.inquiry import MORE, Ends, Growth, Inquiry, Rise, growths
+from splitbrain.experiments.diagnosis.inquiry import MORE, Ends, Growth, Rise, SpikeInquiry, growths
 from splitbrain.experiments.diagnosis.message_log import Change
 from splitbrain.experiments.diagnosis.portions import CLIENTS, Place, Portion, Spent
 
@@ -63,7 +63,7 @@ OF_CODE = ("slow-queries", "slow-processor", "slow-code", "memory-pressure", "mo
 """Causes that a new version or setting can bring about."""
 
 MUCH = 1.7  # times as many requests: they may well be why a device takes longer
-LONGER = 1.25  # times the earlier holding time; a smaller increase explains no queue
+LONGER = 0.25  # of the earlier holding time; a smaller increase explains no queue
 PART = 0.05  # of the slow operations' additional time; smaller parts are ignored
 BEYOND_CHANCE = 3.0  # times the calm p99; a busy queue reaches less by chance
 FEW_LOSSES = 3  # in a row; fewer don't show that a link is cut
@@ -90,7 +90,7 @@ class Finding(NamedTuple):
 class Attribution:
     """The causes of one spike."""
 
-    def __init__(self, inquiry: Inquiry) -> None:
+    def __init__(self, inquiry: SpikeInquiry) -> None:
         self._inquiry = inquiry
         self._topology = inquiry.evidence.topology
 
@@ -150,7 +150,7 @@ class Attribution:
         cause: Cause = "restart" if change.started_ns < evidence.to_ns else "crash"
         if deployed is not None:
             cause = "configuration-change" if deployed.settings and not deployed.version else "deployment"
-        return Finding(cause, self._topology.service_of(change.node), at, words.on_change(self._topology, change))
+        return Finding(cause, self._topology.service_of(change.node), at, words.on_stop(self._topology, change))
 
     def _of_loss(self, link: Ends, time_ns: float) -> Finding:
         """A partition, if nearly all losses of the link follow each other. A link with few goes by the worst one."""
@@ -204,9 +204,9 @@ class Attribution:
 
     def _of_shared(self, growth: Growth, seen: frozenset[Place]) -> Iterator[Finding]:
         place = growth.place
-        held, load = self._held(place, seen), self._load_of(growth)
+        held, load = self.held(place, seen), self._load_of(growth)
         longer = sum(one.spike_ns for one in held) / max(1, sum(one.calm_ns for one in held))
-        if longer >= max(LONGER, 0 if load is None else load.times):
+        if longer >= max(1 + LONGER, 0 if load is None else load.times):
             factor = growth.more_ns / sum(max(0, one.more_ns) for one in held)
             yield from (one.scaled(factor) for one in self._of_all(held, seen | {place}))
         elif found := self._of_load(growth) or (SHARED[place.what] == "lock-contention" and self._of_key(growth)):
@@ -226,7 +226,7 @@ class Attribution:
         is_deployed = any(one.deployed is not None and one.node in growth.nodes for one in self._changes)
         return is_deployed or inquiry.spike.p99_ns >= BEYOND_CHANCE * inquiry.spike.calm_p99_ns
 
-    def _held(self, place: Place, seen: frozenset[Place]) -> list[Growth]:
+    def held(self, place: Place, seen: frozenset[Place]) -> list[Growth]:
         """Where the requests that got a resource spend their time."""
         holder = place.detail if place.what == "connection" else place.service
         waits = {(one.what, one.service) for one in (place, *seen)}

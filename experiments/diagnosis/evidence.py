@@ -11,12 +11,13 @@ from typing import NamedTuple, TypeAlias
 
 import msgspec
 
-from splitbrain.actors.history import Abandoned, CallBegan
+from splitbrain.actors.events.queries import SlowQuery
+from splitbrain.actors.history import Abandoned, CallBegan, Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import Deployed, Entry, NodeStarted, NodeStopped, Waited
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.diagnosis.message_log import Change, MessageLog, changes, standstills
+from splitbrain.experiments.diagnosis.message_log import Change, MessageLog, changes, find_standstills
 from splitbrain.experiments.diagnosis.portions import CLIENTS, Name, Notes, Place, Portion, Spent, Standstills
 from splitbrain.experiments.diagnosis.splitter import Splitter, name_of, parsed, with_calls
 from splitbrain.experiments.exporters.causes import Message, Step, Sync
@@ -25,7 +26,7 @@ from splitbrain.experiments.exporters.spans import Span, Traced, happenings
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.store import StoredRun
 
-REPORTS = (Waited, Worked, CallBegan, Deployed, NodeStarted, NodeStopped, Abandoned)
+REPORTS = (Waited, Worked, CallBegan, Deployed, NodeStarted, NodeStopped, Abandoned, SlowQuery)
 SMALL_BYTES = 255  # smaller messages take about equally long
 
 Device: TypeAlias = tuple[str, NodeId, NodeId]
@@ -60,6 +61,21 @@ class Evidence(msgspec.Struct, frozen=True, kw_only=True):
     messages: Sequence[Message]
     changes: Sequence[Change]
     standstills: Mapping[NodeId, Sequence[tuple[int, int]]]
+    slow_queries: Sequence[tuple[int, NodeId, SlowQuery]]
+
+    @property
+    def unanswered_ns(self) -> list[int]:
+        """When the operations without an answer began."""
+        return [one.begin_ns for one in self.operations if not one.answered]
+
+    @property
+    def requests(self) -> dict[str, list[int]]:
+        """Service -> when requests were sent to it."""
+        services = self.topology.services.items()
+        return {
+            name: sorted(one.time_ns for node in nodes for one in self.arrivals.get(node, ()))
+            for name, nodes in services
+        }
 
 
 def gather(stored: StoredRun) -> Evidence:
@@ -75,13 +91,13 @@ def gather(stored: StoredRun) -> Evidence:
             lost.append(happened.lost)
         elif happened.sync is not None:
             syncs.append(happened.sync)
-    events, log, still = list(entries(stored, REPORTS)), MessageLog(topology, steps, lost), standstills(steps)
+    events, log, still = list(entries(stored, REPORTS)), MessageLog(topology, steps, lost), find_standstills(steps)
     stops = sorted(changes(events), key=attrgetter("time_ns"))
     splitter = Splitter(
         topology, log, notes=Notes(events), standstills=Standstills(still), changes=stops, calls=_calls(traced)
     )
     spent = [
-        Spent(span.start_ns, span.end_ns, splitter.split(span), one.operation.return_ns is not None, one.operation.key)
+        Spent(one.operation, span.start_ns, span.end_ns, splitter.split(span))
         for one in traced
         if (span := one.span).kind == "operation"
     ]
@@ -97,21 +113,22 @@ def gather(stored: StoredRun) -> Evidence:
         messages=log.messages,
         changes=stops,
         standstills=still,
+        slow_queries=[(one.time_ns, one.node, one.item) for one in events if isinstance(one.item, SlowQuery)],
     )
 
 
 def _untraced(stored: StoredRun, events: Iterable[Entry], end_ns: int) -> Iterator[Spent]:
     """The operations that found no free client, and those that were still open at the end."""
 
-    def spent(what: str, node: NodeId, times_ns: tuple[int, int], key: str | None) -> Spent:
-        return Spent(*times_ns, (Portion(Place(what, CLIENTS), node, *times_ns, (), node),), False, key)
+    def spent(what: str, node: NodeId, times_ns: tuple[int, int], operation: Operation | None) -> Spent:
+        return Spent(operation, *times_ns, (Portion(Place(what, CLIENTS), node, *times_ns, (), node),))
 
     for time_ns, node, item in events:
         if isinstance(item, Abandoned):
             yield spent("free client", node, (item.intended_ns, time_ns), None)
     for one in operations(stored):
         if one.ended_ns is None:
-            yield spent("no answer", one.node, (one.intended_ns, max(end_ns, one.invoke_ns)), one.key)
+            yield spent("no answer", one.node, (one.intended_ns, max(end_ns, one.invoke_ns)), one)
 
 
 def _calls(traced: Sequence[Traced]) -> dict[Name, list[Span]]:

@@ -42,6 +42,11 @@ class Growth(NamedTuple):
         return self.spike_ns - self.calm_ns
 
     @property
+    def visit_ns(self) -> tuple[float, float]:
+        """How long one visit takes: in the spike, in calm time."""
+        return self.spike_ns / (self.spike_visits or 1), self.calm_ns / (self.calm_visits or 1)
+
+    @property
     def nodes(self) -> tuple[NodeId, ...]:
         """The nodes at which a fair part of the additional time is spent."""
         most_ns = max(self.at.values(), default=0)
@@ -62,7 +67,7 @@ class Rise(NamedTuple):
         return self.now / max(self.before, 1e-9)
 
 
-class Inquiry:
+class SpikeInquiry:
     """One spike, with the operations inside and outside it."""
 
     def __init__(self, evidence: Evidence, spike: Spike) -> None:
@@ -78,7 +83,7 @@ class Inquiry:
     @cached_property
     def excess(self) -> list[Growth]:
         """Where slow operations spend more time than operations did in calm time, most first."""
-        return growths(self.slow, self.calm, lambda _: True, of="a slow operation")
+        return growths(self.slow, self.calm, of="a slow operation")
 
     @cached_property
     def excess_ns(self) -> float:
@@ -198,7 +203,9 @@ class Inquiry:
         return surprise(slow, begin, end) >= AS_WELL * self.spike.surprise
 
 
-def growths(spike: Sequence[Spent], calm: Sequence[Spent], counts: Counts, *, of: str) -> list[Growth]:
+def growths(
+    spike: Sequence[Spent], calm: Sequence[Spent], counts: Counts = lambda _: True, *, of: str = "an operation"
+) -> list[Growth]:
     """The time per operation at each place, in two sets of operations; the largest difference first."""
     (spike_ns, spike_visits), (calm_ns, calm_visits) = (_spent(one, counts) for one in (spike, calm))
     found = []

@@ -5,12 +5,12 @@ from collections.abc import Collection
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.diagnosis.causes import OF_LINKS, Finding
-from splitbrain.experiments.diagnosis.inquiry import Inquiry
+from splitbrain.experiments.diagnosis.inquiry import SpikeInquiry
 
 NEARLY_ALL = 0.9  # of the wait on links
 
 
-def locate(inquiry: Inquiry, finding: Finding) -> tuple[str | None, tuple[NodeId, ...]]:
+def locate(inquiry: SpikeInquiry, finding: Finding) -> tuple[str | None, tuple[NodeId, ...]]:
     """The service of a cause, and its servers there; () for all of them."""
     topology = inquiry.evidence.topology
     if finding.cause in OF_LINKS:
@@ -26,7 +26,7 @@ def locate(inquiry: Inquiry, finding: Finding) -> tuple[str | None, tuple[NodeId
     return service, () if hit == tuple(topology.services.get(service or "", ())) else hit
 
 
-def _shared_end(inquiry: Inquiry, finding: Finding) -> tuple[NodeId, ...]:
+def _shared_end(inquiry: SpikeInquiry, finding: Finding) -> tuple[NodeId, ...]:
     """The server or service that the links have in common; () if there is none.
 
     Of several, those with the fewest healthy links: both ends of a link, if nothing shows which is at fault.
@@ -45,7 +45,7 @@ def _shared_end(inquiry: Inquiry, finding: Finding) -> tuple[NodeId, ...]:
     return tuple(node for nodes in found if bad[nodes] == max(bad.values()) for node in nodes)
 
 
-def _bad_share(inquiry: Inquiry, finding: Finding, nodes: Collection[NodeId]) -> float:
+def _bad_share(inquiry: SpikeInquiry, finding: Finding, nodes: Collection[NodeId]) -> float:
     """The share of some servers' links, of those in use, that lose messages or are slower."""
     spike, servers = inquiry.spike, inquiry.evidence.topology.servers
     during = (one for one in inquiry.evidence.messages if spike.begin_ns <= one.left_ns <= spike.end_ns)

@@ -23,8 +23,8 @@ class Change(NamedTuple):
 
     time_ns: int  # when it stopped
     node: NodeId
-    started_ns: int  # NEVER if it did not
     deployed: Deployed | None  # its new version or settings, if they changed
+    started_ns: int = NEVER
 
 
 class MessageLog:
@@ -94,12 +94,12 @@ def changes(events: Sequence[Entry]) -> Iterator[Change]:
             running[node] = now
             if item.incarnation:
                 new = None if now == before else now or Deployed(0, ())
-                yield Change(stopped_ns.pop(node, time_ns), node, time_ns, new)
+                yield Change(stopped_ns.pop(node, time_ns), node, new, time_ns)
     for node, time_ns in stopped_ns.items():
-        yield Change(time_ns, node, NEVER, None)
+        yield Change(time_ns, node, None)
 
 
-def standstills(steps: Iterable[tuple[Step, Message | None]]) -> dict[NodeId, list[tuple[int, int]]]:
+def find_standstills(steps: Iterable[tuple[Step, Message | None]]) -> dict[NodeId, list[tuple[int, int]]]:
     """When each node ran no handler though a message waited, and its processor was not at work on another one."""
     found: dict[NodeId, list[tuple[int, int]]] = defaultdict(list)
     ended_ns: dict[NodeId, int] = {}

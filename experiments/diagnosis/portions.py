@@ -5,7 +5,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.actors.history import CallBegan
+from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import Entry, Waited
@@ -32,17 +32,26 @@ class Portion(NamedTuple):
     begin_ns: int
     end_ns: int
     within: tuple[str, ...]  # the services that were at work on it, the caller first
-    target: NodeId  # the other end of a link; elsewhere `node` again
+    target: NodeId = -1  # the other end of a link; elsewhere `node` again
 
 
 class Spent(NamedTuple):
     """An operation of a client, with a breakdown of its time."""
 
+    operation: Operation | None  # None: it found no free client
     begin_ns: int
     end_ns: int  # without an answer: when its client gave up
     portions: tuple[Portion, ...]
-    answered: bool
-    key: str | None  # None: it found no free client, so it never got one
+
+    @property
+    def answered(self) -> bool:
+        """Whether its client learned the outcome."""
+        return self.operation is not None and self.operation.return_ns is not None
+
+    @property
+    def key(self) -> str | None:
+        """Its key; None if it found no free client."""
+        return None if self.operation is None else self.operation.key
 
     @property
     def took_ns(self) -> int:

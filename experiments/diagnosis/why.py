@@ -9,7 +9,7 @@ from splitbrain.experiments.diagnosis import spike as spikes
 from splitbrain.experiments.diagnosis import words
 from splitbrain.experiments.diagnosis.causes import PART, Attribution, Cause
 from splitbrain.experiments.diagnosis.evidence import Evidence, gather
-from splitbrain.experiments.diagnosis.inquiry import Inquiry
+from splitbrain.experiments.diagnosis.inquiry import SpikeInquiry
 from splitbrain.experiments.diagnosis.location import locate
 from splitbrain.experiments.plan.actors import workload_of
 from splitbrain.experiments.store import StoredRun
@@ -67,7 +67,7 @@ def explain(evidence: Evidence) -> Diagnosis:
         spike, _ = spikes.find(timed, evidence.from_ns, evidence.to_ns)
     except spikes.TooFew as error:
         return Diagnosis(cause="unclear", evidence=(f"Unclear, because {error}.",))
-    return _without_spike(evidence) if spike is None else _of_spike(Inquiry(evidence, spike))
+    return _without_spike(evidence) if spike is None else _of_spike(SpikeInquiry(evidence, spike))
 
 
 def _without_spike(evidence: Evidence) -> Diagnosis:
@@ -90,7 +90,7 @@ def _without_spike(evidence: Evidence) -> Diagnosis:
     )
 
 
-def _of_spike(inquiry: Inquiry) -> Diagnosis:
+def _of_spike(inquiry: SpikeInquiry) -> Diagnosis:
     spike = inquiry.spike
     findings, shares = Attribution(inquiry).findings(), defaultdict[str, float](float)
     total_ns = sum(one.more_ns for one in findings)
@@ -114,7 +114,7 @@ def _of_spike(inquiry: Inquiry) -> Diagnosis:
         until_ms=words.ms(spike.end_ns),
         p99_ms=words.ms(spike.p99_ns),
         calm_p99_ms=words.ms(spike.calm_p99_ns),
-        evidence=(words.in_place(inquiry), *because, *words.on_unanswered(inquiry.during), *words.on_others(inquiry)),
+        evidence=(words.on_spike(inquiry), *because, *words.on_unanswered(inquiry.during), *words.on_others(inquiry)),
         spent={
             " ".join(filter(None, one.place)): words.ms(one.more_ns) for one in inquiry.excess[:5] if one.more_ns > 0
         },

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.diagnosis.evidence import Device
-from splitbrain.experiments.diagnosis.inquiry import Growth, Inquiry, Rise
+from splitbrain.experiments.diagnosis.inquiry import Growth, Rise, SpikeInquiry
 from splitbrain.experiments.diagnosis.message_log import NEVER, Change
 from splitbrain.experiments.diagnosis.portions import Place, Spent
 from splitbrain.experiments.exporters.causes import Message
@@ -73,7 +73,7 @@ def for_resource(place: Place) -> str:
     return spent_on(place).removeprefix("waiting ")
 
 
-def in_place(inquiry: Inquiry) -> str:
+def on_spike(inquiry: SpikeInquiry) -> str:
     """A sentence on when p99 is higher, and where most of the extra time is spent."""
     spike, top = inquiry.spike, inquiry.excess[0]
     return _sentence(
@@ -90,7 +90,7 @@ def on_unanswered(operations: Sequence[Spent]) -> list[str]:
     return [f"{total} got no definite answer; they count with the time that they waited."] if count else []
 
 
-def on_others(inquiry: Inquiry) -> list[str]:
+def on_others(inquiry: SpikeInquiry) -> list[str]:
     """A sentence on the other stretches of slow operations, if there are any."""
     others = inquiry.spike.others
     first = ", ".join(period(*one) for one in others[:3]) + (" and later" if len(others) > 3 else "")
@@ -99,14 +99,14 @@ def on_others(inquiry: Inquiry) -> list[str]:
 
 def changed(growth: Growth) -> str:
     """A sentence on the change in a place: the number of waits there, and the time that each takes."""
-    now = f"{growth.spike_visits:.2f} times for {spread(growth.spike_ns / growth.spike_visits)}"
+    now = f"{growth.spike_visits:.2f} times for {spread(growth.visit_ns[0])}"
     before = "never"
     if growth.calm_visits:
-        before = f"{growth.calm_visits:.2f} times for {spread(growth.calm_ns / growth.calm_visits)}"
+        before = f"{growth.calm_visits:.2f} times for {spread(growth.visit_ns[1])}"
     return f"On average {growth.of} spends time {spent_on(growth.place)} {now}; in calm time {before}."
 
 
-def on_slowdown(inquiry: Inquiry, device: Device, rise: Rise) -> str:
+def on_slowdown(inquiry: SpikeInquiry, device: Device, rise: Rise) -> str:
     """A sentence on a slower link, disk or processor."""
     (what, node, target), name = device, inquiry.evidence.topology.name
     use = USE[what].format(node=name(node), target=name(target))
@@ -114,13 +114,13 @@ def on_slowdown(inquiry: Inquiry, device: Device, rise: Rise) -> str:
     return _sentence(f"{when} {use} takes {spread(rise.now)} on average instead of {spread(rise.before)}")
 
 
-def on_rate(inquiry: Inquiry, who: str, rise: Rise) -> str:
+def on_rate(inquiry: SpikeInquiry, who: str, rise: Rise) -> str:
     """A sentence on more requests; `who` is its subject and verb."""
     when = period(inquiry.spike.begin_ns, rise.until_ns)
     return _sentence(f"{when} {who} {rise.now:,.0f} requests a second instead of {rise.before:,.0f}")
 
 
-def on_key(inquiry: Inquiry, servers: str, key: str, share: Rise) -> str:
+def on_key(inquiry: SpikeInquiry, servers: str, key: str, share: Rise) -> str:
     """A sentence on a hot key."""
     when = period(inquiry.spike.begin_ns, share.until_ns)
     return _sentence(
@@ -128,7 +128,7 @@ def on_key(inquiry: Inquiry, servers: str, key: str, share: Rise) -> str:
     )
 
 
-def on_standstill(inquiry: Inquiry, node: NodeId) -> str:
+def on_standstill(inquiry: SpikeInquiry, node: NodeId) -> str:
     """A sentence on the longest standstill of a node in a spike."""
     known = inquiry.evidence.standstills[node]
     during = [one for one in known if one[1] >= inquiry.spike.begin_ns and one[0] <= inquiry.last_ns]
@@ -144,7 +144,7 @@ def on_loss(topology: Topology, sent: Sequence[Message]) -> str:
     return _sentence(f"{period(first.left_ns, sent[-1].left_ns)} {link} lost {lost:,} of {len(sent):,} messages")
 
 
-def on_change(topology: Topology, change: Change) -> str:
+def on_stop(topology: Topology, change: Change) -> str:
     """A sentence on a server that stopped: for how long, and with which version or settings it came back."""
     name, deployed = topology.name(change.node), change.deployed
     if change.started_ns == NEVER:

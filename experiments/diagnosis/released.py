@@ -1,0 +1,123 @@
+"""What earlier releases offered in this package and the diagnosis no longer uses; see `splitbrain/old_names.py`."""
+
+from collections.abc import Iterable, Sequence
+
+from splitbrain.actors.message import NodeId
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.diagnosis import splitter, words
+from splitbrain.experiments.diagnosis.causes import DEVICES, LONGER, PART, SHARED, Attribution, Cause, Finding
+from splitbrain.experiments.diagnosis.evidence import REPORTS
+from splitbrain.experiments.diagnosis.inquiry import Ends, Growth, SpikeInquiry
+from splitbrain.experiments.diagnosis.location import locate
+from splitbrain.experiments.diagnosis.message_log import Change, MessageLog, find_standstills
+from splitbrain.experiments.diagnosis.portions import CLIENTS, Notes, Place, Spent, Standstills
+from splitbrain.experiments.diagnosis.why import explain
+from splitbrain.experiments.exporters.causes import Step
+from splitbrain.experiments.exporters.spans import Traced
+
+TOLD = REPORTS
+NO_ANSWER = ("wait: timer retry", "wait: timer pause", "wait: timer deadline")
+OF_PLACE: dict[str, Cause] = {
+    **{what: cause for what, (_, cause) in DEVICES.items() if what != "queue"},
+    **{what: cause for what, cause in SHARED.items() if cause != "unclear"},
+    "standstill": "pause",
+    "time": "slow-code",
+}
+VISIT = {
+    "network": "A message from {service} to {detail}",
+    "disk write": "A write to the disk of {service}",
+    "disk read": "A read from the disk of {service}",
+    "standstill": "A pause of {service}",
+    "worker": "The wait for a worker of {service}",
+    "connection": "The wait for a connection from {service} to {detail}",
+    "cpu": "Running a query in {service}",
+    "queue": "The wait for the processor of {service}",
+    "handling": "Handling a message in {service}",
+    "time": "A wait in {detail} of {service}",
+}
+
+
+class Inquiry(SpikeInquiry):
+    """A `SpikeInquiry` with single questions about its spike."""
+
+    def chain(self) -> list[Growth]:
+        """What slow operations waited for most, what its holders waited for most, and so on."""
+        found, attribution = [self.excess[0]], Attribution(self)
+        while found[-1].place.what in SHARED:
+            held = attribution.held(found[-1].place, frozenset(one.place for one in found))
+            if not held or held[0].more_ns < LONGER * sum(one.calm_ns for one in held):
+                break
+            found.append(held[0])
+        return found
+
+    def queue_behind(self, place: Place) -> Growth | None:
+        """The queue that forms because requests take longer at a place; None if that delays no other request."""
+        queues = (one for one in self.excess if one.place.what in SHARED and one.place.service == place.service)
+        return next((one for one in queues if one.more_ns >= PART * self.excess_ns), None)
+
+    def servers(self, place: Place) -> tuple[str, ...]:
+        """The servers of a service at which its additional time is spent; () if that is all of them."""
+        topology = self.evidence.topology
+        hit = next((one.nodes for one in self.excess if one.place == place), ())
+        return () if len(hit) >= len(topology.services.get(place.service, ())) else tuple(map(topology.name, hit))
+
+    def end_of_slow_links(self) -> str:
+        """The service that slow links have in common; "" if there is none."""
+        at: dict[Ends, float] = {}
+        for growth in self.excess:
+            at |= growth.at if growth.place.what == "network" else {}
+        return locate(self, Finding("network", None, at))[0] or ""
+
+    def requests(self, service: str) -> tuple[float, float]:
+        """Requests per second to a service: in the spike, in calm time. Those of clients count for CLIENTS."""
+        arrivals = self.of_clients if service == CLIENTS else self.at(self.evidence.topology.services.get(service, ()))
+        found = self.rate(arrivals, self.spike.end_ns)
+        return found.now, found.before
+
+    def on_the_way(self) -> set[str]:
+        """The services that slow operations passed through."""
+        return {service for one in self.slow for portion in one.portions for service in portion.within}
+
+    def changes(self) -> list[Change]:
+        """The stops of servers on the path of slow operations, at times when the spike may have begun."""
+        way, service_of = self.on_the_way(), self.evidence.topology.service_of
+        return [one for one in self.evidence.changes if service_of(one.node) in way and self.may_begin_at(one.time_ns)]
+
+
+class Splitter:
+    """Splits the time of operations by their spans alone, without following requests that got no answer."""
+
+    def __init__(self, topology: Topology, notes: Notes, standstills: Standstills) -> None:
+        log = MessageLog(topology, (), ())
+        self._splitter = splitter.Splitter(topology, log, notes=notes, standstills=standstills, changes=(), calls={})
+
+    def split(self, traced: Traced) -> Spent:
+        """The breakdown of an operation's time."""
+        return Spent(traced.operation, traced.span.start_ns, traced.span.end_ns, self._splitter.split(traced.span))
+
+
+def standstills(steps: Iterable[Step]) -> dict[NodeId, list[tuple[int, int]]]:
+    """See `find_standstills`."""
+    return find_standstills((step, step.message) for step in steps)
+
+
+def cause_of(inquiry: SpikeInquiry) -> tuple[Cause, str, str]:
+    """The cause of the spike in an inquiry's evidence, the service where it is, and a sentence on it."""
+    found = explain(inquiry.evidence)
+    return found.cause, found.service or "", " ".join(found.evidence[1:2])
+
+
+def rate(per_s: float) -> str:
+    """A rate in words."""
+    return f"{per_s:,.0f} times a second"
+
+
+def in_place(inquiry: SpikeInquiry, servers: Sequence[str]) -> str:
+    """A sentence on when p99 is higher, and where the extra time is spent."""
+    only = f", only at {' and '.join(servers)}" if servers else ""
+    return f"{words.on_spike(inquiry).removesuffix('.')}{only}."
+
+
+def on_change(inquiry: SpikeInquiry, changes: Sequence[Change]) -> str:
+    """Sentences on the servers that restarted: when, and with which version or settings."""
+    return " ".join(words.on_stop(inquiry.evidence.topology, one) for one in changes)
