@@ -6,6 +6,7 @@ import signal
 import sys
 import time
 import webbrowser
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -73,16 +74,18 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     every_size: bool = options["every_size"]
+    sets = overrides(Changes(sets=options["sets"]))
     progress = Progress(console(sys.stderr))
     tipping = tipping_of(
         file,
         store,
         trigger=options["trigger"],
         seeds=options["seeds"],
-        sets=overrides(Changes(sets=options["sets"])),
+        sets=sets,
         combined=options["combined"],
         told=progress.show,
     )
+    _warn_of_overridden(tipping, sets)
     progress.about = tipping.about(every_size=every_size)
     confirmed, code, failed, outcome = [], OK, {}, None
     try:
@@ -97,7 +100,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         code, failed = FABRIC_FAILED, {"error": str(error)}
     except KeyboardInterrupt:
         return refusal(["interrupted; the same command continues from here"], code=INTERRUPTED)
-    commands = _commands(outcome, file, options["sets"])
+    commands = _commands(outcome, file, sets)
     page = (store / f"tip-{outcome.experiment}.html").absolute()
     try:
         page.write_text(tip_page(outcome, commands).html(), encoding="utf-8")
@@ -123,7 +126,15 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     return Answer(document, view, code)
 
 
-def _commands(outcome: Outcome, file: Path, sets: tuple[str, ...]) -> dict[str, str]:
+def _warn_of_overridden(tipping: Tipping, sets: Mapping[str, str]) -> None:
+    first = tipping.cases[0].changes  # the values of a matrix are tried on the first variant
+    changes = [case.changes if case.variant else first | case.changes for case in tipping.cases]
+    for path, text in sets.items():
+        if all(str(one.get(path, text)) != text for one in changes):
+            click.echo(f"--set {path}={text} has no effect: the file's variants or its matrix set it again", err=True)
+
+
+def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str, str]:
     """The follow-up command, which repeats the run that shows the first case's point."""
     base = outcome.cases[0]
     if not base.found():
@@ -132,13 +143,17 @@ def _commands(outcome: Outcome, file: Path, sets: tuple[str, ...]) -> dict[str, 
     written = read_extended(file).plain()
     words = ["splitbrain", "run", near(file), *(["--variant", base.variant] if base.variant else [])]
     words += ["--seed", str(outcome.seeds[number]), *(["--repeat", "1"] if "repeat" in written else [])]
-    if "matrix" in written or any(one.startswith("matrix") for one in sets):
-        sets += ("matrix=null", *(f"{path}={json.dumps(value)}" for path, value in base.changes.items()))
-    sets += (f"{outcome.trigger}={outcome.size(base.place)}",)
+    has_matrix = "matrix" in written or any(path.startswith("matrix") for path in sets)
+    last = {"matrix": "null"} if has_matrix else {}
+    if has_matrix or sets:  # here a variant overrides `--set`; with `run --variant` it is the other way round
+        last |= {path: json.dumps(value) for path, value in base.changes.items()}
+    last[outcome.trigger] = outcome.size(base.place)
     if not base.is_late:
-        sets += (f"duration={base.longest_ns[number] / 1e9:.12g}s",)
+        last["duration"] = f"{base.longest_ns[number] / 1e9:.12g}s"
+    for path, text in ({path: text for path, text in sets.items() if path not in (*last, "seed")} | last).items():
+        words += ["--set", f"{path}={text}"]
     title = "Run what it comes back late from" if base.is_late else "Run what it does not come back from"
-    return {title: shlex.join([*words, *(word for one in sets for word in ("--set", one))])}
+    return {title: shlex.join(words)}
 
 
 class Progress:
