@@ -42,7 +42,7 @@ claim:
     figure: 4
     within: 50%
     measures: most events read in one replay
-    input: n is 300 to 400 at the end
+    input: n is about 400 at the end
     verdict: disagrees
     because: "a replay reads the events after the last snapshot: at most 99, however large n is"
   - id: C13

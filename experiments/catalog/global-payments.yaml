@@ -1,6 +1,6 @@
 # Claim C19. Payments around the world, with strong consistency. One Raft group over three continents commits in one round trip from
 # the leader to its nearest follower, and remote clients add their own round trip to the leader. No placement gives all clients 100
-# ms: `splitbrain place --clients us-east-1,eu-west-1,ap-southeast-1` tries every placement over 33 regions, and `best-placement` is
+# ms: `splitbrain place --clients us-east-1,eu-west-1,ap-southeast-1` tries any three of 33 regions, and `best-placement` is
 # its result. With one group per region, payments inside a region are fast and only the rare ones to another continent are slow. A
 # merchant abroad reads the events that an outbox publishes. The round trips are measured; global-payments-textbook has those of the
 # text.
@@ -46,7 +46,7 @@ claim:
     metric: best-placement.latency_p50_ms[region=ap-southeast-1,op=transfer]
     at_least: 100ms
     measures: median latency of a payment from Singapore
-    input: a leader and a majority of 3 voters, in the best of all placements over 33 AWS regions
+    input: a leader and a majority of 3 voters, in the best three of 33 AWS regions; with all voters in one region it takes only 7 ms less
   - id: C19
     says: a group inside one region commits in under 10 ms
     metric: inside-us.latency_p50_ms[region=us-east-1,op=transfer]

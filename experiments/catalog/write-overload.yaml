@@ -34,6 +34,7 @@ claim:
     measures: acknowledged writes lost
     input: it flushes every 500 ms, and both front servers crash during the burst
   - id: C15
+    kind: beyond
     headline: true
     says: a store that gets more writes than it can take fails most of them
     shown_by: "one-by-one: availability <= 50%"

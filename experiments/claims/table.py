@@ -55,7 +55,7 @@ CLAIMS = (
     Claim("C18", "a million requests a second need several balancers, and a cache", "million-rps"),
     Claim(
         "C19",
-        "no placement of 3 Raft voters gives three continents writes under 100 ms",
+        "no placement of 3 Raft voters gives the US, Europe and Singapore writes under 100 ms",
         "global-payments",
         also=("global-payments-textbook",),
     ),
