@@ -13,6 +13,8 @@ STAYING = (
     "or more and none is answered, or half of ten or more operations of a second get no answer, those that were never "
     "sent included. Such an operation is trouble until it is given up: when it has waited for a free client for its "
     "time-out, or when clients stop asking. Trouble that begins after the next fault counts for that one. "
+    "If the next fault only sets clocks or duplicates messages, the trouble must begin within a second after it, and "
+    "not within a second of the earlier fault's start or end. "
     "A kind of fault that came only during the trouble of another kind has no recovery time of its own. "
     "If operations do not go well by the time when clients stop asking, the "
     "time until then counts, so the true value is larger. `unrecovered` counts such faults. A second or more in "
@@ -30,7 +32,9 @@ def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
 def _of_its_own(sample: Sample) -> Sample:
     """Raises NoValue for a kind of fault whose recoveries are all those of another kind."""
     if sample.fault is not None and sample.recoveries and all(row.amid for row in sample.recoveries):
-        raise NoValue(f"{sample.fault} came only while operations were already failing after another kind of fault")
+        raise NoValue(
+            f"{sample.fault} came only while operations were already failing, or about to, after another fault"
+        )
     return sample
 
 

@@ -10,6 +10,7 @@ from typing import NamedTuple
 import msgspec
 
 from splitbrain.actors.message import NodeId
+from splitbrain.experiments.checkers.held_up import DELAY_NOTHING
 from splitbrain.experiments.metrics import outages
 from splitbrain.experiments.metrics.columns import NEVER
 from splitbrain.experiments.metrics.outages import Served, Span, measured
@@ -30,7 +31,7 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     recovery_ns: int
     open: bool  # no recovery before clients stopped asking; recovery_ns is the time until then
     asked: bool = True  # False: no operation was meant to start afterwards, so the recovery is unknown
-    amid: bool = False  # it ends with trouble that began earlier, and counts for an earlier fault of another kind
+    amid: bool = False  # it ends with trouble that counts for an earlier fault of another kind
 
 
 class Downtime(NamedTuple):
@@ -46,8 +47,8 @@ def recoveries(recording: Recording, shared: SharedCounts | None = None) -> list
 
     Operations go well again with the first answer to one that began after the injection. They did not stay so if
     trouble came while the fault lasted, or within STAY_NS, in whatever region: then they go well again when that is
-    over. Trouble that begins after the next fault counts for that one. A long time in which clients sent nothing does
-    not count: a crash harms no client until the next operation.
+    over. Trouble that begins after the next fault counts for that one; `_Order` has the exception. A long time in which
+    clients sent nothing does not count: a crash harms no client until the next operation.
 
     Args:
         shared: the counts of the recording, if there are any already.
@@ -69,7 +70,7 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
     if not moments:
         return []
     returns = first_returns(answers, moments)
-    next_ns = dict(zip(moments, [*moments[1:], NEVER], strict=True))
+    order = _Order(recording.faults)
     troubles = sorted(_troubles(clients, span, recording.abandoned))
     last_ns = _last_meant_ns(clients, span, recording.abandoned)
     unasked = list(_outside(clients.unasked(span), clients.outages(span)))
@@ -77,7 +78,7 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
     first: dict[Downtime, FaultRecord] = {}  # the first fault that each trouble counts for
     for fault in recording.faults:
         at_ns = fault.injected_ns
-        its = [one for one in troubles if one.end_ns > at_ns and _is_before(one, at_ns, next_ns[at_ns])]
+        its = [one for one in troubles if one.end_ns > at_ns and order.counts_for(one, fault)]
         well_ns = _well_ns(fault, returns[at_ns], its, span.end_ns)
         until_ns = span.end_ns if well_ns is None else well_ns
         last = [one for one in its if (one.open if well_ns is None else one.end_ns == well_ns)]
@@ -91,9 +92,7 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
                 recovery_ns=max(0, until_ns - at_ns - _within(unasked, Span(at_ns, until_ns))),
                 open=well_ns is None,
                 asked=well_ns is not None or bool(its) or (last_ns is not None and last_ns >= at_ns),
-                amid=any(
-                    other.fault != fault.fault and _is_before(one, other.injected_ns, at_ns) for one, other in earlier
-                ),
+                amid=any(_is_of_earlier(one, other, fault) for one, other in earlier),
             )
         )
     return rows
@@ -120,6 +119,39 @@ def _within(stretches: Sequence[Span], span: Span) -> int:
     first = bisect_right(stretches, span.begin_ns, key=itemgetter(1))
     inside = takewhile(lambda one: one.begin_ns < span.end_ns, islice(stretches, first, None))
     return sum(span.cut(*one) for one in inside)
+
+
+class _Order:
+    """Decides which faults a trouble counts for, by the order of their injections.
+
+    A fault that delays nothing, such as a jump of a clock, rarely causes trouble. It takes a trouble from a fault of
+    another sort only if the trouble begins within a second of it, and not within a second of that one's start or end.
+    """
+
+    def __init__(self, faults: Sequence[FaultRecord]) -> None:
+        self._all_ns = [*sorted(one.injected_ns for one in faults), NEVER]
+        self._delaying_ns = [*sorted(one.injected_ns for one in faults if one.fault not in DELAY_NOTHING), NEVER]
+
+    def counts_for(self, trouble: Downtime, fault: FaultRecord) -> bool:
+        """Whether no later fault takes the trouble from this one."""
+        at_ns, begin_ns = fault.injected_ns, trouble.begin_ns
+        if _is_before(trouble, at_ns, _first_after(self._all_ns, at_ns)):
+            return True
+        if fault.fault in DELAY_NOTHING or not _is_before(trouble, at_ns, _first_after(self._delaying_ns, at_ns)):
+            return False
+        is_near = any(abs(begin_ns - own_ns) < outages.LONG_NS for own_ns in (at_ns, fault.healed_ns or at_ns))
+        return is_near or _first_after(self._all_ns, begin_ns - outages.LONG_NS) > begin_ns
+
+
+def _first_after(moments_ns: Sequence[int], at_ns: int) -> int:
+    return moments_ns[bisect_right(moments_ns, at_ns)]
+
+
+def _is_of_earlier(trouble: Downtime, earlier: FaultRecord, fault: FaultRecord) -> bool:
+    """Whether a trouble that counts for two faults is due to the earlier one, which is of another kind."""
+    if fault.fault in DELAY_NOTHING and earlier.fault not in DELAY_NOTHING:
+        return True
+    return earlier.fault != fault.fault and _is_before(trouble, earlier.injected_ns, fault.injected_ns)
 
 
 def _is_before(trouble: Downtime, at_ns: int, next_ns: int) -> bool:

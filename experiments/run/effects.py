@@ -61,7 +61,7 @@ def _amid(recovered: Sequence[Recovery]) -> Iterator[str]:
     """Faults whose recovery time may be all due to an earlier one."""
     later = [f"{row.fault} at {seconds(row.injected_ns)}" for row in recovered[:KEPT] if row.amid]
     if later:
-        yield f"operations were already failing, so the recovery may be that of an earlier fault: {', '.join(later)}"
+        yield f"the failures, and so the recovery time, may be those of an earlier fault: {', '.join(later)}"
 
 
 def _uncaught(plan: Plan, recording: Recording) -> Iterator[str]:

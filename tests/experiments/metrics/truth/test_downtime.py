@@ -68,3 +68,10 @@ def test_an_outage_that_lasts_to_the_end_in_memory_and_in_a_file(monkeypatch: py
     monkeypatch.setattr(columns, "MOST", 0)
     with lengthened(run) as long:
         assert recoveries(long) == in_memory
+
+
+def test_a_clock_that_is_set_before_the_first_client_notices_a_pause_does_not_take_its_recovery() -> None:
+    runs = (document(PAUSE, *more) | {"workload": {"register": {"rate": "30/s"}}} for more in ([], [clock_jump(3_001)]))
+    alone, both = (measure(watched_run(one)[0]) for one in runs)
+    assert both["recovery_max_ms[fault=pause]"] == alone["recovery_max_ms"] > 1_900
+    assert both["recovery_max_ms[fault=clock_jump]"] is None
