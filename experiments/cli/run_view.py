@@ -29,6 +29,7 @@ from splitbrain.experiments.store.summary import Effects
 
 GREEN, RED, YELLOW = "green", "red", "yellow"
 SHOWN_REASONS = 3
+USUALLY_MISSING = ("write_skews",)  # no run with appends or blind writes has it, so only `show` says why
 OPERATION_COLUMNS = {
     "ops": "operations",
     "ok": "ok",
@@ -79,7 +80,8 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
 
 def _missing_values(summary: Summary) -> list[str]:
     """The first reasons why metrics have no value."""
-    lines = caveats.of_missing_values(summary.no_value)
+    unusual = {name: why for name, why in summary.no_value.items() if name.partition("[")[0] not in USUALLY_MISSING}
+    lines = caveats.of_missing_values(unusual)
     if len(lines) <= SHOWN_REASONS:
         return lines
     return [*lines[: SHOWN_REASONS - 1], f"more metrics have no value; `splitbrain show {summary.run}` says why"]

@@ -51,3 +51,9 @@ def test_the_screen_and_the_page_give_the_reason(tmp_path: Path) -> None:
     for text in (ran.out, shown.out, page.read_text()):
         assert text.count(f"no value for rejected: {REASON}") == 1
         assert f"rejected has no value: {REASON}" in text
+
+
+def test_an_ordinary_run_of_appends_has_no_note_on_write_skews(tmp_path: Path) -> None:
+    text = "name: lists\nservices: {db: {transactions: {}}}\nworkload: {list-append: {rate: 30/s}}\nduration: 1s\n"
+    assert "write_skews" not in splitbrain("run", write(tmp_path, text), store=tmp_path).out
+    assert "no value for write_skews" in splitbrain("show", "@last", store=tmp_path).out
