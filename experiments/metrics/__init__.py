@@ -179,13 +179,21 @@ def _of_service(view: Recording, label: str) -> dict[str, Outcome]:
     shared = SharedCounts(view)
     whole = Sample(view, counted, unsent, shared=shared)
     figures = {f"{name}[{label}]": metric.outcome(whole) for name, metric in METRICS.items() if not metric.of_run}
-    if CallBegan in view.unrecorded and not view.history:
-        unseen = NoValue("only other services can call it, and record: history does not keep their calls")
-        figures |= {f"{metric.name}[{label}]": unseen for metric in (*OPERATIONS, *FAULTS) if not metric.of_run}
+    of_functions: dict[str, Outcome] = {}
     for function in shared.functions():
         sample = _part(view, counted, shared, region=None, function=function)
-        figures |= _labelled(sample, f"op={function}", f",{label}")
+        of_functions |= _labelled(sample, f"op={function}", f",{label}")
+    figures |= of_functions
+    if _lacks_calls(view):
+        names = [f"{metric.name}[{label}]" for metric in (*OPERATIONS, *FAULTS) if not metric.of_run]
+        figures |= dict.fromkeys([*names, *of_functions], NoValue("record: history does not keep calls by services"))
     return figures | _of_workloads(by_workload(view), f",{label}") | _of_groups(view, f",{label}")
+
+
+def _lacks_calls(view: Recording) -> bool:
+    """Whether other services call this one, and their calls are not recorded."""
+    is_called = not view.history or any(view.topology.focus in known.calls for known in view.known_of.values())
+    return is_called and CallBegan in view.unrecorded
 
 
 def _of_workloads(views: Mapping[str, Recording], label: str = "") -> dict[str, Outcome]:

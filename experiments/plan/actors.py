@@ -131,6 +131,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             has_invariants=is_replicated or bool(invariant_hooks(kind)),
             unchecked=_unchecked(kind, is_replicated=is_replicated),
             has_cpu=part.cpu is not None or plan.cluster.cpu_message_ns is not None,
+            calls=kind.needs_services(settings),
         )
         first += part.servers
     return found

@@ -86,6 +86,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     has_invariants: bool = True  # whether its class states any, or runs inside a replica, which has those of Raft
     unchecked: str = ""  # why some of them are never checked
     has_cpu: bool = False  # whether its servers' CPUs are modelled
+    calls: tuple[str, ...] = ()  # the services that its class says it calls
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):

@@ -248,6 +248,17 @@ def test_a_service_whose_calls_are_not_recorded_has_no_value(tmp_path: Any) -> N
     assert "operations[service=db]" not in run.metrics
 
 
+def test_a_service_that_clients_and_unrecorded_calls_share_has_values_only_by_workload(tmp_path: Any) -> None:
+    services = {"web": {"web": {}}, "cache": {"cache": {}}, "db": {"database": {}}}
+    workloads = [{"name": f"to-{name}", "service": name, "register": {"rate": "20/s"}} for name in ("web", "db")]
+    document = {"name": "little", "services": services, "workload": workloads, "duration": "1s"}
+    whole, little = (splitbrain.run(document | more, store=tmp_path).runs[0] for more in ({}, {"record": "history"}))
+    assert whole.metrics["operations[service=db]"] > whole.metrics["operations[workload=to-db]"]
+    assert not {"operations[service=db]", "operations[op=read,service=db]"} & little.metrics.keys()
+    for name in ("operations[service=web]", "operations[workload=to-db,service=db]"):
+        assert little.metrics[name] == whole.metrics[name]
+
+
 QUEUE = """
 from splitbrain.actors.service import Service
 
