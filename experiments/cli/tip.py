@@ -147,6 +147,8 @@ def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str
     last = {"matrix": "null"} if has_matrix else {}
     if has_matrix or sets:  # here a variant overrides `--set`; with `run --variant` it is the other way round
         last |= {path: json.dumps(value) for path, value in base.changes.items()}
+    if "stop_when" in (written.get("chaos") or ()) or "chaos.stop_when" in sets:  # the search ignores it
+        last["chaos.stop_when"] = "[]"
     last[outcome.trigger] = outcome.size(base.place)
     if not base.is_late:
         last["duration"] = f"{base.longest_ns[number] / 1e9:.12g}s"

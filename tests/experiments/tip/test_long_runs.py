@@ -92,6 +92,15 @@ def test_the_command_that_is_offered_repeats_the_run_that_did_not_come_back(tmp_
     assert availability(tmp_path, *shlex.split(look)[2:]) == 0
 
 
+def test_the_command_that_is_offered_ignores_stop_when_as_the_search_does(tmp_path):
+    workload = calls(14, "timeout: 1s, retry: {attempts: 3, after: 900ms}")
+    head, chaos = SHOP.format(workload=f"{{calls: {workload}}}", duration_s=8, factor=8).split("chaos: ")
+    path = write(tmp_path, f"{head}chaos:\n  stop_when: [failed > 1]\n  steps: {chaos}", "shop.yaml")
+    shown = splitbrain("tip", path, "--seeds", 1, "--trigger", "chaos.steps.0.for=1800ms..2s", store=tmp_path / "runs")
+    (look,) = (line for line in shown.out.splitlines() if line.startswith("look:"))
+    assert availability(tmp_path, *shlex.split(look)[2:]) == 0
+
+
 def test_a_large_workload_does_not_hide_a_small_one_that_gets_no_answers():
     calm = {"large": Served(2000, 2000, True), "small": Served(100, 100, True)}
     assert not is_back(calm | {"small": Served(100, 0, True)}, calm)
