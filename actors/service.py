@@ -42,9 +42,7 @@ class Service(Actor):
     any_server = True
     functions: ClassVar[Mapping[str, Function]] = {}
     at_most_once: ClassVar[Collection[str]] = ()  # functions that one incarnation does not run again for a retry
-    any_order: ClassVar[
-        Collection[str]
-    ] = ()  # idempotent functions that also run after a later request of their caller
+    any_order: ClassVar[Collection[str]] = ()  # idempotent ones that also run after a later request of the caller
     engine_type: ClassVar[type[ServiceEngine]] = ServiceEngine
     quick: ClassVar = compiled("splitbrain.actors.quick_service.QUICK") or {}
 

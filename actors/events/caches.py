@@ -2,8 +2,8 @@
 
 from splitbrain.actors.message import Event
 
-_DROPPED = 1 << 62
-"""After the value or the lease with number n is dropped, the key's version is -(_DROPPED + n)."""
+DROPPED = 1 << 62
+"""After the value or the lease with number n is dropped, the key's version is -(DROPPED + n)."""
 
 
 class Refill(Event, frozen=True):

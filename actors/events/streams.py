@@ -19,13 +19,13 @@ class Evicted(Event, frozen=True):
     why: str  # silent, slow
 
 
-class _GroupsRestored(Event, frozen=True):
+class GroupsRestored(Event, frozen=True):
     """A new leader of a keeper has loaded its groups. Later generations of earlier leaders were never committed."""
 
     generations: tuple[tuple[str, int], ...]  # by group
 
 
-class _Watermark(Event, frozen=True):
+class HighWatermark(Event, frozen=True):
     """A broker has become the leader of a partition, or has advanced its high watermark."""
 
     partition: int

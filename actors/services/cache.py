@@ -7,7 +7,7 @@ Nishtala et al., "Scaling Memcache at Facebook", 2013, §3.2.1.
 
 from typing import NamedTuple
 
-from splitbrain.actors.events.caches import _DROPPED
+from splitbrain.actors.events.caches import DROPPED
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.overload.service import ProtectedService, ProtectedSettings
 from splitbrain.actors.settings import SECOND, DurationNs, Share
@@ -87,7 +87,7 @@ class Cache(ProtectedService):
         """Drop a value, since the database has a newer one, and its token, whose holder may have read the old one."""
         entry, (token, _) = self.entries.pop(key, None), self.tokens.pop(key, (0, 0))
         if number := token or (entry.version if entry else 0):
-            self._dropped[key] = -(_DROPPED + number)
+            self._dropped[key] = -(DROPPED + number)
 
     # locks and leases for refilling
 

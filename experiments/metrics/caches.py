@@ -4,10 +4,10 @@ from collections import Counter, defaultdict
 from collections.abc import Callable
 from typing import NamedTuple
 
-from splitbrain.actors.events.caches import _DROPPED, Refill, StaleAnswer
+from splitbrain.actors.events.caches import DROPPED, Refill, StaleAnswer
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.metrics._once import once_per_run
+from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.services import asked_by
@@ -28,8 +28,8 @@ def _refills(run: Recording) -> _Refills:
     for seen in of_kinds(run.events, Refill):
         assert isinstance(seen.event, Refill)
         version = seen.event.replaces
-        marks_drops |= version <= -_DROPPED
-        replaced = seen.event.key, -version - _DROPPED if version <= -_DROPPED else version
+        marks_drops |= version <= -DROPPED
+        replaced = seen.event.key, -version - DROPPED if version <= -DROPPED else version
         herds[replaced][seen.node] += 1
         last_ns[replaced] = seen.time_ns
     measured = [herd for replaced, herd in herds.items() if last_ns[replaced] >= run.warm_up_ns]

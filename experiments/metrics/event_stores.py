@@ -6,8 +6,8 @@ from statistics import mean
 
 from splitbrain.actors.events.event_stores import EventsShown, ModelReplaced, Replayed
 from splitbrain.actors.service_engine import Worked
-from splitbrain.experiments.metrics._delays import delay_ms
-from splitbrain.experiments.metrics._read_models import ReadModels, read_models
+from splitbrain.experiments.metrics.delays import delay_ms
+from splitbrain.experiments.metrics.read_models import ReadModels, read_models
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory

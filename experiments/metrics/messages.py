@@ -3,9 +3,9 @@
 from collections import Counter
 from collections.abc import Callable
 
-from splitbrain.actors.events.streams import Evicted, Lagged, Missed, Rebalanced, _Watermark
+from splitbrain.actors.events.streams import Evicted, HighWatermark, Lagged, Missed, Rebalanced
 from splitbrain.experiments.checkers.delivered import Effects, effects_in
-from splitbrain.experiments.metrics._consumers import Membership, Reader, membership, progress
+from splitbrain.experiments.metrics.consumers import Membership, Reader, membership, progress
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, total
 from splitbrain.experiments.recording import Recording
 
@@ -77,7 +77,7 @@ def _of_lags(value: Callable[[list[Reader]], int]) -> Callable[[Sample], float |
 def lags(recording: Recording) -> dict[str, float | None]:
     """How far each group was behind in each partition when the run ended, as labelled metrics."""
     found = Counter[str]()
-    if recording.system_events is None or _Watermark in recording.system_events:
+    if recording.system_events is None or HighWatermark in recording.system_events:
         for (_, group, partition), reader in progress(recording).readers.items():
             found[f"lag[group={group},partition={partition}]"] += reader.lag
     return dict(found)
@@ -148,7 +148,7 @@ MESSAGES = (
         "most records of one partition that waited for a group of consumers at one time",
         _of_lags(lambda readers: max(one.lag_max for one in readers)),
         "lower",
-        events=(Lagged, _Watermark),
+        events=(Lagged, HighWatermark),
         more=_OFFSETS,
     ),
     Metric(
@@ -158,7 +158,7 @@ MESSAGES = (
         _of_lags(lambda readers: sum(one.lag for one in readers)),
         "lower",
         labels=("group", "partition"),
-        events=(Lagged, _Watermark),
+        events=(Lagged, HighWatermark),
         of_run=True,
         more=_OFFSETS,
     ),

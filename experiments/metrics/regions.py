@@ -11,9 +11,9 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.carts import Fates, fates_of, missing_in, read_too_soon
 from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE, faults_in, settle_times_in
-from splitbrain.experiments.metrics._delays import delay_ms
-from splitbrain.experiments.metrics._failovers import outages, recovery_ns
-from splitbrain.experiments.metrics._once import once_per_run
+from splitbrain.experiments.metrics.delays import delay_ms
+from splitbrain.experiments.metrics.failovers import outages, recovery_ns
+from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms, total
 from splitbrain.experiments.recording import Recording, of_kinds
 

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.standbys import Promoted
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.metrics._delays import delay_ms
+from splitbrain.experiments.metrics.delays import delay_ms
 from splitbrain.experiments.metrics.sample import MS, Metric, NoValue, Sample
 from splitbrain.experiments.recording import Observed, of_kinds
 

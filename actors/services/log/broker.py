@@ -17,7 +17,7 @@ from typing import Any, ClassVar
 from splitbrain.actors.caller import NOBODY
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RoleInGroup
-from splitbrain.actors.events.streams import _Watermark
+from splitbrain.actors.events.streams import HighWatermark
 from splitbrain.actors.flow import Busy, Failed, Promise, Refused
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Event, NodeId, Value
@@ -111,7 +111,7 @@ class Broker(Service):
             self.leading[number] = self.leading_type(self.node.id, lead, partition, replicas, now_ns)
             self.cleaners[number] = self.cleaner_type(self.settings.policy, partition)
             self.node.emit(RoleInGroup(number, RoleChanged("leader", lead.epoch)))
-            self.node.emit(_Watermark(number, lead.epoch, partition.high, partition.end))
+            self.node.emit(HighWatermark(number, lead.epoch, partition.high, partition.end))
             self.commit(number)
         else:
             self.node.emit(RoleInGroup(number, RoleChanged("follower", lead.epoch)))
@@ -200,7 +200,7 @@ class Broker(Service):
         if high == partition.high:
             return
         partition.high = high
-        self.node.emit(_Watermark(number, leading.lead.epoch, high, partition.end))
+        self.node.emit(HighWatermark(number, leading.lead.epoch, high, partition.end))
         done = [promise for end, promise in leading.waiting if end <= high]
         leading.waiting = [(end, promise) for end, promise in leading.waiting if end > high]
         for promise in done:
@@ -379,4 +379,4 @@ class Broker(Service):
         return {("high", number): partition.high for number, partition in self.partitions.items()}
 
     handlers: ClassVar = {Fetch: take_fetch, Fetched: take_fetched}
-    events: ClassVar[tuple[type[Event], ...]] = (RoleInGroup, RoleChanged, _Watermark)
+    events: ClassVar[tuple[type[Event], ...]] = (RoleInGroup, RoleChanged, HighWatermark)

@@ -77,7 +77,7 @@ class Held:
         self.epoch = epoch  # of the last batch before `next`; 0: unknown
         self.high = offset  # the high watermark at the last read
         self.lag = -1  # records behind `high` at the last `Lagged`; -1: there was none yet
-        self._processed = -1  # the offset of the last `Lagged`
+        self.processed = -1  # the offset of the last `Lagged`
         self.records: deque[Record] = deque()  # fetched, but not yet returned by `poll`
         self.reading = False
         self.is_in_work = False  # whether `poll` has returned records of it since the last commit
@@ -280,7 +280,7 @@ class Consumer:
                 if key is not None and first + place >= begin
             )
             if self.polling and self.holds.get(number) is held:  # it may have passed marks or aborted records
-                self._report(number, held.done)
+                self.report_progress(number, held.done)
         held.reading = False
         self.news.end()
 
@@ -321,13 +321,13 @@ class Consumer:
     def tell_lag(self) -> None:
         """Report all records that `poll` has returned as processed."""
         for number, held in self.holds.items():
-            self._report(number, held.done)
+            self.report_progress(number, held.done)
 
-    def _report(self, number: int, offset: int) -> None:
+    def report_progress(self, number: int, offset: int) -> None:
         """Emit `Lagged` if the offset before which a partition is processed has changed."""
         held = self.holds[number]
-        if offset >= 0 and offset != held._processed:
-            held._processed, held.lag = offset, max(0, held.high - offset)
+        if offset >= 0 and offset != held.processed:
+            held.processed, held.lag = offset, max(0, held.high - offset)
             self.service.node.emit(Lagged(self.group, number, held.lag, self.route.log, held.since, offset))
 
     def done(self) -> tuple[Any, ...]:

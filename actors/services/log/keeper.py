@@ -6,7 +6,7 @@ of producers' transactions (`producers.py`).
 
 from typing import ClassVar
 
-from splitbrain.actors.events.streams import Evicted, Rebalanced, _GroupsRestored
+from splitbrain.actors.events.streams import Evicted, GroupsRestored, Rebalanced
 from splitbrain.actors.message import Event
 from splitbrain.actors.services.log.leaders import KeeperSettings
 from splitbrain.actors.services.log.producers import Producers
@@ -17,4 +17,4 @@ class Keeper(Producers):
 
     settings_type = KeeperSettings
     only_coordinates = True
-    events: ClassVar[tuple[type[Event], ...]] = (*Producers.events, Rebalanced, Evicted, _GroupsRestored)
+    events: ClassVar[tuple[type[Event], ...]] = (*Producers.events, Rebalanced, Evicted, GroupsRestored)

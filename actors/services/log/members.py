@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
-from splitbrain.actors.events.streams import Evicted, Rebalanced, _GroupsRestored
+from splitbrain.actors.events.streams import Evicted, GroupsRestored, Rebalanced
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.log.groups import Group
@@ -29,7 +29,7 @@ class Members(RowsService):
             for member in group.members:
                 self.hear_member(name, member)
         if self.is_shared:
-            self.node.emit(_GroupsRestored(tuple((name, group.generation) for name, group in self.groups.items())))
+            self.node.emit(GroupsRestored(tuple((name, group.generation) for name, group in self.groups.items())))
         self.spawn(self.look_after_members())
 
     def on_attend(self, name: str, value: Any) -> Value:

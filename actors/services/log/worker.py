@@ -77,7 +77,7 @@ class Worker(Service):
             if self.settings.commit == "before" and not await self.commit():
                 continue  # another member may process them
             for first in range(0, len(records), self.settings.at_once):
-                self.consumer._report(records[first].partition, records[first].offset)
+                self.consumer.report_progress(records[first].partition, records[first].offset)
                 for done in [self.spawn(self.work(one)) for one in records[first : first + self.settings.at_once]]:
                     await done
             is_behind = self.settings.commit == "after"

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 from support.stores.watched import after, before, measured, now_ms, servers
 
-from splitbrain.actors.events.streams import Lagged, _Watermark
+from splitbrain.actors.events.streams import HighWatermark, Lagged
 from splitbrain.actors.services.distributed.inbox import TAKEN, Inbox
 from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.keeper import Keeper
@@ -83,7 +83,7 @@ def test_a_run_without_offsets_has_no_lag():
     events = [
         replace(seen, event=Lagged(seen.event.group, seen.event.partition, 0)) if type(seen.event) is Lagged else seen
         for seen in run.events
-        if not isinstance(seen.event, _Watermark)
+        if not isinstance(seen.event, HighWatermark)
     ]
     metrics, reasons = measure_with_reasons(replace(run, events=events))
     assert [value for name, value in metrics.items() if name.startswith("lag") and value is not None] == []

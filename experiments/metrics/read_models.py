@@ -9,7 +9,7 @@ from splitbrain.actors.events.event_stores import EventsKept, EventsShown, Model
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted
-from splitbrain.experiments.metrics._once import once_per_run
+from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.services import services_of_nodes
 

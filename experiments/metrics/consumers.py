@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from splitbrain.actors.election import RoleChanged
-from splitbrain.actors.events.streams import Evicted, Lagged, Missed, Rebalanced, _GroupsRestored, _Watermark
+from splitbrain.actors.events.streams import Evicted, GroupsRestored, HighWatermark, Lagged, Missed, Rebalanced
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.metrics._once import once_per_run
+from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.services import services_of_nodes
 
@@ -34,7 +34,7 @@ class Partition:
     high: int = 0
     readers: dict[str, Reader] = field(default_factory=dict)
 
-    def take(self, event: _Watermark) -> None:
+    def take(self, event: HighWatermark) -> None:
         """The high watermark falls only if a new leader lacks committed records."""
         if event.epoch >= self.epoch:
             self.epoch, self.high = event.epoch, min(max(self.high, event.high), event.end)
@@ -59,15 +59,15 @@ def progress(run: Recording) -> Progress:
     service_of = services_of_nodes(run.topology)
     partitions: dict[tuple[str, int], Partition] = {}
     found = Progress({}, [])
-    for seen in of_kinds(run.events, _Watermark, Lagged, Missed):
+    for seen in of_kinds(run.events, HighWatermark, Lagged, Missed):
         event = seen.event
-        assert isinstance(event, _Watermark | Lagged | Missed)
-        if not isinstance(event, _Watermark) and event.offset < 0:
+        assert isinstance(event, HighWatermark | Lagged | Missed)
+        if not isinstance(event, HighWatermark) and event.offset < 0:
             found.without_offsets.append(seen)
             continue
-        log = service_of[seen.node] if isinstance(event, _Watermark) else event.log
+        log = service_of[seen.node] if isinstance(event, HighWatermark) else event.log
         partition = partitions.get((log, event.partition)) or partitions.setdefault((log, event.partition), Partition())
-        if isinstance(event, _Watermark):
+        if isinstance(event, HighWatermark):
             partition.take(event)
         else:
             if event.group not in partition.readers:
@@ -112,14 +112,14 @@ class Membership(NamedTuple):
 def membership(run: Recording) -> Membership:
     """A leader of a keeper emits a change before it is committed; those that its successor lacks are left out."""
     service_of = services_of_nodes(run.topology)
-    events = list(of_kinds(run.events, Rebalanced, Evicted, _GroupsRestored))
+    events = list(of_kinds(run.events, Rebalanced, Evicted, GroupsRestored))
     changes: list[Change] = []
     evictions: list[tuple[int, str, str]] = []
     leaders: dict[str, NodeId] = {}
     evicted: dict[NodeId, str] = {}  # the keeper emits `Evicted` just before its `Rebalanced`
     for seen in events:
         event, service = seen.event, service_of[seen.node]
-        if isinstance(event, _GroupsRestored):
+        if isinstance(event, GroupsRestored):
             leaders[service], kept = seen.node, dict(event.generations)
             changes = [one for one in changes if one.keeper != service or one.generation <= kept.get(one.group, 0)]
         elif isinstance(event, Evicted) and event.why == "silent":
