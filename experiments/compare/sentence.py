@@ -8,6 +8,7 @@ from splitbrain.experiments.plurals import counted
 
 MOST_NAMED = 3  # verdicts or metrics in one clause
 NAMED = ("worse", "better", "changed", SMALL)  # the words whose metrics the sentence names
+TOO_SMALL = "the machine was too small to measure performance"
 _VERBS = dict(zip(NAMED, ("is worse in", "is better in", "differs in", "differs too little to matter in"), strict=True))
 _OPEN = ("too few runs to say", "no noise estimate", "unknown")
 
@@ -59,7 +60,9 @@ def _direction(comparison: Comparison, of: str) -> str:
     if _is_identical(judged, metrics):
         return "identical"
     is_known = found.isdisjoint(_OPEN) and "no detectable change" in found
-    return "about the same" if is_known else "not shown to differ"
+    if is_known:
+        return "about the same"
+    return "not shown to differ much" if SMALL in map(assessment, metrics) else "not shown to differ"
 
 
 def _of_verdicts(rows: Sequence[JudgedRow]) -> Iterator[str]:
@@ -93,7 +96,9 @@ def _doubt(rows: Sequence[MetricRow], *, more: bool) -> str:
     if not found:
         return ""
     if found == {"unknown"}:
-        return "the machine was too small to measure performance"
+        return TOO_SMALL
+    if "unknown" in found:
+        return f"{TOO_SMALL}, and {_doubt([row for row in rows if row.word != 'unknown'], more=True)}"
     which = rows[0].name if len(rows) == 1 else counted(len(rows), "metric")
     if "too few runs to say" in found:
         return f"more seeds are needed for {which}"

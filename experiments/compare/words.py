@@ -137,7 +137,7 @@ def value_text(path: str, value: Any) -> str:
         return (
             digits[:COMMIT_SHOWN] + ("-dirty" if dirty else "") if isinstance(value, str) else f"{len(value)} commits"
         )
-    return ", ".join(map(str, value)) if isinstance(value, list) else str(value)
+    return ", ".join(map(str, value)) if isinstance(value, list | tuple) else str(value)
 
 
 def by_word(rows: Sequence[MetricRow]) -> list[tuple[str, list[MetricRow]]]:
