@@ -8,14 +8,14 @@ Else more requests must need the place. What fits none of these stays unexplaine
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import cached_property
-from itertools import groupby
 from typing import Literal, NamedTuple, TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.diagnosis import words
 from splitbrain.experiments.diagnosis.inquiry import MORE, Ends, Growth, Rise, SpikeInquiry, growths
+from splitbrain.experiments.diagnosis.losses import FEW_LOSSES, count_lost, longest_cut, scattered_share
 from splitbrain.experiments.diagnosis.message_log import Change
-from splitbrain.experiments.diagnosis.portions import CLIENTS, Place, Portion, Spent
+from splitbrain.experiments.diagnosis.portions import CLIENTS, OUTAGES, Place, Portion, Spent
 
 Cause: TypeAlias = Literal[
     "none",
@@ -56,7 +56,6 @@ SHARED: dict[str, Cause] = {
     "free client": "unclear",
 }
 """Resources that one request holds while others wait -> the cause, if the holders wait for nothing else."""
-OUTAGES = ("down", "lost", "standstill")
 OF_LINKS = ("network", "partition", "message-loss")
 ANYWHERE = (*OF_LINKS, "traffic-surge", "hot-key")  # causes that show in several services at once
 OF_CODE = ("slow-queries", "slow-processor", "slow-code", "memory-pressure", "more-calls", *SHARED.values())
@@ -66,7 +65,6 @@ MUCH = 1.7  # times as many requests: they may well be why a device takes longer
 LONGER = 0.25  # of the earlier holding time; a smaller increase explains no queue
 PART = 0.05  # of the slow operations' additional time; smaller parts are ignored
 BEYOND_CHANCE = 3.0  # times the calm p99; a busy queue reaches less by chance
-FEW_LOSSES = 3  # in a row; fewer don't show that a link is cut
 
 
 class Finding(NamedTuple):
@@ -153,18 +151,21 @@ class Attribution:
         return Finding(cause, self._topology.service_of(change.node), at, words.on_stop(self._topology, change))
 
     def _of_loss(self, link: Ends, time_ns: float) -> Finding:
-        """A partition, if nearly all losses of the link follow each other. A link with few goes by the worst one."""
+        """A partition or a loss of some messages. A link with few losses goes by the worst one."""
         losses = self._inquiry.losses
         sent = losses.get(link, ())
-        if sum(one.due_ns is None for one in sent) < FEW_LOSSES:
-            sent = max(losses.values(), key=lambda sent: sum(one.due_ns is None for one in sent), default=())
+        if count_lost(sent) < FEW_LOSSES:
+            sent = max(losses.values(), key=count_lost, default=())
         if not sent:
             return Finding("unclear", None, {link: time_ns})
-        runs = [list(run) for is_lost, run in groupby(sent, key=lambda one: one.due_ns is None) if is_lost]
-        longest = max(runs, key=len)
-        if len(longest) >= max(FEW_LOSSES, 0.8 * sum(map(len, runs))):
-            return Finding("partition", None, {link: time_ns}, words.on_loss(self._topology, longest))
-        return Finding("message-loss", None, {link: time_ns}, words.on_loss(self._topology, sent))
+        cut = longest_cut(sent, self._loss_share)
+        return Finding(
+            "partition" if cut else "message-loss", None, {link: time_ns}, words.on_loss(self._topology, cut or sent)
+        )
+
+    @cached_property
+    def _loss_share(self) -> float:
+        return scattered_share(self._inquiry.losses.values())
 
     @cached_property
     def _outages(self) -> list[Growth]:

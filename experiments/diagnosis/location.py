@@ -29,7 +29,8 @@ def locate(inquiry: SpikeInquiry, finding: Finding) -> tuple[str | None, tuple[N
 def _shared_end(inquiry: SpikeInquiry, finding: Finding) -> tuple[NodeId, ...]:
     """The server or service that the links have in common; () if there is none.
 
-    Of several, those with the fewest healthy links: both ends of a link, if nothing shows which is at fault.
+    Of several, those with the largest share of bad links, then with the most: both ends of a link, if nothing shows
+    which is at fault.
     """
     topology = inquiry.evidence.topology
 
@@ -41,12 +42,12 @@ def _shared_end(inquiry: SpikeInquiry, finding: Finding) -> tuple[NodeId, ...]:
     for servers in topology.services.values():
         single = [(node,) for node in servers if is_shared((node,))]
         found += single or ([tuple(servers)] if is_shared(servers) else [])
-    bad = {nodes: round(_bad_share(inquiry, finding, nodes), 1) for nodes in found}
+    bad = {nodes: _bad_links(inquiry, finding, nodes) for nodes in found}
     return tuple(node for nodes in found if bad[nodes] == max(bad.values()) for node in nodes)
 
 
-def _bad_share(inquiry: SpikeInquiry, finding: Finding, nodes: Collection[NodeId]) -> float:
-    """The share of some servers' links, of those in use, that lose messages or are slower."""
+def _bad_links(inquiry: SpikeInquiry, finding: Finding, nodes: Collection[NodeId]) -> tuple[float, int]:
+    """Of some servers' links that are in use, the share and the number that lose messages or are slower."""
     spike, servers = inquiry.spike, inquiry.evidence.topology.servers
     during = (one for one in inquiry.evidence.messages if spike.begin_ns <= one.left_ns <= spike.end_ns)
     links = {(one.source, one.target) for one in during if one.source in nodes or one.target in nodes}
@@ -56,4 +57,4 @@ def _bad_share(inquiry: SpikeInquiry, finding: Finding, nodes: Collection[NodeId
         between = {frozenset(link) for link in links if link[0] != link[1] and all(end in servers for end in link)}
         cut = set(map(frozenset, inquiry.losses))
         bad = [link in cut for link in between]
-    return sum(bad) / max(1, len(bad))
+    return round(sum(bad) / max(1, len(bad)), 1), sum(bad)

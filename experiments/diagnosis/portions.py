@@ -11,6 +11,7 @@ from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import Entry, Waited
 
 CLIENTS = "clients"
+OUTAGES = ("down", "lost", "standstill")  # the waits in which a request makes no progress
 
 Name: TypeAlias = tuple[int, int]
 """A request: its process, and its serial there."""

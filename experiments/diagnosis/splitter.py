@@ -13,7 +13,7 @@ from typing import NamedTuple
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.diagnosis.message_log import NEVER, REDIRECTS, STILL_NS, Change, MessageLog, end_ns
-from splitbrain.experiments.diagnosis.portions import CLIENTS, Name, Notes, Place, Portion, Standstills
+from splitbrain.experiments.diagnosis.portions import CLIENTS, OUTAGES, Name, Notes, Place, Portion, Standstills
 from splitbrain.experiments.exporters.causes import Message, Step
 from splitbrain.experiments.exporters.spans import Span
 
@@ -132,6 +132,9 @@ class Splitter:
         for note in self._notes.within(node, wait.name, wait.begin_ns, up_ns):
             part = wait.cut(note.begin_ns, note.end_ns)
             calls = [one for one in self._calls.get(wait.name, ()) if one.node == node]
+            if note.what == "time" and (failed := _just_failed(calls, part.begin_ns)) is not None:
+                yield from self._backoff(failed, part)
+                continue
             calls = [one for one in calls if one.start_ns < part.end_ns and one.end_ns > part.begin_ns]
             if note.what and not (note.what == "a flow" and calls):  # a flow of its own waits for its calls
                 yield from self._portions(note.what, node, part, detail=note.detail)
@@ -143,6 +146,15 @@ class Splitter:
                     part = part.cut(call.end_ns, NEVER)
             yield from self._for_peers(node, part, last)
         yield from self._portions("down", node, wait.cut(up_ns, NEVER))
+
+    def _backoff(self, failed: Span, wait: Wait) -> Iterator[Portion]:
+        """A sleep after a failed call is no slow code. It counts towards the outage that the call met, if any."""
+        met = list(self._request(failed, Wait(wait.name, failed.start_ns, failed.end_ns, wait.within)))
+        if met and met[-1].place.what in OUTAGES:
+            within = self._at(failed.node, wait).within
+            yield met[-1]._replace(begin_ns=wait.begin_ns, end_ns=wait.end_ns, within=within)
+        else:
+            yield from self._portions("backoff", failed.node, wait)
 
     def _for_peers(self, node: NodeId, wait: Wait, last: Step | None) -> Iterator[Portion]:
         """A wait that the server did not report: the chain of messages that ended it, and before those a stall."""
@@ -209,6 +221,12 @@ class Splitter:
     def _stop(self, node: NodeId, from_ns: int, to_ns: int) -> Change | None:
         """The first stop of a server that kept it down at some moment of this time."""
         return next((one for one in self._changes[node] if one.time_ns <= to_ns and one.started_ns >= from_ns), None)
+
+
+def _just_failed(calls: Iterable[Span], time_ns: int) -> Span | None:
+    """The last of these calls to end by this time, if it failed."""
+    last = max((one for one in calls if one.end_ns <= time_ns), key=lambda one: one.end_ns, default=None)
+    return last if last is not None and last.operation is not None and last.operation.outcome != "ok" else None
 
 
 def name_of(span: Span) -> Name:

@@ -51,6 +51,10 @@ def why(stored: StoredRun, from_ns: int | None = None, to_ns: int | None = None)
     is_split = begin_ns < reads_ns < end_ns
     last_ns = reads_ns if is_split else end_ns
     found = between(begin_ns, last_ns)
+    if from_ns is None and (started_ns := _end_of_slow_start(evidence, found)) is not None:
+        later = between(started_ns, last_ns)
+        if later.since_ms is not None or later.unanswered:
+            return msgspec.structs.replace(later, evidence=(*later.evidence, words.SLOW_START))
     if found.since_ms is None and from_ns is None and begin_ns:  # a lasting rise may leave only the warm-up calm
         earlier = between(0, last_ns)
         if earlier.until_ms is not None and earlier.until_ms > words.ms(last_ns - SECOND):
@@ -58,6 +62,14 @@ def why(stored: StoredRun, from_ns: int | None = None, to_ns: int | None = None)
     if found.since_ms is None and is_split and (later := between(reads_ns, end_ns)).since_ms is not None:
         return later
     return found
+
+
+def _end_of_slow_start(evidence: Evidence, found: Diagnosis) -> int | None:
+    """When the spike ends, if it has no known cause and began before the first answer, as during a first election."""
+    if found.cause != "unclear" or found.since_ms is None or found.until_ms is None:
+        return None
+    first_ns = min((one.end_ns for one in evidence.operations if one.answered), default=0)
+    return round((found.until_ms + 1) * 1e6) if found.since_ms < words.ms(first_ns) else None  # 1 ms for the rounding
 
 
 def explain(evidence: Evidence) -> Diagnosis:

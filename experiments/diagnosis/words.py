@@ -25,6 +25,7 @@ SPENT = {
     "queue": "in the queue for the processor of {service}",
     "handling": "on the processor of {service}",
     "time": "in {detail} of {service}",
+    "backoff": "sleeping in {service} after a failed call",
     "no answer": "waiting in {service}, for something that the traces don't show",
     "free client": "waiting for a free client",
 }
@@ -35,6 +36,7 @@ USE = {
     "handling": "handling a message in {node}",
 }
 """Device -> the name of one use of it."""
+SLOW_START = "The first operations of the run are slow too, and are left out; see --from and --until."
 
 
 def ms(time_ns: float) -> float:

@@ -38,6 +38,18 @@ services:
   shard: {nodes: 4, cpu: {request: 20ms}, shard: {}}
 workload: {calls: {clients: 200, rate: 70/s, keys: 1000, mix: {like: 100%}}}
 """
+RETRYING = """
+from splitbrain.actors.service import Failed, Service
+
+class Web(Service):
+    async def on_read(self, key):
+        while True:
+            try:
+                return await self.call("db", "read", key, timeout_ns=50_000_000)
+            except Failed:
+                await self.sleep(200_000_000)
+"""
+READS = "workload: {register: {clients: 100, rate: 50/s, mix: {read: 100%}}}\n"
 SLOW_DISK = "slow_fsync: {nodes: db, time: 50ms}"
 
 
@@ -126,3 +138,35 @@ def test_two_causes_of_equal_weight_are_unclear(tmp_path):
         found = why(stored)
     assert (found.cause, found.service) == ("unclear", None)
     assert min(found.explained["network"], found.explained["slow-disk"]) > 0.3
+
+
+@pytest.mark.parametrize(
+    ("fault", "cause"), [("partition: {isolate: db}", "partition"), ("delay: {nodes: db, time: 60ms}", "unclear")]
+)
+def test_a_sleep_after_a_failed_call_is_no_slow_code(tmp_path, fault, cause):
+    (tmp_path / "web.py").write_text(RETRYING)
+    system = "services: {web: {use: web.py:Web}, db: {database: {query: 2ms}}}\n" + READS
+    with run(tmp_path, system, f"{{at: 3s, {fault}, for: 700ms}}") as stored:
+        assert why(stored).cause == cause
+
+
+def test_a_link_that_is_cut_twice_is_a_partition(tmp_path):
+    chaos = ", ".join(f"{{at: {at}, partition: {{isolate: db}}, for: 300ms}}" for at in ("2s", "2800ms"))
+    with run(
+        tmp_path,
+        "services: {web: {shop-front: {}}, cache: {cache: {lifetime: 1ms}}, db: {relational: {}}}\n" + READS,
+        chaos,
+    ) as stored:
+        assert why(stored).cause == "partition"
+
+
+def test_a_chance_streak_among_many_losses_is_no_partition(tmp_path):
+    with run(tmp_path, RAFT, "{at: 3s, loss: {nodes: leader, share: 60%}, for: 1500ms}", "seed: 3") as stored:
+        assert why(stored).cause == "message-loss"
+
+
+def test_the_first_election_does_not_hide_a_partition_from_few_clients(tmp_path):
+    system = "cluster: {nodes: 3, fsync: 10ms}\nsystem: raft\nworkload: {register: {clients: 2, timeout: 1s}}\n"
+    with run(tmp_path, system, "{at: 3s, partition: {isolate: leader}, for: 1500ms}") as stored:
+        found = why(stored)
+    assert (found.cause, found.evidence[-1]) == ("partition", words.SLOW_START)
