@@ -1,7 +1,8 @@
 # Claim C16. Customers have money at three places, and move it from two of them to the third. Two-phase commit is atomic, but it
 # blocks: accounts stay locked while the coordinator is down, unless the coordinator is a Raft group. A saga does not block, but
 # readers see partial transfers until it has finished or compensated. If all accounts are at one place, neither is needed. Only a
-# participant that has prepared is blocked, so the crash of that coordinator waits for one.
+# participant that has prepared is blocked, so the crash of that coordinator waits for one. Its vote is delayed, because killing a
+# real process takes longer than a vote does.
 name: distributed-transactions
 description: Transfers over several services by two-phase commit, by sagas, and at one place, where neither is needed.
 services:
@@ -24,10 +25,18 @@ variants:
     workload.service: one-place
     chaos.0.crash.nodes: one-place
   two-phase-commit:
-    chaos: [{when: each Promised, crash: {nodes: commit}, for: 1s}]
+    chaos:
+      - at: 1500ms
+        sequence:
+          - {delay: {nodes: commit, peers: [east, west, north], direction: in, time: 300ms}, until: each Promised}
+          - {crash: {nodes: commit}, for: 1s}
   two-phase-commit-group:
     workload.service: commit-group
-    chaos: [{when: each Promised, crash: {nodes: leader of commit-group}, for: 1s}]
+    chaos:
+      - at: 1500ms
+        sequence:
+          - {delay: {nodes: commit-group, peers: [east, west, north], direction: in, time: 300ms}, until: each Promised}
+          - {crash: {nodes: leader of commit-group}, for: 1s}
   saga:
     workload.service: saga
     chaos.0.crash.nodes: saga
