@@ -14,6 +14,8 @@ from splitbrain.experiments.metrics.stores import by_store
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
 
+_LEAP_NS = 999_900_000  # a second, less the rounding of a smear's rate
+
 
 def lost_to_older(history: Sequence[Operation], *, since_ns: int = 0) -> int:
     """See the metric `writes_lost_to_older`. Raises NoValue if a key got a value twice.
@@ -76,17 +78,19 @@ def _with_true_times(run: Recording, node: NodeId, stamps: list[tuple[int, int, 
     and ends of such faults, and is never after the time of the event, which may have waited for the disk.
     """
     drifts = [one for one in run.faults if one.fault in ("clock_drift", "leap_second") and node in one.nodes]
-    edges_ns = sorted({edge_ns for one in drifts for edge_ns in (one.injected_ns, run.fault_end_ns(one))})
-    for begin_ns, end_ns in pairwise([-1, *edges_ns, run.end_ns + 1]):
+    edges_ns = {edge_ns for one in drifts for edge_ns in (one.injected_ns, run.fault_end_ns(one))}
+    leaps = [one for one in drifts if one.fault == "leap_second"]
+    if leaps and len(drifts) == 1:  # the end of a smear is not recorded: it is when the clock has lost the second
+        edges_ns.update([at_ns for at_ns, monotonic_ns, _ in stamps if at_ns - monotonic_ns >= _LEAP_NS][:1])
+    for begin_ns, end_ns in pairwise([-1, *sorted(edges_ns), run.end_ns + 1]):
         inside = [one for one in stamps if begin_ns <= one[0] < end_ns]
         if begin_ns < 0:
             yield from ((stamp_ns, monotonic_ns) for _, monotonic_ns, stamp_ns in inside)
         elif inside:
             rate, offset_ns = _line_below([(monotonic_ns, at_ns) for at_ns, monotonic_ns, _ in inside])
-            if abs(rate - 1) > 1e-6 and any(
-                one.fault == "leap_second" and one.injected_ns <= begin_ns < run.fault_end_ns(one) for one in drifts
-            ):
-                raise NoValue("a smeared leap second hides when stamps were made")  # its end is not recorded
+            is_leap = any(one.injected_ns <= begin_ns < run.fault_end_ns(one) for one in leaps)
+            if is_leap and len(drifts) > 1 and abs(rate - 1) > 1e-6:
+                raise NoValue("a leap second beside another drift of the clock hides when stamps were made")
             yield from ((stamp_ns, round(rate * monotonic_ns + offset_ns)) for _, monotonic_ns, stamp_ns in inside)
 
 

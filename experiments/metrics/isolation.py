@@ -13,8 +13,7 @@ from graphlib import CycleError, TopologicalSorter
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
-from splitbrain.actors.services.transactions.client import Step, recorded
-from splitbrain.actors.services.transactions.steps import is_tuple_of
+from splitbrain.actors.services.transactions.micro_operations import Step, is_tuple_of, recorded
 from splitbrain.experiments.metrics.sample import NoValue
 
 WRITES = ("w", "append")

@@ -108,7 +108,7 @@ class SharedCounts:
         for (node, _), count in self._sent.items():
             sent[node] += count
         found, due = [], {node: count // 2 for node, count in sent.items()}
-        for one in (one for one in those if sent[one.node]):
+        for one in sorted((one for one in those if sent[one.node]), key=lambda one: one.intended_ns):
             is_due, due[one.node] = divmod(due[one.node] + self._sent[one.node, function], sent[one.node])
             if is_due:
                 found.append(one)

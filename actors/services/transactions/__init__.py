@@ -7,5 +7,6 @@ versions          older values, for snapshots
 antidependencies  serializable snapshot isolation
 group             the replicated state, on several servers
 client            clients that run transactions, and the base class of their workloads
+micro_operations  steps as a history records them
 counter           a service in front of the store that sells from memory
 """

@@ -7,7 +7,7 @@ the next one follows after a pause. An attempt that never asked to commit can't 
 
 from bisect import insort
 from collections.abc import Callable
-from typing import Any, ClassVar, TypeAlias
+from typing import Any, ClassVar
 
 import msgspec
 
@@ -20,11 +20,10 @@ from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.request import Command, Redirect, Reply, Request
 from splitbrain.actors.services.replicated import LOST
 from splitbrain.actors.services.transactions.levels import Level
+from splitbrain.actors.services.transactions.micro_operations import Step as Step
+from splitbrain.actors.services.transactions.micro_operations import recorded as recorded
 from splitbrain.actors.settings import MS, DurationNs, Share
 from splitbrain.actors.workload import Workload
-
-Step: TypeAlias = tuple[str, Any, Any]
-"""(f, key, value): a step sent to the store, or a micro-operation of the history."""
 
 
 class TransactionWorkload(Workload, frozen=True):
@@ -237,20 +236,3 @@ class TransactionClient(Client):
 def is_refusal(error: str | None) -> bool:
     """Whether the store has refused; then the transaction is over."""
     return error is not None and error.startswith("refused: ")
-
-
-def recorded(step: Step, found: Any) -> tuple[Step, ...]:
-    """A step as the history has it.
-
-    Args:
-        found: what the store answered; None before it has.
-    """
-    f, key, _ = step
-    if f in ("r", "lock"):
-        return (("r", key, found),)
-    if f == "range":
-        return ((f, key, found),)
-    if f == "add":
-        was, now = found or (None, None)
-        return (("r", key, was), *((("w", key, now),) if now != was else ()))
-    return (step,)

@@ -8,6 +8,7 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.services.replicated import ReplicatedService
 from splitbrain.actors.services.transactions.antidependencies import Antidependencies, Member
 from splitbrain.actors.services.transactions.locks import Locks
+from splitbrain.actors.services.transactions.micro_operations import is_tuple_of as is_tuple_of
 from splitbrain.actors.services.transactions.records import Transaction
 from splitbrain.actors.services.transactions.settings import TransactionSettings
 from splitbrain.actors.services.transactions.versions import Versions
@@ -172,11 +173,6 @@ def added(found: Value, more: int, limit: int) -> tuple[float, float | None]:
     now = number + more
     is_beyond = now > limit if more > 0 else now < limit
     return number, None if is_beyond else now
-
-
-def is_tuple_of(length: int, value: Any) -> bool:
-    """Whether a value has so many parts."""
-    return isinstance(value, tuple) and len(value) == length
 
 
 def is_step(f: Any, key: Any, value: Any) -> bool:

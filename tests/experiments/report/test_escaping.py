@@ -122,7 +122,7 @@ repeat: 2
         said = splitbrain("report", *names, "-o", page, store=tmp_path / "runs")
         assert said.code == 0, said.err
         seen = browser.open(page)
-        assert EVIL in seen.text("h1")
+        assert EVIL in seen.text("h1" if len(names) == 1 else "body")  # the sides of a comparison are named by seed
         assert nothing_ran(seen)
 
 

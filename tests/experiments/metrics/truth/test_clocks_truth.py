@@ -42,6 +42,19 @@ def test_the_error_of_a_stamp_does_not_include_the_wait_for_the_disk(clock):
     assert metrics["stamp_error_max_ms[service=b]"] == 0
 
 
+@pytest.mark.parametrize("over", ["1200ms", "10s"], ids=["ends", "goes on"])
+def test_the_error_of_a_stamp_under_a_smeared_leap_second(over):
+    spied, errors_ns = Spied(), []
+
+    def on_tick(_):
+        return lambda stamp: errors_ns.append(abs(stamp.time_ns - WALL_CLOCK_AT_START_NS - spied.now_ns))
+
+    spied.before(WallClock, "tick", on_tick)
+    smear = {"at": "100ms", "leap_second": {"nodes": "a1", "by": "smear", "over": over}}
+    metrics = spied.run(stores([smear, SLOW_DISK], duration="2s"))
+    assert metrics["stamp_error_max_ms"] == pytest.approx(max(errors_ns) / MS, abs=0.1)
+
+
 def test_only_writes_that_their_store_did_not_keep_are_lost():
     spied, dropped = Spied(), set()
 
