@@ -120,6 +120,9 @@ def score(stored: StoredRun, found: Diagnosis) -> Score:
         return "wrong" if _had_effect(stored, fault) else "no_effect"
     topology = recording.topology
     hit = [node for node in fault.nodes if node in topology.servers]
+    peers = topology.services[topology.service_of(hit[0])] if hit else ()
+    if fault.fault == "partition" and 2 * len(hit) > len(peers):
+        hit = list(peers)  # to isolate a majority is to isolate the rest
     names, services = set(map(topology.name, hit)), set(map(topology.service_of, hit))
     is_there = not hit or (bool(names & set(found.servers)) if found.servers else found.service in services)
     return "right" if found.cause in FAULTS[fault.fault][1] and is_there else "wrong"
