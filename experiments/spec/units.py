@@ -26,9 +26,10 @@ def unfitting_units(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
         if isinstance(claim, expect.Comparison):
             yield from ((("expect", number), message) for message in _misfits(claim.left, claim.right))
     for number, one in enumerate(file.claim):
-        if one.metric and one.figure is not None:
-            misfits = _misfits(expect.reference(one.metric), expect.quantity(one.figure))
-            yield from ((("claim", number, "figure"), message) for message in misfits)
+        for key, value in {"figure": one.figure, "at_least": one.at_least, "at_most": one.at_most}.items():
+            if one.metric and value is not None:
+                misfits = _misfits(expect.reference(one.metric), expect.quantity(value))
+                yield from ((("claim", number, key), message) for message in misfits)
     for name, sum_ in file.size.sums.items() if file.size is not None else ():
         if sum_.measured is not None:
             yield from ((("size", "sums", name, "measured"), text) for text in _of_sum(sum_.measured, sum_.says or ""))

@@ -53,6 +53,7 @@ def test_an_expectation(tmp_path: Path, line: str, warned: bool) -> None:
     [
         "variants: {a: {}, b: {system.raft.pre_vote: true}}\nexpect: [a.failed <= b.failed + 5%]",
         "check: [linearizable]\nclaim: [{id: C1, says: few fail, metric: failed, figure: 5%, verdict: holds}]",
+        "check: [linearizable]\nclaim: [{id: C1, says: few fail, metric: failed, at_most: 5%}]",
         "check: [linearizable]\nsize: {given: {part: 5%}, sums: {lost: {sum: part, says: 5%, measured: failed}}}",
     ],
 )
