@@ -18,8 +18,10 @@ variants:
   near-reads: {services.db.log-shipping.reads: any, workload.register.read_at: near}
   few-connections: {workload.register.clients: 12}
   few-connections-synchronous: {workload.register.clients: 12, services.db.log-shipping.confirm: all}
-  region-lost: {chaos: [{at: 4s, partition: {isolate: us}, for: 3s}]}
-  region-lost-synchronous: {services.db.log-shipping.confirm: all, chaos: [{at: 4s, partition: {isolate: us}, for: 3s}]}
+  region-lost: # a lost write shows only if its key is read before it is written again, so there are many keys
+    workload.register.keys: 64
+    chaos: &cut [{at: 4s, partition: {isolate: us}, for: 3s}]
+  region-lost-synchronous: {services.db.log-shipping.confirm: all, workload.register.keys: 64, chaos: *cut}
   server-lost-quorum:
     services.db: {regions: {us: 2}, log-shipping: {confirm: majority}}
     chaos: [{at: 4s, crash: {nodes: primary of db}, for: 3s}]
