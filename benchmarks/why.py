@@ -25,7 +25,7 @@ from splitbrain.experiments.store import StoredRun, find_run
 FILE = CATALOG / "latency-spike.yaml"
 SPIKES, CALM = 100, 10  # runs of each kind
 FAULTS = 112  # runs of other files: two for each file and fault
-FIRST = 20_001  # the first seed
+FIRST = 560_001  # the first seed
 
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
