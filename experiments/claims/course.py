@@ -6,7 +6,7 @@ from typing import Any
 
 from splitbrain.experiments.claims.chapter import Chapter, chapter_of
 from splitbrain.experiments.claims.judged import JudgedRow
-from splitbrain.experiments.judge.claims import JudgedClaim, Word
+from splitbrain.experiments.judge.claims import JudgedClaim, Word, combined
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.report.claim_words import (
     KINDS,
@@ -134,7 +134,7 @@ def _statement(same: Sequence[JudgedClaim]) -> list[Child]:
     """The cells of a statement, from its measurement on each fabric."""
     one = next((one for one in same if not one.as_declared), same[0])
     says = [one.says, [h("span", note, cls="more") for note in notes(one)]]
-    verdict = _word(one.verdict) if one.as_declared else word(False, no=verdict_text(one))
+    verdict = _word(combined(each.verdict for each in same)) if one.as_declared else word(False, no=verdict_text(one))
     decides = h("span", "decides the headline", cls="more") if one.headline else None
     return [says, subject_text(one), *map(measured_text, same), condition_text(one), [verdict, decides]]
 

@@ -56,7 +56,7 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def text_words(self) -> str:
         """How many of the text's own statements hold, on all fabrics."""
-        held = [all(one.verdict == "holds" for one in same.values()) for same in self.of_kind("text")]
+        held = [combined(one.verdict for one in same.values()) == "holds" for same in self.of_kind("text")]
         return f"{sum(held)} of {len(held)} hold"
 
     @property
