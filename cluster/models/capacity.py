@@ -8,6 +8,8 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.cluster.whole_files import write_output
+
 FORMAT = 2
 
 
@@ -50,7 +52,7 @@ class Capacity(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
 
 def write_capacity(path: Path, capacity: Capacity) -> None:
     """Write a profile as YAML. Raises OSError."""
-    path.write_bytes(msgspec.yaml.encode(capacity))
+    write_output(path, [msgspec.yaml.encode(capacity)])
 
 
 def read_capacity(path: str | os.PathLike[str]) -> Capacity:

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.claims.chapter import Chapter, chapter_of
 from splitbrain.experiments.claims.judged import JudgedRow
 from splitbrain.experiments.judge.claims import JudgedClaim, Word, combined
@@ -24,7 +25,6 @@ from splitbrain.experiments.report.source import opened
 from splitbrain.experiments.report.words import table, word
 from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.folder import write_atomically
 
 INDEX = "index.html"
 METRICS_SHOWN = 8

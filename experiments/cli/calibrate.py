@@ -10,6 +10,7 @@ from rich.console import Console
 from splitbrain.cluster.models.capacity import write_capacity
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, console, plain_table
+from splitbrain.experiments.exporters.files import writing
 
 
 @click.command
@@ -30,10 +31,8 @@ def calibrate(file: Path) -> Answer:
 
     stderr = console(sys.stderr)
     capacity = measure(lambda line: stderr.print(line, soft_wrap=True), file.absolute().parent)
-    try:
+    with writing(file):
         write_capacity(file, capacity)
-    except OSError as error:
-        raise BadRequest(f"{file} can't be written: {error.strerror}") from error
 
     def view(out: Console) -> None:
         table = plain_table("cost", "ns", right=1)

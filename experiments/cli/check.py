@@ -24,6 +24,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
 from splitbrain.experiments.cli.run_view import print_broken, verdicts_table, word
 from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
+from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.formats import FORMATS, Foreign, HistoryError, read_history
 from splitbrain.experiments.formats.values import freeze
 from splitbrain.experiments.judge import judge_run
@@ -270,10 +271,7 @@ def _draw(path: Path, verdict: Verdict, title: str) -> None:
         if first
         else svg_picture(verdict.evidence.get("window", []), title=title)
     )
-    try:
-        path.write_text(drawn, encoding="utf-8")
-    except OSError as error:
-        raise BadRequest(f"{path} can't be written: {error.strerror or error}") from error
+    write_lines(path, [drawn])
 
 
 def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict, skipped: Skipped) -> None:

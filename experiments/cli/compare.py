@@ -7,6 +7,7 @@ from typing import Any
 import click
 from rich.console import Console
 
+from splitbrain.cluster.whole_files import write_output
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, by_point, compare_sides, grouped
@@ -14,6 +15,7 @@ from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.sentence import result
 from splitbrain.experiments.compare.view import print_comparison
+from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.store import find_runs
 from splitbrain.experiments.store.lost import lost_runs
@@ -67,10 +69,8 @@ def compare(
         sides, metrics=shown["metrics"], every=shown["every"], labelled=shown["labels"], with_shift=not as_markdown
     ).with_lost(_lost(store, names, sides))
     if junit_file is not None:
-        try:
-            junit_file.write_bytes(junit(comparison))
-        except OSError as error:
-            raise BadRequest(f"{junit_file} can't be written: {error.strerror or error}") from error
+        with writing(junit_file):
+            write_output(junit_file, [junit(comparison)])
 
     def view(out: Console) -> None:
         if as_markdown:

@@ -10,7 +10,8 @@ from rich.console import Console
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, store_option, warn
+from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, store_option, warn
+from splitbrain.experiments.exporters.files import write_lines, writing
 from splitbrain.experiments.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.store import find_run, find_runs, load_recording
 from splitbrain.experiments.store.index import entries
@@ -63,12 +64,8 @@ def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
     lines = WRITERS[to](history)
     document: dict[str, Any] = {"run": run, "format": to, "operations": len(history)}
     if out is None:
-        return Answer(document | {"lines": list(lines)} if _asked_for_json() else document, lambda _: _print(lines))
-    try:
-        with out.open("w", encoding="utf-8") as file:
-            file.writelines(f"{line}\n" for line in lines)
-    except OSError as error:
-        raise BadRequest(f"{out} can't be written: {error.strerror or error}") from error
+        return Answer(document | {"lines": list(lines)} if asked_for_json() else document, lambda _: _print(lines))
+    write_lines(out, (f"{line}\n" for line in lines))
 
     def view(console: Console) -> None:
         console.print(f"{len(history):,} operations in {out}", soft_wrap=True)
@@ -96,11 +93,10 @@ def _table(
     if out is None:
         raise BadRequest(f"--to {form} needs a file: --out FILE")
     try:
-        count = write(store, select, out, form=form, runs=known, warn=warn)
+        with writing(out):
+            count = write(store, select, out, form=form, runs=known, warn=warn)
     except QueryError as error:
         raise BadRequest(str(error)) from error
-    except OSError as error:
-        raise BadRequest(f"{out} can't be written: {error.strerror or error}") from error
 
     tableless = [f"{entry.run} is {entry.state}" for entry in known if names and entry.state in ("running", "cut off")]
 
@@ -113,11 +109,6 @@ def _table(
             console.print(note, soft_wrap=True)
 
     return Answer({"runs": [entry.run for entry in known], "format": form, "rows": count, "file": str(out)}, view)
-
-
-def _asked_for_json() -> bool:
-    context = click.get_current_context(silent=True)
-    return bool(context and context.params.get("as_json"))
 
 
 def _print(lines: Iterator[str]) -> None:

@@ -3,6 +3,7 @@
 import sys
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 import click
 import msgspec
@@ -10,6 +11,7 @@ import yaml
 from click.core import ParameterSource
 from rich.console import Console
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, console, store_option
 from splitbrain.experiments.hunt.handout import answer as answers
@@ -82,16 +84,25 @@ def mystery_command(
     else:
         folder = out or store / "mysteries" / f"{level}-{seed}"
         if not folder.exists():
-            hand_out(failing_run(seed, report, level=level), folder, suspects=LEVELS[level])
+            _make(folder, failing_run(seed, report, level=level), level)
         if out is None and not asks:
             with suppress(OSError):  # a read-only store can still show its mysteries
-                folder.with_name(LAST).write_text(folder.name, "utf-8")
+                write_atomically(folder.with_name(LAST), folder.name.encode())
     sheet = read_sheet(folder)
     if hint is not None:
         return _hint(sheet, hint)
     if answer is not None:
         return _checked(sheet, answer)
     return _revealed(folder) if reveal else _shown(folder, sheet)
+
+
+def _make(folder: Path, document: dict[str, Any], level: str) -> None:
+    """Write a built-in mystery, unless another process has written it meanwhile."""
+    try:
+        hand_out(document, folder, suspects=LEVELS[level])
+    except BadRequest:
+        if not (folder / FACTS).exists():
+            raise
 
 
 def _shown_last(mysteries: Path) -> Path | None:

@@ -1,13 +1,16 @@
 """`splitbrain new`: write a first experiment file, commented and ready to run."""
 
 import re
+from contextlib import ExitStack
 from pathlib import Path
 
 import click
 from rich.console import Console
 
+from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering
+from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.spec.document import scalar
 
 TEMPLATE = """\
@@ -132,11 +135,11 @@ def new(name: str, services: bool, force: bool) -> Answer:
     for one in texts:
         if one.exists() and not force:
             raise BadRequest(f"{one} is there already; choose another name, or replace it with --force")
-    for one, text in texts.items():
-        try:
-            one.write_text(text.format(name=_written(path.stem), file=path, code=code.name))
-        except OSError as error:
-            raise BadRequest(f"{one} can't be written: {error.strerror or error}") from error
+    with ExitStack() as drafts:  # no file is renamed until both are written
+        for one, text in texts.items():
+            drafts.enter_context(writing(one))
+            draft = drafts.enter_context(draft_of_output(one))
+            draft.write_text(text.format(name=_written(path.stem), file=path, code=code.name), "utf-8")
 
     def view(out: Console) -> None:
         written = f"{path} is written" if len(texts) == 1 else f"{path} and {code} are written"

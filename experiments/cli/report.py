@@ -12,9 +12,10 @@ from urllib.parse import quote
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.report.comparison_page import comparison_page
 from splitbrain.experiments.report.group_page import group_page
 from splitbrain.experiments.report.page import Page
@@ -54,11 +55,13 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
     sides = [_side(runs, name) for name, runs in zip(names, found, strict=True)]
     lost = [line for name, runs in zip(names, found, strict=True) for line in lost_runs(runs, name)]
     path = (_place(sides, store) if out is None else out).absolute()
-    try:
+    with writing(path):
         page = _comparison(sides, names, lost) if len(sides) > 1 else _page(sides[0], path)
-        path.write_text(page.html(), encoding="utf-8")
-    except OSError as error:
-        raise BadRequest(f"{path} can't be written: {error.strerror or error}") from error
+        html = page.html().encode()
+        if out is None:
+            write_atomically(path, html)
+        else:
+            write_output(path, [html])
     if show:
         webbrowser.open(path.as_uri())
 
@@ -68,7 +71,7 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
             console.print(f"lost: {line}", soft_wrap=True)
 
     ids = [run.origin.run for side in sides for run in side.runs]
-    return Answer({"report": str(path), "bytes": path.stat().st_size, "runs": ids, "lost": lost}, view)
+    return Answer({"report": str(path), "bytes": len(html), "runs": ids, "lost": lost}, view)
 
 
 def _side(runs: Sequence[StoredRun], name: str) -> Runs:
@@ -119,7 +122,7 @@ def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
     for run in sorted(runs, key=lambda run: run.summary is not None and run.summary.ok)[:LINKED]:
         page = run.path.absolute() / REPORT
         with suppress(StoreError, OSError):
-            page.write_text(_run_page(run).html(), encoding="utf-8")
+            write_atomically(page, _run_page(run).html().encode())
             links[run.origin.run] = quote(os.path.relpath(page, group_page.parent))
     return links
 

@@ -15,6 +15,7 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
@@ -103,7 +104,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     commands = _commands(outcome, file, sets)
     page = (store / f"tip-{outcome.experiment}.html").absolute()
     try:
-        page.write_text(tip_page(outcome, commands).html(), encoding="utf-8")
+        write_atomically(page, tip_page(outcome, commands).html().encode())
     except OSError as error:
         raise StoreError(f"{page} can't be written: {error.strerror or error}") from error
     if options["show"]:

@@ -1,22 +1,23 @@
-"""Writes a text file atomically."""
+"""Writes the file that a user names for a command's result, whole or not at all."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
+from splitbrain.cluster.whole_files import write_output
 from splitbrain.experiments.bad_request import BadRequest
-
-DRAFT = ".part"
 
 
 def write_lines(path: Path, lines: Iterable[str]) -> int:
-    """Write lines that include their line feeds. Returns the file's size in bytes. Raises BadRequest on failure."""
-    draft = path.with_name(path.name + DRAFT)
+    """Write lines that include their line feeds, in UTF-8. Returns their size in bytes. Raises BadRequest."""
+    with writing(path):
+        return write_output(path, map(str.encode, lines))
+
+
+@contextmanager
+def writing(path: Path) -> Iterator[None]:
+    """Turn an OSError into a BadRequest that names the file."""
     try:
-        with draft.open("w", encoding="utf-8") as file:
-            file.writelines(lines)
-        draft.rename(path)
-        return path.stat().st_size
+        yield
     except OSError as error:
         raise BadRequest(f"{path} can't be written: {error.strerror or error}") from error
-    finally:
-        draft.unlink(missing_ok=True)

@@ -14,6 +14,7 @@ from typing import Any
 import msgspec
 import yaml
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.hunt.nearest import Nearest, nearest, needed
 from splitbrain.experiments.hunt.parties import Party, parties, system_name
 from splitbrain.experiments.hunt.shrink import Progress, Shrunk, shrink
@@ -24,7 +25,6 @@ from splitbrain.experiments.hunt.trial import Trial, plan_of, try_document
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.spec.systems import short_name
-from splitbrain.experiments.store.folder import write_atomically
 
 WIDTH = 110
 MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)

@@ -7,6 +7,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.hunt import counterexample
 from splitbrain.experiments.hunt.adversaries import OF_ANSWERS
 from splitbrain.experiments.hunt.resolve import resolve_document
@@ -15,7 +16,6 @@ from splitbrain.experiments.hunt.shrink import NotCondemned, Progress
 from splitbrain.experiments.hunt.shrink.condemned import OutOfBudget
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.store import StoreError
-from splitbrain.experiments.store.folder import write_atomically
 
 FOLDER = "found"
 

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import msgspec
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.hunt.search import HuntTarget, Progress
 from splitbrain.experiments.store import StoreError
-from splitbrain.experiments.store.folder import write_atomically
 
 FOLDER = "hunts"
 

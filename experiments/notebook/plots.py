@@ -11,6 +11,7 @@ from statistics import median
 from typing import NamedTuple
 
 from splitbrain.actors.history import Operation
+from splitbrain.cluster.whole_files import write_output
 from splitbrain.experiments.metrics import is_answered
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.recording import Recording
@@ -36,7 +37,7 @@ class Plot(NamedTuple):
 
     def save(self, path: str | Path) -> None:
         """Write it as an SVG file."""
-        Path(path).write_text(self.svg, encoding="utf-8")
+        write_output(Path(path), [self.svg.encode()])
 
 
 class Frame:

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from splitbrain.cluster.fabric import unwatched
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan import Plan, encode
 from splitbrain.experiments.plan.unfold import unfold
@@ -22,7 +23,6 @@ from splitbrain.experiments.spec.load import MAX_RUNS, Spec
 from splitbrain.experiments.spec.points import MAX_POINTS
 from splitbrain.experiments.spec.problem import Problem, path_text
 from splitbrain.experiments.store import StoreError, Summary, runs
-from splitbrain.experiments.store.folder import write_atomically
 from splitbrain.experiments.store.tables import write_rows
 
 
@@ -121,7 +121,10 @@ def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[
 def write_parquet(sweep: Sweep, rows: Sequence[Row], store: Path) -> Path:
     """Write one row per run: its place in the grid, whether it is ok, and all its metrics. Returns the file."""
     path = (store / f"{sweep.name}.parquet").absolute()
-    write_rows(path, [_flat(row) for row in rows])
+    try:
+        write_rows(path, [_flat(row) for row in rows])
+    except OSError as error:
+        raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
     return path
 
 

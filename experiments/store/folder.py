@@ -6,12 +6,14 @@ import re
 import secrets
 import shutil
 import time
+from contextlib import suppress
 from pathlib import Path
 from types import TracebackType
 from typing import Literal
 
 import msgspec
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import origin as origins
@@ -50,6 +52,9 @@ class OpenRun:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:
+        for draft in self.path.glob(".*.parquet"):  # of a table that an error or an interrupt left unfinished
+            with suppress(OSError):
+                draft.unlink()
         os.close(self._lock)
 
 
@@ -180,26 +185,6 @@ def _summary(path: Path) -> Summary | None:
     if summary.format > FORMAT:
         raise msgspec.ValidationError(f"format {summary.format} is newer than this splitbrain's ({FORMAT})")
     return msgspec.structs.replace(summary, dir=str(path))  # a folder may have been moved
-
-
-def write_atomically(path: Path, data: bytes) -> None:
-    """Write a file atomically. It is on disk when this returns."""
-    draft = path.with_name(f".{path.name}")
-    with draft.open("wb") as file:
-        file.write(data)
-        file.flush()
-        os.fsync(file.fileno())
-    draft.rename(path)
-    sync_folder(path.parent)
-
-
-def sync_folder(folder: Path) -> None:
-    """Make the names in a folder durable."""
-    descriptor = os.open(folder, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
 
 
 def _slug(name: str) -> str:

@@ -16,6 +16,7 @@ from typing import Any, Literal, TypeAlias
 
 import msgspec
 
+from splitbrain.cluster.whole_files import draft_of
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.marks import MARKS, Marks, read_marks
 
@@ -242,13 +243,8 @@ def _load(store: Path) -> dict[str, _Kept]:
 def _save(store: Path, kept: Iterable[_Kept]) -> None:
     """Replace the index atomically, unless the folder is read-only. Entries that changed just now are left out."""
     data = msgspec.msgpack.encode(list(_settled(kept)))
-    draft = store / f"{INDEX}.{os.urandom(4).hex()}"
-    try:
+    with suppress(OSError), draft_of(store / INDEX, durable=False) as draft:
         draft.write_bytes(_head(data) + data)
-        draft.rename(store / INDEX)
-    except OSError:
-        with suppress(OSError):  # a read-only file system refuses to remove even what isn't there
-            draft.unlink()
 
 
 def _settled(kept: Iterable[_Kept]) -> Iterator[_Kept]:

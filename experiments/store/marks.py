@@ -9,6 +9,7 @@ from pathlib import Path
 
 import msgspec
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.store.errors import StoreError
 
 MARKS = "marks.json"
@@ -61,20 +62,10 @@ def _changed(folder: Path, tags: Callable[[Marks], tuple[str, ...]] | None, text
             if marks == Marks():
                 (folder / MARKS).unlink(missing_ok=True)
             else:
-                _write(folder / MARKS, msgspec.json.encode(marks))
+                write_atomically(folder / MARKS, msgspec.json.encode(marks) + b"\n")
         except OSError as error:
             raise StoreError(f"{folder / MARKS} can't be written: {error.strerror or error}") from error
     return marks
-
-
-def _write(path: Path, data: bytes) -> None:
-    """Write a file atomically. The caller holds the lock, so no other process uses the draft's name."""
-    draft = path.with_name(f".{path.name}")
-    with draft.open("wb") as file:
-        file.write(data + b"\n")
-        file.flush()
-        os.fsync(file.fileno())
-    draft.rename(path)
 
 
 @contextmanager

@@ -13,6 +13,7 @@ from typing import Any, Literal, NamedTuple, TypeVar
 import duckdb
 import msgspec
 
+from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.stored_values import to_json
 from splitbrain.experiments.store import tables
@@ -112,23 +113,22 @@ def write(
 
     Raises: QueryError, StoreError as `query` does, and OSError.
     """
-    draft = out.with_name(f".{out.name}.draft")
     options = "FORMAT csv, HEADER" if form == "csv" else "FORMAT parquet, COMPRESSION zstd"
-    inner, target = sql.strip().rstrip(";"), parquet.quoted(str(draft.resolve()))
+    inner = sql.strip().rstrip(";")
 
     def copied(connection: duckdb.DuckDBPyConnection) -> int:
         rows = _without_formulas(connection, inner) if form == "csv" else inner
-        found = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
+        target = parquet.quoted(str(draft.resolve()))
+        try:
+            found = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
+        except duckdb.Error as error:
+            if draft.name not in str(error):
+                raise
+            raise OSError(str(error).rpartition(": ")[2]) from error  # DuckDB has the system's reason only as text
         return int(found[0]) if found else 0
 
-    with draft.open("wb"):  # so that the system reports why a file can't be written
-        pass
-    try:
-        count = _answer(store, sql, runs, copied, warn=warn, may_write=draft)
-        draft.rename(out)
-    finally:
-        draft.unlink(missing_ok=True)
-    return count
+    with draft_of_output(out) as draft:
+        return _answer(store, sql, runs, copied, warn=warn, may_write=draft)
 
 
 def _answer(

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
+from splitbrain.cluster.whole_files import DRAFTS
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import INDEX, LOCK, Entry
 
@@ -61,9 +62,8 @@ def _leftovers(store: Path) -> Iterator[Unneeded]:
         paths = [Path(one.path) for one in os.scandir(store) if one.name.startswith(".") and one.name != INDEX]
     except FileNotFoundError:
         return
-    for path in sorted(paths):
-        if not DRAFT.fullmatch(path.name) and not path.name.startswith(f"{INDEX}."):
-            continue
+    paths = [path for path in paths if DRAFT.fullmatch(path.name) or path.name.startswith(f"{INDEX}.")]
+    for path in sorted([*paths, *store.glob(DRAFTS), *store.glob(f"[!.]*/{DRAFTS}")]):
         try:
             idle_ns = time.time_ns() - path.stat().st_mtime_ns
         except FileNotFoundError:

@@ -18,6 +18,7 @@ from splitbrain.actors.history import Invoke, Joiner, Operation, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Written
 from splitbrain.cluster.topology import Topology
+from splitbrain.cluster.whole_files import draft_of, sync_folder
 from splitbrain.experiments.recording import Common, Recording, parquet, too_many
 from splitbrain.experiments.recording.databases import connection_for, short_connection, small_connection
 from splitbrain.experiments.recording.long_history import HELD, ROWS, LongHistory
@@ -30,7 +31,6 @@ from splitbrain.experiments.recording.stored_values import (
     to_json,
 )
 from splitbrain.experiments.store.event_rows import EVENT_COLUMNS, EventRows, Rows
-from splitbrain.experiments.store.folder import sync_folder
 from splitbrain.experiments.store.parquet_file import BYTES, ParquetFile
 from splitbrain.experiments.store.seconds import EACH_SECOND, SECOND_COLUMNS, SECOND_NS, each_second
 
@@ -88,10 +88,9 @@ def write_history(folder: Path, recording: Recording) -> None:
 
 def _write_table(path: Path, kinds: dict[str, str], columns: dict[str, Any]) -> None:
     """Write columns to a file, atomically."""
-    with ParquetFile(draft(path), kinds) as file:
+    with draft_of(path) as written, ParquetFile(written, kinds) as file:
         file.add(columns)
         file.end()
-    keep(path)
 
 
 def draft(path: Path) -> Path:

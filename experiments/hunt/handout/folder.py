@@ -4,7 +4,9 @@ from pathlib import Path
 
 import msgspec
 
+from splitbrain.cluster.whole_files import draft_of_folder, write_atomically
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.hunt import counterexample
 from splitbrain.experiments.hunt.handout import answer
 from splitbrain.experiments.hunt.handout.hints import hints_of
@@ -32,7 +34,7 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
         document: an experiment of one run that fails.
         suspects: how many there are to choose from.
 
-    Raises: BadRequest if the run passes, the folder exists, or a file in it would reveal the bug.
+    Raises: BadRequest if the run passes, the folder exists or can't be written, or a file would reveal the bug.
     """
     refuse_taken(folder)
     document, trial = _one_run(document)
@@ -41,11 +43,13 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
     sheet = _sheet(document, trial, mistake, hints)
     files = _files(document, trial, mistake)
     files |= {README: text_of(sheet).encode(), FACTS: msgspec.json.format(msgspec.json.encode(sheet))}
-    for name, content in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_bytes(content)
-    if mistake is not None:
-        answer.place_of_answer(folder).write_text(answer.text_of(mistake.answer(hints)), "utf-8")
+    with writing(folder), draft_of_folder(folder) as draft:
+        for name, content in files.items():
+            (draft / name).parent.mkdir(parents=True, exist_ok=True)
+            (draft / name).write_bytes(content)
+        refuse_taken(folder)  # again, so that the answer of a mystery that was made meanwhile stays
+        if mistake is not None:
+            write_atomically(answer.place_of_answer(folder), answer.text_of(mistake.answer(hints)).encode())
     return sheet
 
 
