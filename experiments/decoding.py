@@ -1,7 +1,15 @@
-"""Decoding of text files that users wrote."""
+"""Decoding of files that come from outside: text that users wrote, and the JSON of stored runs."""
 
 import json
-from typing import Literal
+from typing import Literal, TypeVar
+
+import msgspec
+
+MAX_JSON_DEPTH = 128
+"""Far more than any plan or summary has, and little enough for every function that recurses into a value."""
+_SQUARE = bytes.maketrans(b"{(})", b"[[]]")
+_NO_STRUCTURE = bytes(set(range(256)) - set(b'"[]{}()'))
+T = TypeVar("T")
 
 
 def decoded(data: bytes, errors: Literal["strict", "replace"] = "strict") -> str:
@@ -21,3 +29,26 @@ def undecodable(data: bytes, error: UnicodeDecodeError) -> tuple[int, str]:
     """The line number of the first undecodable byte, and an error message for it."""
     byte = f"byte {error.object[error.start]:#04x} at offset {error.start}"
     return data[: error.start].count(b"\n") + 1, f"this is not text in UTF-8: {byte}; save the file as UTF-8"
+
+
+def decode_json(data: bytes, kind: type[T]) -> T:
+    """Decode JSON as a type. Raises msgspec.DecodeError, also if it is nested too deeply or is not UTF-8."""
+    if is_deeper(data, MAX_JSON_DEPTH):
+        raise msgspec.DecodeError(f"values are nested more than {MAX_JSON_DEPTH} deep")
+    try:
+        return msgspec.json.decode(data, type=kind)
+    except UnicodeDecodeError as error:
+        raise msgspec.DecodeError(str(error)) from error
+
+
+def is_deeper(data: bytes, depth: int) -> bool:
+    """Whether more than `depth` brackets are open at once outside of double quotes. The text is not parsed."""
+    if b"\\" in data:
+        data = data.replace(b"\\\\", b"").replace(b'\\"', b"")
+    marks = data.translate(_SQUARE, _NO_STRUCTURE).replace(b'""', b"")
+    brackets = b"".join(marks.split(b'"')[::2])
+    if brackets.count(b"[") <= depth:
+        return False
+    brackets += b"]" * (depth + 1)  # the text may be cut off
+    # Each pass takes out the innermost level.
+    return all(b"[" in (brackets := brackets.replace(b"[]", b"")) for _ in range(depth))

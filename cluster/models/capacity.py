@@ -57,14 +57,18 @@ def write_capacity(path: Path, capacity: Capacity) -> None:
 
 def read_capacity(path: str | os.PathLike[str]) -> Capacity:
     """Read a profile. Raises CapacityError."""
-    try:
-        found = msgspec.yaml.decode(Path(path).read_bytes(), type=Capacity)
+    import yaml  # here: few runs have a profile
+
+    try:  # not by msgspec.yaml, whose loader in C crashes the process on deeply nested values
+        found = msgspec.convert(yaml.safe_load(Path(path).read_bytes()), Capacity)
     except OSError as error:
         raise CapacityError(
             f"{path} can't be read: {error.strerror}; `splitbrain calibrate {path}` makes it"
         ) from error
-    except (msgspec.MsgspecError, ValueError) as error:
+    except (msgspec.MsgspecError, yaml.YAMLError, ValueError) as error:
         raise CapacityError(f"{path} is no capacity profile: {error}; `splitbrain calibrate` makes one") from error
+    except RecursionError as error:
+        raise CapacityError(f"{path} is no capacity profile: its values are nested too deeply") from error
     if found.format > FORMAT:
         raise CapacityError(f"{path}: format {found.format} is newer than this splitbrain's ({FORMAT})")
     if wrong := ", ".join(_impossible(found)):

@@ -26,7 +26,7 @@ from splitbrain.experiments.cli.run_view import print_broken, verdicts_table, wo
 from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.formats import FORMATS, Foreign, HistoryError, read_history
-from splitbrain.experiments.formats.values import freeze
+from splitbrain.experiments.formats.values import TOO_DEEP, TooDeep, freeze
 from splitbrain.experiments.judge import judge_run
 from splitbrain.experiments.judge.judge import named_checkers
 from splitbrain.experiments.plan import Plan
@@ -319,12 +319,14 @@ def _view_levels(out: Console, verdict: Verdict) -> None:
 
 
 def value_of(text: str) -> Any:
-    """Parse a command-line value as JSON if possible, else keep the text; `nil` is None."""
+    """Parse a command-line value as JSON if possible, else keep the text; `nil` is None. Raises BadRequest."""
     if text == "nil":
         return None
     try:
         return freeze(json.loads(text))
-    except (ValueError, RecursionError):
+    except (TooDeep, RecursionError) as error:
+        raise BadRequest(f"--initial: the value is {TOO_DEEP}") from error
+    except ValueError:
         return text
 
 

@@ -7,7 +7,6 @@ from typing import Any
 
 import click
 import msgspec
-import yaml
 from click.core import ParameterSource
 from rich.console import Console
 
@@ -20,6 +19,7 @@ from splitbrain.experiments.hunt.handout.folder import FACTS, README, hand_out, 
 from splitbrain.experiments.hunt.handout.sheet import EXPERIMENT, Sheet
 from splitbrain.experiments.hunt.mystery import LEVELS, failing_run
 from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.spec.document import read_tree
 
 HIDDEN = ("hints", "answers")
 """The fields of a sheet that would give the solution away."""
@@ -123,7 +123,7 @@ def _shown(folder: Path, sheet: Sheet) -> Answer:
     document |= {
         "folder": str(folder),
         "hints": len(sheet.hints),
-        "document": yaml.safe_load((folder / EXPERIMENT).read_text("utf-8")),
+        "document": read_tree(folder / EXPERIMENT).plain(),
     }
 
     def view(out: Console) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from itertools import chain
 from typing import Any, BinaryIO, NamedTuple
 
+from splitbrain.experiments.decoding import is_deeper
 from splitbrain.experiments.formats.building import Rows
 from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError, skip_or_raise
 from splitbrain.experiments.formats.events import ROWS, Pairing, Skip
@@ -16,12 +17,14 @@ from splitbrain.experiments.formats.lines import LINE_BYTES, chunks
 from splitbrain.experiments.formats.notes import Notes
 from splitbrain.experiments.formats.operations import rows_of
 from splitbrain.experiments.formats.record_events import events_of
+from splitbrain.experiments.formats.values import DEEPEST, TOO_DEEP, TooDeep, freeze
 
 SEPARATORS = (",", ";", "\t", "|")
 NEEDED = 3  # columns that are known, at least
 WORDS = {"": None, "nil": None, "null": None, "NULL": None, "None": None, "True": True, "False": False}
 GUARD = "'"  # before a text that a spreadsheet would take for a formula
 OF_SPREADSHEETS = frozenset(("#N/A", "#VALUE!", "#REF!", "#DIV/0!", "#NAME?", "#NUM!", "#NULL!", "########"))
+OPENING = ("(", "[", "{")
 FORMULA = ("=", "+", "-", "@", "\t", "\r")
 
 
@@ -39,7 +42,7 @@ class Header(NamedTuple):
         cell = cell if meaning in ("value", "input", "result") else cell.strip()
         if meaning in ("call", "return", "time"):  # a comma that is not the separator is a decimal comma
             return (cell if self.separator == "," else cell.replace(",", ".")) or None
-        return (cell or None) if meaning in ("f", "type", "key", "error") else value_of(cell)
+        return (cell or None) if meaning in (None, "f", "type", "key", "error", "run") else value_of(cell)
 
 
 def header_of(line: str) -> Header | None:
@@ -93,7 +96,11 @@ def _tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
         if wrong is not None:
             skip_or_raise(HistoryError(f"{wrong} is a spreadsheet's error, and no value", line=number), skip)
             continue
-        records.append({name: header.value(name, cell) for name, cell in zip(header.names, cells, strict=False)})
+        try:
+            records.append({name: header.value(name, cell) for name, cell in zip(header.names, cells, strict=False)})
+        except TooDeep as error:
+            skip_or_raise(HistoryError(str(error), line=number), skip)
+            continue
         numbers.append(number)
         if len(records) >= ROWS:
             yield table_of(records, numbers, notes)
@@ -130,14 +137,19 @@ def _lines(file: BinaryIO, skip: Skip) -> Iterator[tuple[int, str]]:
 
 
 def value_of(cell: str) -> Any:
-    """What a cell holds: nothing, a number, a list, or else a text."""
+    """What a cell holds: nothing, a number, a list, or else a text. Raises TooDeep."""
     if cell in WORDS:
         return WORDS[cell]
+    is_collection = cell.lstrip()[:1] in OPENING
+    if is_collection and len(cell) > DEEPEST and is_deeper(cell.encode(), DEEPEST + 1):
+        raise TooDeep(f"a value is {TOO_DEEP}")
     try:
         return json.loads(cell)
-    except (ValueError, RecursionError):
+    except ValueError:
         pass
     try:
-        return ast.literal_eval(cell) if cell[:1] in ("(", "[", "{") else cell
-    except (ValueError, SyntaxError, RecursionError, MemoryError):
+        value = ast.literal_eval(cell) if cell[:1] in OPENING else cell
+        freeze(value)  # Python has literals that no history has, such as [...] and [1j]
+    except (ValueError, TypeError, SyntaxError, RecursionError, MemoryError):
         return cell
+    return value

@@ -12,8 +12,9 @@ from typing import Any, BinaryIO, NamedTuple
 import msgspec
 
 from splitbrain.experiments.checkers.transactions.store import as_transaction
+from splitbrain.experiments.decoding import is_deeper
 from splitbrain.experiments.formats.errors import NOT_UTF8, HistoryError
-from splitbrain.experiments.formats.values import DEEPEST, Truth, pairs
+from splitbrain.experiments.formats.values import DEEPEST, TOO_DEEP, Truth, pairs
 
 CHUNK_CHARACTERS = 1 << 20
 FORM_CHARACTERS = 1 << 24
@@ -229,7 +230,7 @@ class Reader:
                     self.inside = text
                     continue
                 if len(stack) > DEEPEST:
-                    raise HistoryError(f"nested deeper than {DEEPEST}", line=self.line())
+                    raise HistoryError(TOO_DEEP, line=self.line())
                 stack.append(Open(text))
                 continue
             if kind == "close":
@@ -271,9 +272,12 @@ def _by_json(text: str) -> list[Map] | None:
     text = " ".join(text.replace(",", " ").replace("{", "[").replace("}", "]").replace("][", "] [").split())
     text = text.replace("[ ", "[").replace(" ]", "]").replace(" nil", " ~").replace("[nil", "[~")  # no map has a ~
     text = WORD_END.sub('"', text).replace(":", '"').replace("~", "null").replace(" ", ",")
+    data = f"[{text}]".encode()
+    if is_deeper(data, DEEPEST):  # the general way names the line
+        return None
     try:
-        maps = msgspec.json.decode(f"[{text}]")
-    except (msgspec.DecodeError, RecursionError):
+        maps = msgspec.json.decode(data)
+    except msgspec.DecodeError:
         return None
     if any(len(items) % 2 for items in maps) or not {type(key) for items in maps for key in items[::2]} <= {str}:
         return None

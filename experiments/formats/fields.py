@@ -8,6 +8,7 @@ import msgspec
 
 from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 from splitbrain.experiments.formats.notes import Notes
+from splitbrain.experiments.formats.values import freeze
 
 NAMES: dict[str, tuple[str, ...]] = {
     "client": ("client", "process", "clientid", "processid", "proc", "worker", "thread", "threadid", "session"),
@@ -86,6 +87,8 @@ class Table:
         found = []
         for row, item in enumerate(self[meaning]):
             try:
+                if type(item) in (list, dict) and how is not freeze:
+                    freeze(item)  # else the error would show all its brackets
                 found.append(how(item))
             except ValueError as error:
                 self.refuse(row, str(error) if f"`{meaning}`" in str(error) else f"{meaning}: {error}")

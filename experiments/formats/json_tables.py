@@ -14,6 +14,7 @@ from splitbrain.experiments.formats.events import ROWS, Skip
 from splitbrain.experiments.formats.fields import Table, default_of, meaning_of, table_of
 from splitbrain.experiments.formats.lines import LINE_BYTES, Chunk, chunks, numbered
 from splitbrain.experiments.formats.notes import Notes
+from splitbrain.experiments.formats.values import TOO_DEEP
 
 BETWEEN = re.compile(r"(?:[\s,\[\]]|(?:#|//)[^\n]*\n)*")
 NOT_FINITE = {"NaN": None, "Infinity": float("inf"), "-Infinity": float("-inf")}
@@ -50,6 +51,8 @@ def _is_whole(line: bytes) -> bool:
     try:
         record = json.loads(line)
         return isinstance(record, dict) and _unwrapped(record) == [record]
+    except RecursionError:  # either reader refuses it, with its line
+        return not line.startswith(b"[")
     except ValueError as error:
         ended = isinstance(error, json.JSONDecodeError) and error.pos >= len(error.doc.rstrip())
         return not (line.startswith(b"[") or line.endswith((b",", b"]")) or ended)
@@ -114,7 +117,7 @@ def _one_by_one(chunk: Chunk, skip: Skip, notes: Notes) -> Table:
 
 def _why(error: Exception) -> str:
     if isinstance(error, RecursionError):
-        return "nested too deeply"
+        return TOO_DEEP
     if isinstance(error, UnicodeDecodeError):
         return NOT_UTF8
     return f"not an operation in JSON: {error}"

@@ -18,7 +18,7 @@ from splitbrain.experiments.formats.fields import UNSET, Table, meaning_of, unkn
 from splitbrain.experiments.formats.notes import Notes
 from splitbrain.experiments.formats.outcomes import INVOKE, OBSERVED, failure, outcome_of, outcome_of_error, was_refused
 from splitbrain.experiments.formats.times import LIMIT_NS, as_floats, column, known, moment, never_of
-from splitbrain.experiments.formats.values import TooDeep, freeze, frozen
+from splitbrain.experiments.formats.values import SIMPLE, TooDeep, freeze, frozen
 
 NUMBER = re.compile(r"0|[1-9][0-9]{0,17}")  # of a client, where it stands as a text
 SAYS = {
@@ -155,6 +155,8 @@ def marks(table: Table, meaning: str) -> list[bool]:
 
 def keys_of(table: Table) -> Sequence[Any]:
     """The key of each record; FROM_BEGINNING for an `assign` that seeks to the beginning."""
+    if "key" in table and not set(map(type, table["key"])) <= SIMPLE:
+        table.read("key", freeze)  # refuses those that are nested too deeply
     if "seeks" not in table:
         return table["key"]
     return [FROM_BEGINNING if seeks else key for key, seeks in zip(table["key"], marks(table, "seeks"), strict=True)]

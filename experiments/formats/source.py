@@ -15,6 +15,7 @@ from typing import Any
 
 from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.lines import chunks
+from splitbrain.experiments.formats.values import DEEPEST, TOO_DEEP
 
 SEEN_BYTES = 1 << 16
 FENCE = re.compile(rb"^[ \t]*(?:`{3,}|~{3,})[^`\n]*$", re.MULTILINE)
@@ -99,13 +100,15 @@ class Unfenced:
 def opened(path: Path) -> Iterator[Any]:
     """A history's text in UTF-8, without a byte-order mark. `-` is standard input.
 
-    Raises: HistoryError if it is no text, or is packed and cut off; OSError.
+    Raises: HistoryError if it is no text, is packed and cut off, or is nested too deeply; OSError.
     """
     file = sys.stdin.buffer if str(path) == "-" else path.open("rb")
     try:
         yield decoded(file)
     except (EOFError, zlib.error, lzma.LZMAError, gzip.BadGzipFile) as error:
         raise HistoryError(f"it is packed, and damaged or cut off: {error}") from error
+    except RecursionError as error:  # a value that a decoder just managed, and that is too deep to be compared or shown
+        raise HistoryError(f"a value is {TOO_DEEP}") from error
     except UnicodeDecodeError as error:
         raise HistoryError(f"not {error.encoding}, though it begins as if it were: {error.reason}") from error
     finally:
@@ -116,9 +119,13 @@ def opened(path: Path) -> Iterator[Any]:
 def decoded(file: Any) -> Source:
     """What a file holds, unpacked and in UTF-8."""
     source = Source(file)
-    for mark, unpack in UNPACKED.items():
-        if source.head.startswith(mark):
-            return decoded(unpack(source))
+    for _ in range(DEEPEST + 1):
+        unpack = next((unpack for mark, unpack in UNPACKED.items() if source.head.startswith(mark)), None)
+        if unpack is None:
+            break
+        source = Source(unpack(source))
+    else:
+        raise HistoryError(f"packed files are {TOO_DEEP}")
     for mark, what in FOREIGN.items():
         if source.head.startswith(mark):
             raise HistoryError(what)

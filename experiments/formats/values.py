@@ -23,6 +23,7 @@ class Truth(enum.Enum):
 
 SIMPLE = {int, str, float, type(None), msgspec.UnsetType, Truth}
 DEEPEST = 64  # lists in lists: real histories have 3
+TOO_DEEP = f"nested deeper than {DEEPEST}"
 
 
 class TooDeep(ValueError):
@@ -36,7 +37,7 @@ def freeze(value: Any, depth: int = 0) -> Any:
     if type(value) is bool:
         return Truth(value)
     if depth > DEEPEST:
-        raise TooDeep(f"a value is nested deeper than {DEEPEST}")
+        raise TooDeep(f"a value is {TOO_DEEP}")
     if isinstance(value, Mapping):
         return pairs((freeze(key, depth + 1), freeze(item, depth + 1)) for key, item in value.items())
     return tuple(freeze(item, depth + 1) for item in value)

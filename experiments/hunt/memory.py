@@ -6,6 +6,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.hunt.search import HuntTarget, Progress
 from splitbrain.experiments.store import StoreError
 
@@ -22,7 +23,7 @@ def path_of(store: Path, target: HuntTarget, first: int) -> Path:
 def recall(path: Path, first: int) -> Progress:
     """Load a hunt's progress; empty if it never ran. Raises StoreError if the file can't be read."""
     try:
-        return msgspec.json.decode(path.read_bytes(), type=Progress)
+        return decode_json(path.read_bytes(), Progress)
     except FileNotFoundError:
         return Progress(first=first)
     except (OSError, msgspec.DecodeError) as error:

@@ -14,6 +14,7 @@ from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.cluster.topology import ALONE
+from splitbrain.experiments.decoding import decode_json
 
 FORMAT = 1
 ClusterPlan, StepPlan, SteadyPlan = ClusterSettings, Step, Steady  # their names in earlier releases
@@ -115,7 +116,7 @@ def encode(plan: Plan) -> bytes:
 
 def decode(data: bytes) -> Plan:
     """Read a plan back. Raises msgspec.ValidationError if it isn't one, or is of a newer format."""
-    plan = msgspec.json.decode(data, type=Plan)
+    plan = decode_json(data, Plan)
     if plan.format > FORMAT:
         raise msgspec.ValidationError(f"format {plan.format} is newer than this splitbrain's ({FORMAT})")
     return plan

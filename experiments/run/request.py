@@ -10,7 +10,7 @@ import msgspec
 
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.decoding import decoded
+from splitbrain.experiments.decoding import decode_json, decoded
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.unfold import unfold
@@ -97,7 +97,7 @@ def _plan_file(target: str, store: Path) -> Path | None:
 def _is_experiment(path: Path) -> bool:
     """Whether a JSON file is an experiment, which is YAML too, and no resolved plan."""
     try:
-        found = msgspec.json.decode(decoded(path.read_bytes()))
+        found = decode_json(decoded(path.read_bytes()).encode(), object)
     except OSError:
         return False
     except ValueError:  # with comments or a trailing comma it is still YAML

@@ -8,6 +8,7 @@ from typing import NamedTuple
 import msgspec
 
 from splitbrain.cluster.own_class import is_current
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.plan.plan import plain_text
@@ -77,7 +78,7 @@ def _changes(run: StoredRun, plan: Plan) -> Iterator[str]:
         if key.partition(".")[0] not in _NEUTRAL and was.get(key) != now.get(key):
             yield f"{key} was {plain_text(was.get(key))} and is {plain_text(now.get(key))}"
     try:
-        code = msgspec.json.decode((run.path / CODE).read_bytes(), type=OwnCode)
+        code = decode_json((run.path / CODE).read_bytes(), OwnCode)
     except FileNotFoundError:
         return
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):

@@ -15,6 +15,7 @@ import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments import plan as plans
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import origin as origins
 from splitbrain.experiments.store.errors import StoreError
@@ -181,7 +182,7 @@ def _summary(path: Path) -> Summary | None:
         data = (path / SUMMARY).read_bytes()
     except FileNotFoundError:
         return None
-    summary = msgspec.json.decode(data, type=Summary)
+    summary = decode_json(data, Summary)
     if summary.format > FORMAT:
         raise msgspec.ValidationError(f"format {summary.format} is newer than this splitbrain's ({FORMAT})")
     return msgspec.structs.replace(summary, dir=str(path))  # a folder may have been moved

@@ -17,6 +17,7 @@ from typing import Any, Literal, TypeAlias
 import msgspec
 
 from splitbrain.cluster.whole_files import draft_of
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.marks import MARKS, Marks, read_marks
 
@@ -106,8 +107,6 @@ class _Kept(msgspec.Struct, array_like=True):
     entry: Entry
 
 
-_plans = msgspec.json.Decoder(_Plan)
-_summaries = msgspec.json.Decoder(_Summary)
 _index = msgspec.msgpack.Decoder(list[_Kept])
 
 
@@ -170,7 +169,7 @@ def _read(folder: str, name: str) -> Entry:
     """A run from its folder."""
     try:
         with open(f"{folder}/{PLAN}", "rb") as file:
-            plan = _plans.decode(file.read())
+            plan = decode_json(file.read(), _Plan)
         summary = _summary(folder)
         marks = read_marks(Path(folder)) if os.path.exists(f"{folder}/{MARKS}") else Marks()
         if plan.format > FORMAT or (summary and summary.format > FORMAT):
@@ -200,7 +199,7 @@ def _read(folder: str, name: str) -> Entry:
 def _summary(folder: str) -> _Summary | None:
     try:
         with open(f"{folder}/{SUMMARY}", "rb") as file:
-            return _summaries.decode(file.read())
+            return decode_json(file.read(), _Summary)
     except FileNotFoundError:
         return None
 
@@ -236,7 +235,7 @@ def _load(store: Path) -> dict[str, _Kept]:
         if data[:5] != _head(data[5:]):
             return {}
         return {kept.entry.folder: kept for kept in _index.decode(memoryview(data)[5:])}
-    except (OSError, msgspec.DecodeError):
+    except (OSError, msgspec.DecodeError, RecursionError):
         return {}
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.store.errors import StoreError
 
 MARKS = "marks.json"
@@ -28,7 +29,7 @@ class Marks(msgspec.Struct, frozen=True, kw_only=True):
 def read_marks(folder: Path) -> Marks:
     """A run's marks; empty if it has no such file. Raises StoreError if the file can't be read."""
     try:
-        return msgspec.json.decode((folder / MARKS).read_bytes(), type=Marks)
+        return decode_json((folder / MARKS).read_bytes(), Marks)
     except FileNotFoundError:
         return Marks()
     except (OSError, msgspec.DecodeError, UnicodeDecodeError) as error:

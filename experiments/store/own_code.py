@@ -6,6 +6,7 @@ import msgspec
 
 from splitbrain.cluster.own_class import Source, is_current, keep_copy, loaded_sources
 from splitbrain.cluster.own_modules import imported_beside, keep_modules
+from splitbrain.experiments.decoding import decode_json
 
 CODE = "code.json"
 
@@ -38,7 +39,7 @@ def use_code(folder: Path) -> None:
     Raises: OSError, msgspec.DecodeError if there is such a file, and it can't be read.
     """
     try:
-        code = msgspec.json.decode((folder / CODE).read_bytes(), type=OwnCode)
+        code = decode_json((folder / CODE).read_bytes(), OwnCode)
     except FileNotFoundError:
         return  # no own files, or a run of release 0.3.0 or before
     for source in code.files:

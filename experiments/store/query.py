@@ -14,6 +14,7 @@ import duckdb
 import msgspec
 
 from splitbrain.cluster.whole_files import draft_of_output
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.stored_values import to_json
 from splitbrain.experiments.store import tables
@@ -279,11 +280,10 @@ class _Summary(msgspec.Struct):
 
 
 def _summaries(subject: Subject) -> Iterator[tuple[str, _Summary]]:
-    decoder = msgspec.json.Decoder(_Summary)
     for one in subject.runs:
         path = subject.store / one.folder / SUMMARY
         try:
-            yield one.run, decoder.decode(path.read_bytes())
+            yield one.run, decode_json(path.read_bytes(), _Summary)
         except FileNotFoundError:
             continue
         except (OSError, msgspec.DecodeError) as error:

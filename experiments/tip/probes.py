@@ -16,6 +16,7 @@ from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.own_class import loaded_sources
 from splitbrain.cluster.own_modules import imported_beside
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.hunt.trial import run_in_memory
 from splitbrain.experiments.plan import Plan, encode
 from splitbrain.experiments.recording import Recording
@@ -130,7 +131,7 @@ def _recalled(path: Path) -> dict[str, Answer]:
         raise StoreError(f"{path} can't be read: {error.strerror or error}") from error
     for line in lines:
         try:
-            one = msgspec.json.decode(line, type=_Line)
+            one = decode_json(line, _Line)
         except msgspec.DecodeError:
             continue
         known[one.name] = one.answer

@@ -34,8 +34,13 @@ def text_of(answer: Answer) -> str:
 
 
 def read_answer(folder: Path) -> Answer:
-    """The answer beside a mystery's folder. Raises BadRequest if it is not there."""
+    """The answer beside a mystery's folder. Raises BadRequest if it is not there, or can't be read."""
     path = place_of_answer(folder)
     if not path.is_file():
         raise BadRequest(f"the answer is not here: the author of this mystery keeps {path}")
-    return msgspec.convert(yaml.safe_load(path.read_text("utf-8")), Answer)
+    try:
+        return msgspec.convert(yaml.safe_load(path.read_text("utf-8")), Answer)
+    except RecursionError as error:
+        raise BadRequest(f"{path} can't be read: its values are nested too deeply") from error
+    except (OSError, ValueError, yaml.YAMLError) as error:
+        raise BadRequest(f"{path} can't be read: {' '.join(str(error).split())}") from error

@@ -6,6 +6,7 @@ import msgspec
 
 from splitbrain.cluster.whole_files import draft_of_folder, write_atomically
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.hunt import counterexample
 from splitbrain.experiments.hunt.handout import answer
@@ -79,7 +80,7 @@ def _one_run(document: Document) -> tuple[Document, Trial]:
 def read_sheet(folder: Path) -> Sheet:
     """The sheet of a mystery's folder. Raises BadRequest if it has none."""
     try:
-        return msgspec.json.decode((folder / FACTS).read_bytes(), type=Sheet)
+        return decode_json((folder / FACTS).read_bytes(), Sheet)
     except OSError as error:
         where = "`splitbrain mystery` makes one and prints its folder"
         raise BadRequest(f"there is no mystery in {folder}: it has no {FACTS}; {where}") from error
