@@ -35,9 +35,7 @@ class SmallDatabase:
 
     def cursor(self) -> "duckdb.DuckDBPyConnection":
         """A connection of its own to the same database."""
-        connection = self._connection.cursor()
-        connection.execute("SET enable_caching_operators = false")  # else a filter can reorder rows
-        return connection
+        return _ordered_cursor(self._connection)
 
     def close(self) -> None:
         self._connection.close()
@@ -69,8 +67,16 @@ def short_connection() -> "duckdb.DuckDBPyConnection":
     All such connections of a process share one database, because opening another takes longer than such a query. So
     create no tables there.
     """
-    connection = _short_database(os.getpid()).cursor()
-    connection.execute("SET enable_caching_operators = false")  # as in `SmallDatabase`
+    return _ordered_cursor(_short_database(os.getpid()))
+
+
+def _ordered_cursor(database: "duckdb.DuckDBPyConnection") -> "duckdb.DuckDBPyConnection":
+    """A new connection to the database, on which a filter does not reorder rows."""
+    import duckdb
+
+    connection = database.cursor()
+    if not duckdb.__version__.startswith("1."):  # these keep the order by themselves, and 1.4 lacks the setting
+        connection.execute("SET enable_caching_operators = false")
     return connection
 
 

@@ -25,7 +25,7 @@ def load(source: Source) -> dict[str, Any]:
 
 def _queues(source: Source, width_ns: int) -> dict[str, list[int | None]]:
     query = """SELECT node, time_ns // ? AS bin, max((fields->>'waiting')::BIGINT) FROM events
-               WHERE kind = 'Worked' AND fields->>'waiting' IS NOT NULL GROUP BY ALL"""
+               WHERE kind = 'Worked' AND (fields->>'waiting') IS NOT NULL GROUP BY ALL"""
     topology = source.recording.topology
     bins = -(-source.recording.end_ns // width_ns)
     queues: dict[str, list[int | None]] = {}

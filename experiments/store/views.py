@@ -80,7 +80,7 @@ _EVENTS = {
     "node": "the node's number; -1 if the event belongs to no node",
     "name": "the node's name: n1, n2, ...",
     "kind": "RoleChanged, Committed, FaultInjected, ...",
-    "fields": "the event's fields, as JSON: fields->>'role'",
+    "fields": "the event's fields, as JSON: (fields->>'role')",
 }
 HISTORY = {"run": RUN, **{name: Column(kind, _HISTORY[name]) for name, kind in HISTORY_COLUMNS.items()}}
 EVENTS = {"run": RUN, **{name: Column(kind, _EVENTS[name]) for name, kind in EVENT_COLUMNS.items()}}
@@ -118,6 +118,6 @@ EXAMPLES = (
     "SELECT run, latency_p99_ms FROM runs ORDER BY latency_p99_ms DESC LIMIT 5",
     "SELECT experiment, variant, count(*) AS runs, median(availability) FROM runs GROUP BY ALL",
     "SELECT run, second, latency_p99_ms FROM seconds WHERE second BETWEEN 9 AND 16",
-    "SELECT run, time_ns / 1e9 AS s, name FROM events WHERE kind = 'RoleChanged' AND fields->>'role' = 'leader'",
+    "SELECT run, time_ns / 1e9 AS s, name FROM events WHERE kind = 'RoleChanged' AND (fields->>'role') = 'leader'",
     "SELECT error, count(*) FROM history JOIN runs USING (run) WHERE NOT ok GROUP BY error",
 )
