@@ -1,7 +1,7 @@
 """splitbrain's public interface: the command, and the functions for Python programs.
 
     import splitbrain
-    runs = splitbrain.run("experiments/catalog/leader-election.yaml", seed=7)
+    runs = splitbrain.run("leader-election", seed=7)
     assert runs.ok, runs.verdicts()
     runs.history().aggregate("function, outcome, count(*)").show()
 

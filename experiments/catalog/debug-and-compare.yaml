@@ -1,7 +1,7 @@
 # Claim C23: runs of one experiment that differ in one setting. The comparison shows what changed, by how much, and whether it
 # is more than noise. The leader is busy, so its queue, and with it the 99th percentile, varies from run to run.
 #
-#   splitbrain run experiments/catalog/debug-and-compare.yaml
+#   splitbrain run debug-and-compare
 #   splitbrain compare @last-group
 name: debug-and-compare
 description: A busy Raft; one setting that does not matter, and one that costs a tenth more CPU; compare shows which is which.

@@ -67,8 +67,8 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     """Search seeds and schedules on the simulator for a run that violates a property.
 
     \b
-    splitbrain hunt experiments/catalog/hunt-raft.yaml --runs 500
-    splitbrain hunt experiments/catalog/hunt-raft.yaml --mutant local-read --until-found
+    splitbrain hunt hunt-raft --runs 500
+    splitbrain hunt hunt-raft --mutant local-read --until-found
 
     Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
     under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file that reproduces

@@ -63,7 +63,7 @@ def mystery_command(
     or an experiment and a faulty class. The answer is written next to its folder:
 
     \b
-    splitbrain mystery store.yaml --mutant wrong.py:Forgetful --out sheet
+    splitbrain mystery FILE --mutant wrong.py:Forgetful --out sheet
     """
     stderr = console(sys.stderr)
 

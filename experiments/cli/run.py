@@ -62,7 +62,7 @@ def run(
     FILE is an experiment file, a run's plan.json or the name of a run. On the simulator a plan is repeated exactly.
 
     \b
-    splitbrain run experiments/catalog/leader-election.yaml
+    splitbrain run leader-election
     splitbrain run FILE --fabric ray --seed 7 --set system.raft.batch=1
     splitbrain run @last --json
     """

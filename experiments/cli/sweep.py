@@ -62,7 +62,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     """Run an experiment over a grid, several seeds at each point.
 
     \b
-    splitbrain sweep raft.yaml --over system.raft.batch=1,16,128 --over cluster.fsync=0ms,5ms --seeds 20
+    splitbrain sweep leader-election --over system.raft.batch=1,16,128 --over cluster.fsync=0ms,5ms --seeds 20
 
     Repeating the command continues an interrupted sweep. The result is one Parquet file with a row per run.
     """

@@ -67,8 +67,8 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
 
     \b
     splitbrain tip tipping-point
-    splitbrain tip shop.yaml --set chaos.0.for=30s --seeds 5
-    splitbrain tip shop.yaml --trigger chaos.0.surge.factor=1..20
+    splitbrain tip tipping-point --set chaos.0.for=4s --seeds 5
+    splitbrain tip tipping-point --trigger chaos.0.surge.factor=1..20
 
     Results are saved, so repeating the command continues an interrupted search.
     """

@@ -33,7 +33,7 @@ def validate(file: Path, show_plan: bool) -> Answer:
     A warning is something that is allowed but looks odd. --plan shows what would run.
 
     \b
-    splitbrain validate experiments/catalog/split-brain.yaml --plan
+    splitbrain validate split-brain --plan
     """
     spec = load_spec(file)
     if any(point.file.hunt.vary for point in spec.points):

@@ -87,7 +87,7 @@ def _plan_file(target: str, store: Path) -> Path | None:
         if path.suffix and not target.startswith("@"):
             return None
         known = [file.stem for file in CATALOG.glob("*.yaml")]
-        if near := get_close_matches(target, known, n=1):
+        if near := get_close_matches(path.name, known, n=1):
             raise StoreError(f"{error}; the closest built-in experiment is {near[0]}") from error
         if target.startswith("@"):
             raise

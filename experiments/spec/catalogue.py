@@ -16,6 +16,13 @@ def experiment_file(named: Path) -> Path:
     return next((path for path in (Path(name), CATALOG / name) if os.path.isfile(path)), named)
 
 
+def built_in_hint(missing: Path) -> str:
+    """The end of an error about a file that does not exist, if a built-in experiment has its name; else empty."""
+    if os.path.lexists(missing) or missing.stem not in names_of_experiments():
+        return ""
+    return f"; for the built-in experiment write only its name: {missing.stem}"
+
+
 def names_of_experiments() -> list[str]:
     """The names of the built-in experiments."""
     return [path.stem for path in sorted(CATALOG.glob("*.yaml"))]

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, TypeAlias
 import yaml
 
 from splitbrain.experiments.decoding import decoded, undecodable
+from splitbrain.experiments.spec.catalogue import built_in_hint
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
 
 MAX_BYTES = 1_000_000
@@ -160,7 +161,7 @@ def text_of(path: Path) -> str:
             data = opened.read(MAX_BYTES + 1)
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or str(error)
-        raise InvalidFile([Problem(file, 0, "", f"the file can't be read: {reason}")]) from error
+        raise InvalidFile([Problem(file, 0, "", f"the file can't be read: {reason}{built_in_hint(path)}")]) from error
     if len(data) > MAX_BYTES:
         raise InvalidFile([Problem(file, 0, "", f"there are more than the {MAX_BYTES:,} bytes that are allowed")])
     try:
