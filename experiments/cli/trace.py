@@ -8,15 +8,18 @@ from typing import Any
 import click
 from rich.console import Console
 
+from splitbrain.actors.history import Abandoned, CallBegan
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.durations import option_ns
+from splitbrain.experiments.cli.omissions import Omissions
 from splitbrain.experiments.cli.output import Answer, answering, file_or_terminal, store_option
 from splitbrain.experiments.exporters import chrome_trace, otlp
-from splitbrain.experiments.exporters.entries import outline
+from splitbrain.experiments.exporters.entries import count_events, count_operations, outline
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.exporters.spans import Happened, Span, check_recorded, happenings
 from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.store import StoredRun, find_run, tabled
+from splitbrain.experiments.store.lost import lost_runs
 
 FORMATS = ("chrome", "otlp")
 SUFFIXES = {"chrome": ".json", "otlp": ".jsonl"}
@@ -65,29 +68,85 @@ def trace(
     if to_ns is not None and to_ns <= from_ns:
         raise BadRequest(f"--until {end} must be later than --from {begin or '0s'}")
     check_recorded(stored)
+    incomplete = lost_runs([stored], run)
     stored = click.get_current_context().with_resource(tabled(stored))
     if percentile is not None:
         from splitbrain.experiments.cli.trace_why import diagnosed  # imported here: files of spans don't need it
 
         return diagnosed(stored, None if begin is None else from_ns, to_ns)
-    counted = Counted(happenings(stored, from_ns=from_ns, to_ns=to_ns))
-    lines = _lines(stored, counted, form=form, window=(from_ns, to_ns))
-    document: dict[str, Any] = {"run": stored.origin.run, "format": form}
+    return _written(Export(stored, form, from_ns=from_ns, to_ns=to_ns), out, Omissions(incomplete))
+
+
+def _written(export: "Export", out: Path | None, omissions: Omissions) -> Answer:
+    """Write a trace to a file, or to standard output if there is none and that is no terminal."""
+    document: dict[str, Any] = {"run": export.stored.origin.run, "format": export.form}
+    lines = export.lines()
     if out is None and sys.stdout.isatty():  # nobody reads megabytes of JSON there
-        out = Path(f"trace-{stored.origin.run}{SUFFIXES[form]}")
+        out = Path(f"trace-{export.stored.origin.run}{SUFFIXES[export.form]}")
     if out is None:
-        return Answer(document, lambda _: sys.stdout.writelines(lines))
+
+        def stream(_: Console) -> None:
+            sys.stdout.writelines(lines)
+            export.count_omitted(omissions)
+
+        return Answer(document, stream)
     size_bytes = write_lines(out, lines)
-    document |= {"file": str(out), "size_bytes": size_bytes, **counted.counts()}
+    export.count_omitted(omissions)
+    document |= {"file": str(out), "size_bytes": size_bytes, **export.counted.counts(), **omissions.document()}
+    if export.form == "otlp":
+        document["spans"] = export.writer.spans
 
     def view(console: Console) -> None:
-        console.print(f"{counted} in {out} ({size_bytes / 1e6:,.1f} MB)", soft_wrap=True)
-        if form == "chrome":
+        console.print(f"{export} in {out} ({size_bytes / 1e6:,.1f} MB)", soft_wrap=True)
+        if export.form == "chrome":
             console.print("open it in https://ui.perfetto.dev or chrome://tracing", soft_wrap=True)
         else:
             console.print("post each line to an OpenTelemetry collector; see docs/traces.md", soft_wrap=True)
 
     return Answer(document, view)
+
+
+class Export:
+    """The trace of a period of a run, in one format. Its counts are complete once its lines have been read."""
+
+    def __init__(self, stored: StoredRun, form: str, *, from_ns: int, to_ns: int | None) -> None:
+        self.stored, self.form = stored, form
+        self._from_ns, self._to_ns = from_ns, to_ns
+        self._recording = outline(stored)
+        self.counted = Counted(happenings(stored, from_ns=from_ns, to_ns=to_ns))
+        self.writer = otlp.Writer(self._recording.topology, stored.origin.run, start_ns=stored.origin.created_ns)
+
+    def lines(self) -> Iterator[str]:
+        """The file's text."""
+        recording = self._recording
+        end_ns = recording.end_ns if self._to_ns is None else min(self._to_ns, recording.end_ns)
+        faults = _in_window(recording, self._from_ns, end_ns)
+        if self.form == "chrome":
+            events = chrome_trace.events(self.counted, topology=recording.topology, faults=faults, end_ns=end_ns)
+            return chrome_trace.lines(events)
+        traced = (happened.traced for happened in self.counted if happened.traced is not None)
+        return otlp.lines(self.writer.requests(traced, faults, end_ns=end_ns))
+
+    def count_omitted(self, omissions: Omissions) -> None:
+        """Count what the period's record has and the trace lacks."""
+        stored, counted, from_ns, to_ns = self.stored, self.counted, self._from_ns, self._to_ns
+        total, unfinished = count_operations(stored, from_ns=from_ns, to_ns=to_ns)
+        crossing = total - unfinished - counted.operations
+        unsent = count_events(stored, Abandoned, from_ns=from_ns, to_ns=to_ns)
+        calls = count_events(stored, CallBegan, from_ns=from_ns, to_ns=to_ns) - counted.calls
+        omissions.count("unfinished_operations", unfinished, "operations without a span, since they never ended")
+        omissions.count("crossing_operations", crossing, "operations without a span, since --from or --until cuts them")
+        omissions.count("unsent_operations", unsent, "operations without a span, since no client was free for them")
+        omissions.count("unfinished_calls", calls, "calls without a span, since they were open at the trace's end")
+        if self.form == "otlp":
+            omissions.count("lost_messages", counted.lost, "messages that were not handled, which --to chrome shows")
+            cut = f"spans that fit no request, whose texts are cut to {otlp.MAX_TEXT_LENGTH:,} characters"
+            omissions.count("truncated_spans", self.writer.truncated, cut)
+
+    def __str__(self) -> str:
+        if self.form == "chrome":
+            return str(self.counted)
+        return f"{self.counted.operations:,} operations ({self.counted.whole:,} whole) as {self.writer.spans:,} spans"
 
 
 class Counted:
@@ -122,18 +181,6 @@ class Counted:
 def calls_in(span: Span) -> int:
     """How many calls between services a span holds, itself among them."""
     return (span.kind == "call") + sum(map(calls_in, span.children))
-
-
-def _lines(stored: StoredRun, found: Counted, *, form: str, window: tuple[int, int | None]) -> Iterator[str]:
-    recording = outline(stored)
-    from_ns, to_ns = window
-    end_ns = recording.end_ns if to_ns is None else min(to_ns, recording.end_ns)
-    faults = _in_window(recording, from_ns, end_ns)
-    if form == "chrome":
-        return chrome_trace.lines(chrome_trace.events(found, topology=recording.topology, faults=faults, end_ns=end_ns))
-    writer = otlp.Writer(recording.topology, stored.origin.run, start_ns=stored.origin.created_ns)
-    traced = (happened.traced for happened in found if happened.traced is not None)
-    return otlp.lines(writer.requests(traced, faults, end_ns=end_ns))
 
 
 def _in_window(recording: Recording, from_ns: int, to_ns: int) -> list[FaultRecord]:

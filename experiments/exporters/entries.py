@@ -74,6 +74,26 @@ def begun_before(stored: StoredRun, time_ns: int) -> dict[int, int]:
         return dict(_rows(query, [_table(stored, tables.HISTORY), time_ns]))
 
 
+def count_operations(stored: StoredRun, *, from_ns: int, to_ns: int | None) -> tuple[int, int]:
+    """How many operations were open at some time of a period, and how many of these never ended.
+
+    Raises: see `entries`.
+    """
+    query = f"""SELECT count(*), count(*) - count(ended_ns) FROM {parquet.FILE}
+                WHERE (ended_ns IS NULL OR ended_ns >= ?) AND invoke_ns <= ?"""
+    with _explained(stored):
+        total, unfinished = next(_rows(query, [_table(stored, tables.HISTORY), from_ns, _end(to_ns)]))
+    return total, unfinished
+
+
+def count_events(stored: StoredRun, kind: type[Event], *, from_ns: int, to_ns: int | None) -> int:
+    """How many events of a kind a period has. Raises: see `entries`."""
+    query = f"SELECT count(*) FROM {parquet.FILE} WHERE kind = ? AND time_ns >= ? AND time_ns <= ?"
+    values = [_table(stored, tables.EVENTS), str(kind.__struct_config__.tag), from_ns, _end(to_ns)]
+    with _explained(stored):
+        return int(next(_rows(query, values))[0])
+
+
 def longest_ns(stored: StoredRun) -> int:
     """How long the longest operation was open. Raises: see `entries`."""
     query = f"SELECT coalesce(max(ended_ns - invoke_ns), 0) FROM {parquet.FILE}"

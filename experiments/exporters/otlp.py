@@ -2,28 +2,34 @@
 
 Each operation is a trace, whose spans belong to the nodes where they happened. One more trace holds the run's faults. A
 service's call belongs to the trace of the operation that caused it, even if it ends later. Each line is a whole
-`ExportTraceServiceRequest`, which can be posted to `/v1/traces` by itself.
+`ExportTraceServiceRequest`, which can be posted to `/v1/traces` by itself. A trace may continue in the next request:
+receivers join spans by their ids.
 
 Source: OpenTelemetry Protocol 1.x, "JSON Protobuf Encoding": ids in hexadecimal, 64-bit integers as text.
 """
 
 import json
 from collections.abc import Iterable, Iterator
+from functools import cache
 from hashlib import blake2b
-from itertools import count
+from itertools import chain, count, islice
 from typing import Any, TypeAlias
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.cluster.journal import NOBODY
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.exporters.spans import Span, Traced
 from splitbrain.experiments.recording import FaultRecord
 
-BATCH = 200  # operations a request
+BATCH = 200  # operations a request, at most
+MAX_REQUEST_BYTES = 2_000_000  # of JSON, which is larger than protobuf; gRPC takes 4 MiB by default
+MAX_TEXT_LENGTH = 20_000  # of each text of a span that fits no request; JSON takes up to 12 bytes a character
 INTERNAL, CLIENT, PRODUCER = 1, 3, 4  # kinds of spans
 OK, ERROR = 1, 2  # states of spans
 SCOPE = {"name": "splitbrain"}
 Fields: TypeAlias = dict[str, Any]
+_encode = json.JSONEncoder(separators=(",", ":")).encode
 
 
 class Writer:
@@ -34,27 +40,42 @@ class Writer:
         self._topology = topology
         self._run = run
         self._start_ns = start_ns
+        self.spans = 0  # in the requests so far
+        self.truncated = 0  # spans whose texts were cut
 
     def requests(self, traced: Iterable[Traced], faults: Iterable[FaultRecord], *, end_ns: int) -> Iterator[Fields]:
-        """Requests with some operations each, then one with the faults.
+        """Requests of at most MAX_REQUEST_BYTES each: those of the operations, then those of the faults.
 
         Args:
             end_ns: the end time for faults that were never healed.
         """
-        spans: dict[NodeId, list[Fields]] = {}
-        for number, one in enumerate(traced):
-            self._add(number, one, spans)
-            if number % BATCH == BATCH - 1:
-                yield self._request(spans)
-                spans = {}
-        if spans:
-            yield self._request(spans)
-        injected = [self._fault(fault, end_ns) for fault in faults]
-        if injected:
-            resource = self._resource("chaos", "")
-            yield {"resourceSpans": [{"resource": resource, "scopeSpans": [{"scope": SCOPE, "spans": injected}]}]}
+        numbered = enumerate(traced)
+        for first in numbered:
+            batch = chain([first], islice(numbered, BATCH - 1))
+            yield from self._packed(span for number, one in batch for span in self._spans(number, one))
+        yield from self._packed((NOBODY, self._fault(fault, end_ns)) for fault in faults)
 
-    def _add(self, number: int, traced: Traced, spans: dict[NodeId, list[Fields]]) -> None:
+    def _packed(self, spans: Iterable[tuple[NodeId, Fields]]) -> Iterator[Fields]:
+        """Requests that hold each of these spans once. A span comes with its node."""
+        held: dict[NodeId, list[Fields]] = {}
+        empty_bytes = cache(lambda node: _size_bytes(self._request({node: []})))
+        size_bytes = 0
+        for node, whole in spans:
+            span, span_bytes = whole, _size_bytes(whole)
+            if empty_bytes(node) + span_bytes > MAX_REQUEST_BYTES:
+                span = _truncated(whole)
+                span_bytes = _size_bytes(span)
+                self.truncated += 1
+            if held and size_bytes + empty_bytes(node) + span_bytes > MAX_REQUEST_BYTES:
+                yield self._request(held)
+                held, size_bytes = {}, 0
+            size_bytes += span_bytes + (0 if node in held else empty_bytes(node))
+            held.setdefault(node, []).append(span)
+            self.spans += 1
+        if held:
+            yield self._request(held)
+
+    def _spans(self, number: int, traced: Traced) -> Iterator[tuple[NodeId, Fields]]:
         trace_id = _digest(f"{self._run}/{traced.root or number}", 16)
         numbers = count()
         waiting = [(traced.span, _digest(f"{trace_id}/{traced.parent}", 8) if traced.parent else "")]
@@ -64,7 +85,7 @@ class Writer:
             fields = self._span(span, trace_id=trace_id, span_id=span_id, parent=parent)
             if span.operation is not None:
                 fields |= self._about(span, span.operation, traced)
-            spans.setdefault(span.node, []).append(fields)
+            yield span.node, fields
             waiting += [(child, span_id) for child in reversed(span.children)]
 
     def _span(self, span: Span, *, trace_id: str, span_id: str, parent: str) -> Fields:
@@ -116,15 +137,13 @@ class Writer:
     def _request(self, spans: dict[NodeId, list[Fields]]) -> Fields:
         return {
             "resourceSpans": [
-                {
-                    "resource": self._resource(self._topology.name(node), self._topology.regions[node]),
-                    "scopeSpans": [{"scope": SCOPE, "spans": spans[node]}],
-                }
+                {"resource": self._resource(node), "scopeSpans": [{"scope": SCOPE, "spans": spans[node]}]}
                 for node in sorted(spans)
             ]
         }
 
-    def _resource(self, name: str, region: str) -> Fields:
+    def _resource(self, node: NodeId) -> Fields:
+        name, region = ("chaos", "") if node == NOBODY else (self._topology.name(node), self._topology.regions[node])
         about = {"service.name": name, "service.namespace": "splitbrain", "splitbrain.run": self._run}
         return {"attributes": _attributes(about | ({"cloud.region": region} if region else {}))}
 
@@ -132,7 +151,25 @@ class Writer:
 def lines(requests: Iterable[Fields]) -> Iterator[str]:
     """A request a line."""
     for request in requests:
-        yield json.dumps(request, separators=(",", ":")) + "\n"
+        yield _encode(request) + "\n"
+
+
+def _size_bytes(fields: Fields) -> int:
+    """With the comma or line feed that follows."""
+    return len(_encode(fields)) + 1  # the text is ASCII
+
+
+def _truncated(span: Fields) -> Fields:
+    """A span with each text cut to MAX_TEXT_LENGTH, and an attribute that says so."""
+
+    def cut(value: Any) -> Any:
+        if isinstance(value, dict):
+            return {key: cut(inner) for key, inner in value.items()}
+        if isinstance(value, list):
+            return [cut(inner) for inner in value]
+        return value[:MAX_TEXT_LENGTH] if isinstance(value, str) else value
+
+    return {**cut(span), "attributes": [*cut(span["attributes"]), *_attributes({"splitbrain.truncated": True})]}
 
 
 def _attributes(values: Fields) -> list[Fields]:
