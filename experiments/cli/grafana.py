@@ -1,6 +1,5 @@
 """`splitbrain grafana push`: runs as a dashboard in Grafana, over the Prometheus that holds their metrics."""
 
-from itertools import groupby
 from pathlib import Path
 from typing import Any
 
@@ -8,11 +7,17 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.omissions import Omissions
 from splitbrain.experiments.cli.output import Answer, answering, store_option
+from splitbrain.experiments.cli.prometheus import count_omitted_groups
+from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.exporters.grafana import dashboard as made
+from splitbrain.experiments.exporters.grafana.panels import panels_with
 from splitbrain.experiments.exporters.grafana.server import Grafana, GrafanaError
+from splitbrain.experiments.exporters.openmetrics import series_of
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.store import StoredRun, find_runs, load_recording
+from splitbrain.experiments.store.lost import lost_runs
 
 TOKEN_VARIABLE = "GRAFANA_TOKEN"
 
@@ -48,16 +53,19 @@ def push(run: str, url: str, token: str | None, prometheus_url: str, store: Path
     if not token:
         raise BadRequest(f"a token is needed: set {TOKEN_VARIABLE}, or give --token")
     stored = find_runs(store, run)
-    runs = [(one, load_recording(one.path)) for one in stored]
+    omissions = Omissions(lost_runs(stored, run))
+    experiments: dict[str, list[tuple[StoredRun, Recording]]] = {}
+    for one in stored:  # the runs of a tag may alternate between experiments
+        experiments.setdefault(one.plan.experiment, []).append((one, load_recording(one.path)))
     try:
         server = Grafana(url, token)
         version = server.version()
         server.put_data_source(made.data_source(prometheus_url))
         server.put_folder(made.folder())
-        dashboards = [_push(server, list(group)) for _, group in groupby(runs, lambda one: one[0].plan.experiment)]
+        dashboards = [_push(server, runs, omissions) for runs in experiments.values()]
     except GrafanaError as error:
         raise BadRequest(str(error)) from error
-    document: dict[str, Any] = {"version": version, "dashboards": dashboards}
+    document: dict[str, Any] = {"version": version, "dashboards": dashboards, **omissions.document()}
 
     def view(console: Console) -> None:
         for one in dashboards:
@@ -66,12 +74,22 @@ def push(run: str, url: str, token: str | None, prometheus_url: str, store: Path
     return Answer(document, view)
 
 
-def _push(server: Grafana, runs: list[tuple[StoredRun, Recording]]) -> dict[str, Any]:
+def _families(stored: StoredRun, recording: Recording, omissions: Omissions) -> set[str]:
+    """The families of the metrics that a run exports. They are the same for every step."""
+    sampled = series_of(recording, about(stored.plan, stored.origin), start_ns=0, step_ns=recording.end_ns or 1)
+    count_omitted_groups(sampled, omissions, run=stored.origin.run)
+    return {family for family, _ in sampled.changes}
+
+
+def _push(server: Grafana, runs: list[tuple[StoredRun, Recording]], omissions: Omissions) -> dict[str, Any]:
     """Push the runs of one experiment."""
     starts_ns = [stored.origin.created_ns for stored, _ in runs]
     ends_ns = [stored.origin.created_ns + recording.end_ns for stored, recording in runs]
     whole = made.dashboard(
-        [stored.plan for stored, _ in runs], from_ms=min(starts_ns) // 1_000_000, to_ms=max(ends_ns) // 1_000_000
+        [stored.plan for stored, _ in runs],
+        from_ms=min(starts_ns) // 1_000_000,
+        to_ms=max(ends_ns) // 1_000_000,
+        panels=panels_with({family for run in runs for family in _families(*run, omissions)}),
     )
     address = server.put_dashboard(whole)
     faults = 0

@@ -3,6 +3,7 @@
 import shlex
 import sys
 import time
+from bisect import bisect_left
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -12,12 +13,16 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.durations import option_ns
+from splitbrain.experiments.cli.omissions import Omissions
 from splitbrain.experiments.cli.output import Answer, answering, file_or_terminal, store_option
 from splitbrain.experiments.exporters import openmetrics
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.exporters.entries import recorded
 from splitbrain.experiments.exporters.files import write_lines
+from splitbrain.experiments.exporters.group_meters import MAX_GROUPS
+from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.store import StoredRun, find_runs
+from splitbrain.experiments.store.lost import lost_runs
 
 
 @click.command
@@ -36,11 +41,18 @@ def prometheus(run: str, out: Path | None, step: str | None, store: Path) -> Ans
     promtool tsdb create-blocks-from openmetrics run.om /path/to/prometheus/data
     """
     stored = find_runs(store, run)
-    known = [series(one, _step_ns(step)) for one in stored]
+    step_ns = _step_ns(step)
     file_or_terminal(out)
-    document: dict[str, Any] = {"runs": [one.origin.run for one in stored]}
+    omissions = Omissions(lost_runs(stored, run))
+    known = [series(one, step_ns, omissions) for one in stored]
+    document: dict[str, Any] = {"runs": [one.origin.run for one in stored], **omissions.document()}
+    document["steps_ns"] = [one.step_ns for one in known]
     if out is None:
         return Answer(document, lambda _: sys.stdout.writelines(openmetrics.lines(known)))
+    return _written(known, out, document)
+
+
+def _written(known: list[openmetrics.Series], out: Path, document: dict[str, Any]) -> Answer:
     samples = Samples(openmetrics.lines(known))
     write_lines(out, samples)
     start_ns = min(one.start_ns for one in known)
@@ -48,8 +60,9 @@ def prometheus(run: str, out: Path | None, step: str | None, store: Path) -> Ans
     safe_ns = end_ns + openmetrics.HEAD_NS
 
     def view(console: Console) -> None:
-        many = f"{len(stored)} runs" if len(stored) > 1 else "a run"
-        console.print(f"{samples.count:,} samples of {many} in {out}", soft_wrap=True)
+        many = f"{len(known)} runs" if len(known) > 1 else "a run"
+        steps = " or ".join(f"{step_ns / 1e9:g} s" for step_ns in sorted({one.step_ns for one in known}))
+        console.print(f"{samples.count:,} samples of {many} in {out}, with a step of {steps}", soft_wrap=True)
         console.print(f"they range from {_utc(start_ns)} to {_utc(end_ns)} UTC: query Prometheus for that time")
         into = f"promtool tsdb create-blocks-from openmetrics {shlex.quote(str(out))} DATA_FOLDER"
         console.print(f"backfill: {into}", soft_wrap=True)
@@ -80,16 +93,42 @@ class Samples:
             yield line
 
 
-def series(stored: StoredRun, step_ns: int | None) -> openmetrics.Series:
+def series(stored: StoredRun, step_ns: int | None, omissions: Omissions | None = None) -> openmetrics.Series:
     """A stored run's metrics over time, from its start on. Raises StoreError if it can't be read."""
     recording, traffic = recorded(stored)
-    return openmetrics.series_of(
+    sampled = openmetrics.series_of(
         recording,
         about(stored.plan, stored.origin),
         start_ns=stored.origin.created_ns,
         step_ns=step_ns or openmetrics.step_of(recording),
         traffic=traffic,
     )
+    if omissions is not None:
+        if step_ns is None and sampled.step_ns > openmetrics.SECOND:
+            apart = f"{sampled.step_ns // openmetrics.SECOND} s apart"
+            omissions.warn(f"run {stored.origin.run} is large, so its samples are {apart}; --step sets another time")
+        _count_omitted(recording, sampled, omissions, run=stored.origin.run)
+    return sampled
+
+
+def _count_omitted(recording: Recording, sampled: openmetrics.Series, omissions: Omissions, *, run: str) -> None:
+    unfinished = sum(operation.ended_ns is None for operation in recording.history)
+    omissions.count("unfinished_operations", unfinished, f"run {run}: operations that never ended, and are not counted")
+    unseen = sum(
+        bisect_left(sampled.times_ns, fault.injected_ns) == bisect_left(sampled.times_ns, fault.healed_ns)
+        for fault in recording.faults
+        if fault.healed_ns is not None and fault.healed_ns > fault.injected_ns
+    )
+    brief = "faults that began and ended between two samples, which no gauge shows without a shorter --step"
+    omissions.count("faults_between_samples", unseen, f"run {run}: {brief}")
+    count_omitted_groups(sampled, omissions, run=run)
+
+
+def count_omitted_groups(sampled: openmetrics.Series, omissions: Omissions, *, run: str) -> None:
+    """Count the replica groups of a run that have no series of their own."""
+    last = (steps[-1][1][0] for (family, _), steps in sampled.changes.items() if family == "splitbrain_groups_omitted")
+    beyond = f"groups beyond the first {MAX_GROUPS} of a service, which count in its totals but have no series"
+    omissions.count("groups", int(sum(last)), f"run {run}: {beyond}")
 
 
 def _step_ns(text: str | None) -> int | None:

@@ -7,6 +7,7 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.errors import is_answered
+from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Abandoned, CallBegan, CallEnded, Invoke, Operation, Retried, Return
 from splitbrain.actors.message import Event, NodeId
@@ -22,6 +23,7 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.exporters.families import BOUNDS_NS
+from splitbrain.experiments.exporters.group_meters import GroupMeters
 from splitbrain.experiments.exporters.service_meters import ServiceMeters, histogram
 from splitbrain.experiments.recording.services import caller
 
@@ -47,6 +49,7 @@ class PrometheusCollector:
         Committed,
         FaultHealed,
         FaultInjected,
+        InGroup,
         Invoke,
         NodePaused,
         NodeResumed,
@@ -55,6 +58,7 @@ class PrometheusCollector:
         Retried,
         Return,
         RoleChanged,
+        RoleInGroup,
         ServerLoad,
         Traffic,
     )
@@ -78,6 +82,8 @@ class PrometheusCollector:
         self._up: dict[NodeId, bool] = {}
         self._paused: dict[NodeId, bool] = {}
         self._roles: dict[NodeId, RoleChanged] = {}
+        self._terms: dict[NodeId, int] = {}
+        self._groups: dict[str, GroupMeters] = defaultdict(GroupMeters)  # by service
         self._committed: dict[NodeId, int] = {}
         self._elections: Counter[NodeId] = Counter()
         self._injected: Counter[str] = Counter()
@@ -140,13 +146,19 @@ class PrometheusCollector:
             case NodeStopped():
                 self._up[node] = False
                 self._roles.pop(node, None)
+                for groups in self._groups.values():
+                    groups.stopped(node)
             case NodePaused():
                 self._paused[node] = True
             case NodeResumed():
                 self._paused[node] = False
             case RoleChanged():
-                self._roles[node] = event
+                self._roles[node], self._terms[node] = event, event.term
                 self._elections[node] += event.role == "leader"
+            case InGroup():
+                self._groups[self._topology.service_of(node)].observe(node, event)
+                if isinstance(event.event, RoleChanged):
+                    self._elections[node] += event.event.role == "leader"
             case Committed():
                 self._committed[node] = event.index
             case ServerLoad():
@@ -155,8 +167,9 @@ class PrometheusCollector:
 
     def _end(self, region: str, function: str, *, outcome: str, took_ns: int | None) -> None:
         self._ended[region, function, outcome] += 1
+        buckets = self._latencies[region, function]  # also without an answer: the answered share is then 0
         if took_ns is not None:
-            self._latencies[region, function][bisect_left(BOUNDS_NS, took_ns)] += 1
+            buckets[bisect_left(BOUNDS_NS, took_ns)] += 1
             self._latency_ns[region, function] += took_ns
 
     # what has been counted
@@ -178,6 +191,7 @@ class PrometheusCollector:
         if self._services is not None:
             yield from self._of_services(self._services)
         yield from self._of_nodes()
+        yield from sorted(self._of_groups(), key=lambda metric: metric.family)
         for fault, count in self._injected.items():
             yield self._of("splitbrain_faults_injected", count, fault=fault)
         active = Counter(event.fault for event in self._active.values())
@@ -202,12 +216,12 @@ class PrometheusCollector:
             yield self._of_node("splitbrain_node_up", node, self._up[node])
         for node in servers:
             yield self._of_node("splitbrain_node_paused", node, self._paused.get(node, False))
-        for node in servers if self._elections else ():
+        for node in servers if self._terms else ():
             for role in ROLES:
                 plays = node in self._roles and self._roles[node].role == role
                 yield self._of_node("splitbrain_node_role", node, plays, role=role)
-        for node, change in self._roles.items():
-            yield self._of_node("splitbrain_node_term", node, change.term)
+        for node, term in self._terms.items():
+            yield self._of_node("splitbrain_node_term", node, term)
         for node, index in self._committed.items():
             yield self._of_node("splitbrain_node_commit_index", node, index)
         for node in servers:
@@ -218,6 +232,13 @@ class PrometheusCollector:
             yield self._of_node("splitbrain_node_queue_depth_max", node, depth)
         for node, count in self._elections.items():
             yield self._of_node("splitbrain_elections", node, count)
+
+    def _of_groups(self) -> Iterator[Metric]:
+        for service, groups in self._groups.items():
+            for family, value, labels in groups.gauges():
+                yield self._of(family, value, service=service, **labels)
+            for node in self._topology.services[service]:
+                yield self._of_node("splitbrain_node_groups_led", node, len(groups.led[node]))
 
     def _of(self, family: str, value: float, **labels: str) -> Metric:
         return Metric(family, (self._run, *labels.items()), (float(value),))

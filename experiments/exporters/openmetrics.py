@@ -4,6 +4,7 @@ A sample of every metric each step of the run's time, placed at the wall time at
 are OpenMetrics 1.0: a family's metrics together, a metric's timestamps growing, seconds, `# EOF` at the end.
 """
 
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeAlias
 
@@ -13,7 +14,7 @@ from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, Traff
 from splitbrain.experiments.exporters.families import BOUND_TEXTS, FAMILIES, Family
 from splitbrain.experiments.exporters.meters import Labels, PrometheusCollector
 from splitbrain.experiments.printable import printable
-from splitbrain.experiments.recording import FaultRecord, Recording
+from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 
 SECOND = 1_000_000_000
 LEAST_STEP_NS = 1_000_000
@@ -33,6 +34,7 @@ class Series(NamedTuple):
     start_ns: int  # wall time of the first step
     times_ns: tuple[int, ...]  # of the steps, since the run's start
     changes: dict[Key, list[Change]]
+    step_ns: int = SECOND  # the last step may be shorter
 
 
 def step_of(recording: Recording) -> int:
@@ -62,7 +64,10 @@ def series_of(
     ]
     events.sort(key=lambda one: one[0])
     times_ns = (*range(0, recording.end_ns - LEAST_STEP_NS, step_ns), recording.end_ns)
-    changes: dict[Key, list[Change]] = {}
+    end_s = float(seconds(start_ns + recording.end_ns))
+    changes: dict[Key, list[Change]] = {
+        ("splitbrain_run_end_timestamp_seconds", (("run", about["run"]),)): [(0, (end_s,))]
+    }
     at = 0
     for number, time_ns in enumerate(times_ns):
         while at < len(events) and events[at][0] <= time_ns:
@@ -76,12 +81,12 @@ def series_of(
             known = changes.setdefault((family, labels), [])
             if not known or known[-1][1] != values:
                 known.append((number, values))
-    return Series(start_ns, times_ns, changes)
+    return Series(start_ns, times_ns, changes, step_ns)
 
 
 def _events_of(recording: Recording) -> Iterator[tuple[int, NodeId, Event | Operation]]:
     """All events and operations that the meters count, unsorted."""
-    for seen in recording.events:
+    for seen in of_kinds(recording.events, *PrometheusCollector.watches):
         yield seen.time_ns, seen.node, seen.event
     for fault in recording.faults:
         yield fault.injected_ns, NOBODY, _injected(fault)
@@ -159,8 +164,13 @@ def braces(labels: Labels) -> str:
 
 
 def escaped(value: str) -> str:
-    """A label's value with quotes, backslashes, line feeds and terminal control characters escaped."""
-    return printable(value).replace("\\", "\\\\").replace("\n", "\\n").replace('"', '\\"')
+    """A label's value as the text has it."""
+    return label_value(value).replace("\\", "\\\\").replace("\n", "\\n").replace('"', '\\"')
+
+
+def label_value(text: str) -> str:
+    """A text with its terminal control characters escaped. Different texts stay different, and so do their series."""
+    return printable(re.sub(r"\\(?=[xur])", r"\\x5c", text))
 
 
 def seconds(time_ns: int) -> str:

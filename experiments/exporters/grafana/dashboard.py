@@ -6,7 +6,8 @@ from hashlib import blake2b
 from html import escape
 from typing import Any, TypeAlias
 
-from splitbrain.experiments.exporters.grafana.panels import panels_of, written
+from splitbrain.experiments.exporters.grafana.panels import Panel, panels_of, written
+from splitbrain.experiments.exporters.openmetrics import escaped
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.recording import FaultRecord
@@ -15,7 +16,9 @@ SOURCE_UID, FOLDER_UID = "splitbrain-prometheus", "splitbrain"
 TAG = "splitbrain"
 LEAST_VERSION = (9, 0)  # of Grafana: `folderUid` of dashboards and `dashboardUID` of annotations
 SCHEMA_VERSION = 36  # of the dashboard's JSON, Grafana 9.0's
-MARGIN_MS = 5_000  # shown in front of and behind the runs
+MARGIN_MS = 5_000  # shown in front of and behind the runs, at least
+MARGIN_SHARE = 0.05  # of their time; Grafana rounds the end of a query down to the time between two points
+SHOWN_FAULTS = 1_000_000  # Grafana hides the annotations beyond its query's limit
 UID_LENGTH = 40  # the longest uid that Grafana allows
 Fields: TypeAlias = dict[str, Any]
 
@@ -45,16 +48,18 @@ def folder() -> Fields:
     return {"uid": FOLDER_UID, "title": "splitbrain"}
 
 
-def dashboard(plans: Sequence[Plan], *, from_ms: int, to_ms: int) -> Fields:
+def dashboard(plans: Sequence[Plan], *, from_ms: int, to_ms: int, panels: Sequence[Panel] | None = None) -> Fields:
     """The dashboard of an experiment.
 
     Args:
         plans: of the runs that are pushed, all of one experiment.
         from_ms, to_ms: the time that they cover, in ms since 1970.
+        panels: None: all that such runs may have data for.
     """
-    panels = [
+    margin_ms = max(MARGIN_MS, round(MARGIN_SHARE * (to_ms - from_ms)))
+    placed = [
         written(panel, number + 1, source=SOURCE_UID, at=(12 * (number % 2), 8 * (number // 2)))
-        for number, panel in enumerate(panels_of(plans))
+        for number, panel in enumerate(panels_of(plans) if panels is None else panels)
     ]
     return {
         "uid": dashboard_uid(plans[0].experiment),
@@ -64,10 +69,10 @@ def dashboard(plans: Sequence[Plan], *, from_ms: int, to_ms: int) -> Fields:
         "schemaVersion": SCHEMA_VERSION,
         "timezone": "utc",
         "editable": True,
-        "time": {"from": _iso(from_ms - MARGIN_MS), "to": _iso(to_ms + MARGIN_MS)},
+        "time": {"from": _iso(from_ms - margin_ms), "to": _iso(to_ms + margin_ms)},
         "templating": {"list": [_variable("run", plans[0].experiment), _variable("node", plans[0].experiment)]},
         "annotations": {"list": [_faults_shown()]},
-        "panels": panels,
+        "panels": placed,
     }
 
 
@@ -91,7 +96,7 @@ def annotation(fault: FaultRecord, run: str, uid: str, *, start_ns: int, end_ns:
 def _variable(label: str, experiment: str) -> Fields:
     """A variable with the values of a label; all of them at first."""
     if label == "run":
-        query = f'label_values(splitbrain_run_info{{experiment="{_quoted(experiment)}"}}, run)'
+        query = f'label_values(splitbrain_run_info{{experiment="{escaped(experiment)}"}}, run)'
     else:
         query = 'label_values(splitbrain_node_up{run=~"$run"}, node)'
     return {
@@ -115,14 +120,10 @@ def _faults_shown() -> Fields:
         "datasource": {"type": "grafana", "uid": "-- Grafana --"},
         "enable": True,
         "iconColor": "red",
-        "target": {"type": "dashboard", "limit": 1000, "matchAny": False, "tags": []},
+        "target": {"type": "dashboard", "limit": SHOWN_FAULTS, "matchAny": False, "tags": []},
         "type": "dashboard",
         "builtIn": 1,
     }
-
-
-def _quoted(text: str) -> str:
-    return text.replace("\\", "\\\\").replace('"', '\\"')
 
 
 def _iso(time_ms: int) -> str:

@@ -3,15 +3,22 @@
 `$run` and `$node` are the dashboard's variables. A dashboard has the panels for which its runs have metrics.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import Any, NamedTuple
 
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.groups import InGroup, RoleInGroup
+from splitbrain.actors.events.logs import Committed
+from splitbrain.actors.message import Event
+from splitbrain.experiments.exporters.grafana.promql import ANY_AGE, ELAPSED, RUN, WINDOW, latest, per_second
+from splitbrain.experiments.exporters.group_meters import MAX_GROUPS
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import event_types
 
-RUN = 'run=~"$run"'
 NODE = f'{RUN}, node=~"$node"'
-WINDOW = "[$__rate_interval]"
-BUCKETS = f"splitbrain_operation_latency_seconds_bucket{{{RUN}}}{WINDOW}"
+_BUCKETS = f"splitbrain_operation_latency_seconds_bucket{{{RUN}}}"
+BUCKETS = f"{_BUCKETS}{WINDOW}"
+_FIRST_GROUPS = f"at most {MAX_GROUPS} groups of a service"
 
 
 class Query(NamedTuple):
@@ -30,7 +37,7 @@ class State(NamedTuple):
 
 
 class Panel(NamedTuple):
-    """One panel; `shown` says whether it has anything to show for a run of this plan."""
+    """One panel; `shown` says whether a run of a plan may have data for it, and `family` whether a run has."""
 
     title: str
     unit: str
@@ -39,14 +46,11 @@ class Panel(NamedTuple):
     wide: bool = False
     shown: Callable[[Plan], bool] = lambda _: True
     states: tuple[State, ...] = ()  # without them Grafana paints the largest value red
+    family: str = "splitbrain_run_info"  # a run that exports it has data for the panel
 
 
-def _has_roles(plan: Plan) -> bool:
-    return any(part.system.name in ("raft", "bully", "multi_raft") for part in plan.parts)
-
-
-def _is_raft(plan: Plan) -> bool:
-    return any(part.system.name == "raft" for part in plan.parts)
+def _emits(kind: type[Event]) -> Callable[[Plan], bool]:
+    return lambda plan: kind in event_types(plan)
 
 
 def _has_services(plan: Plan) -> bool:
@@ -61,124 +65,160 @@ def _has_chaos(plan: Plan) -> bool:
     return bool(plan.chaos)
 
 
-def _quantile(share: str) -> Query:
-    return Query(f"histogram_quantile({share}, sum by (run, le) (rate({BUCKETS})))", f"{{{{run}}}} p{share[2:]}")
+def _rate(counter: str, by: str) -> str:
+    return f"sum by (run, {by}) {per_second(f'{counter}{{{RUN}}}')}"
 
+
+def _quantile(share: str) -> Query:
+    buckets = f"sum by (run, le) {per_second(_BUCKETS)}"
+    return Query(f"histogram_quantile({share}, {buckets})", f"{{{{run}}}} p{share[2:]}")
+
+
+def _gauge(
+    title: str,
+    family: str,
+    legend: str,
+    *,
+    shown: Callable[[Plan], bool],
+    labels: str = RUN,
+    states: tuple[State, ...] = (),
+) -> Panel:
+    """A panel of one gauge; with states, a state timeline."""
+    query = Query(latest(f"{family}{{{labels}}}"), f"{{{{run}}}} {legend}")
+    kind = "state-timeline" if states else "timeseries"
+    return Panel(title, "short", (query,), kind=kind, shown=shown, states=states, family=family)
+
+
+_GROUP = "{{service}} {{replica_group}}"
 
 PANELS: tuple[Panel, ...] = (
     Panel(
         "Throughput by outcome",
         "ops",
-        (Query(f"sum by (run, outcome) (rate(splitbrain_operations_total{{{RUN}}}{WINDOW}))", "{{run}} {{outcome}}"),),
+        (Query(_rate("splitbrain_operations_total", "outcome"), "{{run}} {{outcome}}"),),
+        family="splitbrain_operations",
     ),
-    Panel("Latency", "s", (_quantile("0.50"), _quantile("0.90"), _quantile("0.99"))),
+    Panel(
+        "Latency",
+        "s",
+        (_quantile("0.50"), _quantile("0.90"), _quantile("0.99")),
+        family="splitbrain_operation_latency_seconds",
+    ),
     Panel(
         "Answered share by region",
         "percentunit",
         (
             Query(
-                f"sum by (run, region) (rate(splitbrain_operation_latency_seconds_count{{{RUN}}}{WINDOW}))"
-                f" / sum by (run, region) (rate(splitbrain_operations_total{{{RUN}}}{WINDOW}))",
+                f"{_rate('splitbrain_operation_latency_seconds_count', 'region')}"
+                f" / {_rate('splitbrain_operations_total', 'region')}",
                 "{{run}} {{region}}",
             ),
         ),
+        family="splitbrain_operations",
     ),
     Panel(
         "Throughput by operation and region",
         "ops",
-        (
-            Query(
-                f"sum by (run, op, region) (rate(splitbrain_operations_total{{{RUN}}}{WINDOW}))",
-                "{{run}} {{op}} {{region}}",
-            ),
-        ),
+        (Query(_rate("splitbrain_operations_total", "op, region"), "{{run}} {{op}} {{region}}"),),
+        family="splitbrain_operations",
     ),
     Panel(
         "Requests by service and caller",
         "ops",
-        (
-            Query(
-                f"sum by (run, service, caller) (rate(splitbrain_requests_total{{{RUN}}}{WINDOW}))",
-                "{{run}} {{caller}} to {{service}}",
-            ),
-        ),
+        (Query(_rate("splitbrain_requests_total", "service, caller"), "{{run}} {{caller}} to {{service}}"),),
         shown=_has_services,
+        family="splitbrain_requests",
     ),
     Panel(
         "Latency by service, p99",
         "s",
         (
             Query(
-                "histogram_quantile(0.99, sum by (run, service, le) "
-                f"(rate(splitbrain_request_latency_seconds_bucket{{{RUN}}}{WINDOW})))",
+                f"histogram_quantile(0.99, {_rate('splitbrain_request_latency_seconds_bucket', 'service, le')})",
                 "{{run}} {{service}}",
             ),
         ),
         shown=_has_services,
+        family="splitbrain_request_latency_seconds",
     ),
-    Panel(
-        "Faults at work",
-        "short",
-        (Query(f"splitbrain_faults_active{{{RUN}}}", "{{run}} {{fault}}"),),
-        shown=_has_chaos,
-    ),
-    Panel(
+    _gauge("Faults at work", "splitbrain_faults_active", "{{fault}}", shown=_has_chaos),
+    _gauge(
         "Nodes",
-        "short",
-        (Query(f"splitbrain_node_up{{{NODE}}}", "{{run}} {{node}}"),),
-        kind="state-timeline",
+        "splitbrain_node_up",
+        "{{node}}",
+        shown=lambda _: True,
+        labels=NODE,
         states=(State(1, "up", "green"), State(0, "down", "red")),
     ),
-    Panel(
+    _gauge(
         "Leaders",
-        "short",
-        (Query(f'splitbrain_node_role{{{NODE}, role="leader"}}', "{{run}} {{node}}"),),
-        kind="state-timeline",
+        "splitbrain_node_role",
+        "{{node}}",
+        shown=_emits(RoleChanged),
+        labels=f'{NODE}, role="leader"',
         states=(State(1, "leads", "blue"), State(0, " ", "transparent")),
-        shown=_has_roles,
+    ),
+    _gauge("Terms", "splitbrain_node_term", "{{node}}", shown=_emits(RoleChanged), labels=NODE),
+    _gauge("Commit index", "splitbrain_node_commit_index", "{{node}}", shown=_emits(Committed), labels=NODE),
+    _gauge(
+        "Leaders: groups that each node leads",
+        "splitbrain_node_groups_led",
+        "{{node}}",
+        shown=_emits(RoleInGroup),
+        labels=NODE,
     ),
     Panel(
-        "Terms",
+        "Groups, and those with a leader",
         "short",
-        (Query(f"splitbrain_node_term{{{NODE}}}", "{{run}} {{node}}"),),
-        shown=_has_roles,
+        (
+            Query(latest(f"splitbrain_groups{{{RUN}}}"), "{{run}} {{service}} all so far"),
+            Query(latest(f"splitbrain_groups_led{{{RUN}}}"), "{{run}} {{service}} with a leader"),
+        ),
+        shown=_emits(RoleInGroup),
+        family="splitbrain_groups",
     ),
-    Panel(
-        "Commit index",
-        "short",
-        (Query(f"splitbrain_node_commit_index{{{NODE}}}", "{{run}} {{node}}"),),
-        shown=_is_raft,
+    _gauge("Terms: the largest of all groups", "splitbrain_groups_term_max", "{{service}}", shown=_emits(RoleInGroup)),
+    _gauge(
+        f"Leaders by group ({_FIRST_GROUPS})",
+        "splitbrain_group_leaders",
+        _GROUP,
+        shown=_emits(RoleInGroup),
+        states=(State(1, "one", "blue"), State(0, "none", "red"), State(2, "two", "orange")),
     ),
+    _gauge(f"Terms by group ({_FIRST_GROUPS})", "splitbrain_group_term", _GROUP, shown=_emits(RoleInGroup)),
+    _gauge(f"Commit index by group ({_FIRST_GROUPS})", "splitbrain_group_commit_index", _GROUP, shown=_emits(InGroup)),
     Panel(
         "Share of the modelled CPU's time",
         "percentunit",
         (
             Query(
-                f"splitbrain_node_cpu_busy_seconds_total{{{NODE}}} / on (run) group_left "
-                f"splitbrain_run_elapsed_seconds{{{RUN}}}",
+                f"{latest(f'splitbrain_node_cpu_busy_seconds_total{{{NODE}}}')} / on (run) group_left () "
+                f"max by (run) {latest(ELAPSED)}",
                 "{{run}} {{node}}",
             ),
         ),
         shown=_has_cpu,
+        family="splitbrain_node_cpu_busy_seconds",
     ),
     Panel(
         "Messages, all so far",
         "short",
-        (Query(f"splitbrain_messages_total{{{RUN}}}", "{{run}} {{fate}}"),),
+        (Query(latest(f"splitbrain_messages_total{{{RUN}}}"), "{{run}} {{fate}}"),),
+        family="splitbrain_messages",
     ),
-    Panel(
-        "Runs",
-        "short",
-        (Query(f"splitbrain_run_info{{{RUN}}}", ""),),
-        kind="table",
-    ),
+    Panel("Runs", "short", (Query(f"last_over_time(splitbrain_run_info{{{RUN}}}{ANY_AGE})", ""),), kind="table"),
 )
 
 
 def panels_of(plans: Iterable[Plan]) -> list[Panel]:
-    """The panels that have something to show for one of these plans at least."""
+    """The panels that a run of one of these plans may have data for, by the events that its systems declare."""
     known = list(plans)
     return [panel for panel in PANELS if any(panel.shown(plan) for plan in known)]
+
+
+def panels_with(families: Collection[str]) -> list[Panel]:
+    """The panels that have data, for runs that export metrics of these families."""
+    return [panel for panel in PANELS if panel.family in families]
 
 
 def written(panel: Panel, number: int, *, source: str, at: tuple[int, int]) -> dict[str, Any]:

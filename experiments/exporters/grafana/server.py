@@ -15,7 +15,7 @@ from grafana_api.grafana_api import GrafanaAPI, GrafanaClientError, GrafanaServe
 from splitbrain.experiments.exporters.grafana.dashboard import FOLDER_UID, LEAST_VERSION, Fields
 
 TIMEOUT_S = 10.0
-MOST_ANNOTATIONS = 5000  # that are asked for of one run
+MOST_ANNOTATIONS = 5000  # that are requested of one run, beyond the number of its faults
 CONFLICT, FORBIDDEN, NOT_FOUND, PRECONDITION = 409, 403, 404, 412
 T = TypeVar("T")
 
@@ -115,9 +115,10 @@ class Grafana:
         """Make the annotations of a run on a dashboard exactly these: each is known by its tag `fault:NUMBER`."""
         present: dict[str, Fields] = {}
         stale = []
-        for found in self._annotations(uid, run):
+        tags = {_fault_tag(one["tags"]) for one in wanted}
+        for found in self._annotations(uid, run, limit=len(wanted) + MOST_ANNOTATIONS):
             tag = _fault_tag(found.get("tags", ()))
-            if tag in present or tag not in {_fault_tag(one["tags"]) for one in wanted}:
+            if tag in present or tag not in tags:
                 stale.append(found)
             else:
                 present[tag] = found
@@ -133,10 +134,8 @@ class Grafana:
             path = f"/annotations/{found['id']}"
             self._call("remove an annotation", lambda: self._api.DELETE(path))  # noqa: B023
 
-    def _annotations(self, uid: str, run: str) -> list[Fields]:
-        query = urlencode(
-            [("dashboardUID", uid), ("tags", "splitbrain"), ("tags", f"run:{run}"), ("limit", MOST_ANNOTATIONS)]
-        )
+    def _annotations(self, uid: str, run: str, *, limit: int) -> list[Fields]:
+        query = urlencode([("dashboardUID", uid), ("tags", "splitbrain"), ("tags", f"run:{run}"), ("limit", limit)])
         found = self._call("read annotations", lambda: self._api.GET(f"/annotations?{query}"))
         if not isinstance(found, list) or not all(isinstance(one, dict) for one in found):
             raise GrafanaError(f"{self.url} answered no list of annotations: {_short(found)}")

@@ -25,7 +25,7 @@ description: A crash and a partition.
 cluster: {cpu: {message: 1ms}}
 services:
   n: {regions: {us-east-1: 2, eu-west-1: 1}, raft: {}}
-  other: {regions: {us-east-1: 1}, raft: {}}
+  other: {regions: {us-east-1: 1}, groups: 2, raft: {replicas: 1}}
 workload:
   - {register: {rate: 50/s, clients: 4, timeout: 500ms}}
   - {name: more, service: other, register: {rate: 10/s, clients: 1}}
@@ -99,6 +99,18 @@ def test_every_fault_has_an_annotation_at_its_wall_time(store: Path, group: list
         for fault in load_recording(run.path).faults
     }
     assert shown == expected
+
+
+def test_runs_of_an_experiment_share_a_dashboard_whatever_ran_between_them(tmp_path: Path) -> None:
+    for name in "aba":
+        (tmp_path / "f.yaml").write_text(
+            f"{{name: {name}, system: database, cluster: {{nodes: 1}}, workload: register, duration: 20ms}}"
+        )
+        splitbrain("run", tmp_path / "f.yaml", store=tmp_path / "runs")
+        splitbrain("tag", "@last", "mixed", store=tmp_path / "runs")
+    with serving(FakeGrafana()) as url:
+        said = splitbrain("grafana", "push", "mixed", "--url", url, "--token", TOKEN, "--json", store=tmp_path / "runs")
+    assert [one["runs"] for one in said.document["dashboards"]] == [2, 1]
 
 
 def test_a_second_push_changes_nothing(store: Path) -> None:

@@ -1,7 +1,9 @@
 """A recorded run in a real Prometheus: what it answers is what the run's own metrics say."""
 
 import re
+import shutil
 from collections.abc import Iterator
+from itertools import product
 from pathlib import Path
 from typing import NamedTuple
 
@@ -122,6 +124,25 @@ def test_the_last_3_hours_are_left_to_a_prometheus_that_scrapes(tmp_path: Path) 
 )
 def test_a_label_ends_where_it_ends_and_steers_no_terminal(value: str, label: str) -> None:
     assert braces((("region", value),)) == f"{{region={label}}}"
+
+
+def test_labels_that_differ_stay_different() -> None:
+    pieces = ("\\", "\x1b", "x1b", "x5c", "\r", "r", "\n", "n", "\u2028", "u2028")
+    texts = {"".join(some) for some in product(pieces, repeat=3)}
+    assert len({braces((("op", text),)) for text in texts}) == len(texts)
+
+
+def test_what_the_samples_lack_is_counted(tmp_path: Path) -> None:
+    file = """{name: lacking, system: {multi-raft: {groups: 103, replicas: 1}}, cluster: {nodes: 1}, duration: 1s,
+        workload: {register: {rate: 5/s}}, repeat: 2, chaos: [{at: 400ms, pause: {nodes: n1}, for: 200ms}]}"""
+    splitbrain("run", write(tmp_path, file), store=tmp_path / "runs")
+    shutil.rmtree(find_run(tmp_path / "runs", "@last").path)
+    for step, faults in (("1s", 1), ("500ms", 0)):
+        command = ("prometheus", "@last-group", "--step", step, "--out", tmp_path / "g.om", "--json")
+        said = splitbrain(*command, store=tmp_path / "runs")
+        assert said.document["omitted"] == {"unfinished_operations": 0, "faults_between_samples": faults, "groups": 3}
+        assert said.err.splitlines() == [f"{message} (warning)" for message in said.document["warnings"]]
+        assert (len(said.document["warnings"]), "lacks 1 of its 2 runs" in said.err) == (2 + faults, True)
 
 
 def test_a_step_that_is_none_is_refused(tmp_path: Path) -> None:

@@ -11,20 +11,24 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from typing import Any
 
 import pytest
+from msgspec.structs import replace
 from support.command import ROOT, splitbrain, write
 from support.outside.otlp_parser import Parsed, parsed
 from support.stores.traced_runs import RAFT, simulated, traced
 from support.waiting import PATIENCE_S
 
 import splitbrain as door
+from splitbrain.actors.history import CallBegan, CallEnded
 from splitbrain.experiments.exporters import otlp
 from splitbrain.experiments.exporters.spans import Traced, happenings
 from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.runner import run_plan
-from splitbrain.experiments.store import StoredRun, create, open_run, tabled
+from splitbrain.experiments.store import StoredRun, create, find_run, load_recording, open_run, tabled
 
 
 @pytest.fixture(scope="module")
@@ -69,6 +73,45 @@ def test_each_line_is_a_request_as_the_json_form_wants_it(requests: tuple[Stored
                 assert span["endTimeUnixNano"].isdecimal()
 
 
+def spans_in(lines: list[str]) -> list[tuple[str, dict[str, Any]]]:
+    """Each span with its resource, in order of its ids."""
+    found = [
+        (json.dumps(resource["resource"]), span)
+        for line in lines
+        for resource in json.loads(line)["resourceSpans"]
+        for span in resource["scopeSpans"][0]["spans"]
+    ]
+    return sorted(found, key=lambda one: (one[1]["traceId"], one[1]["spanId"]))
+
+
+@pytest.mark.parametrize("limit_bytes", [1_500, 4_001, 50_000])
+def test_requests_are_cut_by_bytes_also_within_a_trace_and_hold_each_span_once(
+    requests: tuple[StoredRun, list[Traced], Path], monkeypatch: pytest.MonkeyPatch, limit_bytes: int
+) -> None:
+    stored, operations, _ = requests
+    writer = otlp.Writer(topology_of(stored.plan), "run", start_ns=0)
+    fault = FaultRecord(
+        number=0, fault="crash", planned_ns=0, injected_ns=0, healed_ns=1, nodes=(0,), detail="", step=0
+    )
+    faults = [replace(fault, number=number) for number in range(20)]
+    whole = list(otlp.lines(writer.requests(operations[:20], faults, end_ns=1)))
+    monkeypatch.setattr(otlp, "MAX_REQUEST_BYTES", limit_bytes)
+    cut = list(otlp.lines(writer.requests(operations[:20], faults, end_ns=1)))
+    assert limit_bytes / 2 < max(map(len, cut)) <= limit_bytes < len(whole[0])
+    assert (spans_in(cut), writer.truncated) == (spans_in(whole), 0)
+
+
+def test_a_span_that_fits_no_request_is_cut_marked_and_counted(requests: tuple[StoredRun, list[Traced], Path]) -> None:
+    stored, (first, *_), _ = requests
+    text = "\N{GRINNING FACE}" * 200_000
+    huge = replace(first.operation, key=text, value=text, result=text, error=text, workload=text, outcome="fail")
+    writer = otlp.Writer(topology_of(stored.plan), "run", start_ns=0)
+    one = replace(first, span=replace(first.span, name=text, operation=huge))
+    lines = list(otlp.lines(writer.requests([one], [], end_ns=0)))
+    assert max(map(len, lines)) <= otlp.MAX_REQUEST_BYTES < 4 * 2**20
+    assert (writer.truncated, "".join(lines).count("splitbrain.truncated")) == (1, 1)
+
+
 @pytest.fixture(scope="module")
 def store(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("traces")
@@ -108,33 +151,52 @@ def test_the_documents_command_sends_each_line_whole_however_long_it_is(tmp_path
     """One is longer than an argument of a command can be."""
     lines = [json.dumps({"resourceSpans": [], "x": "%s \\ ' é" * count}, ensure_ascii=False) for count in (1, 50_000)]
     (tmp_path / "run.jsonl").write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
-    text = (Path(door.__file__).parents[1] / "docs" / "traces.md").read_text()
-    command = re.search(r"^    while read.*?^    done < run.jsonl$", text, re.MULTILINE | re.DOTALL)
-    assert command is not None
     with taking() as (url, taken):
-        shell = command[0].replace("http://localhost:4318", url)
-        done = subprocess.run(["sh", "-c", shell], cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE_S)
+        done = documented_loop(url, tmp_path)
     assert (done.returncode, done.stderr) == (0, "")
     assert [body.decode() for body in taken] == lines
 
 
+@pytest.mark.parametrize(
+    ("status", "reply"),
+    [(400, "request body too large"), (503, ""), (307, ""), (200, '{"partialSuccess": {"rejectedSpans": "12"}}')],
+)
+def test_the_documents_command_fails_with_the_reply_if_a_request_is_refused(
+    tmp_path: Path, status: int, reply: str
+) -> None:
+    (tmp_path / "run.jsonl").write_text("{}\n" * 3)
+    with taking({2: (status, reply)}) as (url, taken):
+        done = documented_loop(url, tmp_path)
+    assert (done.returncode, f"{reply} status {status}" in done.stderr, len(taken)) == (1, True, 2)
+
+
+def documented_loop(url: str, folder: Path) -> "subprocess.CompletedProcess[str]":
+    text = (Path(door.__file__).parents[1] / "docs" / "traces.md").read_text()
+    command = re.search(r"^    \($.*?^    \)$", text, re.MULTILINE | re.DOTALL)
+    assert command is not None
+    shell = command[0].replace("http://localhost:4318", url)
+    return subprocess.run(["sh", "-c", shell], cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S)
+
+
 @contextmanager
-def taking() -> Iterator[tuple[str, list[bytes]]]:
-    """A server that takes what is sent to /v1/traces: its address, and the bodies."""
+def taking(refusals: dict[int, tuple[int, str]] | None = None) -> Iterator[tuple[str, list[bytes]]]:
+    """A server that takes what is sent to /v1/traces: its address, and the bodies. Refusals are by request, from 1."""
     taken: list[bytes] = []
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             if self.path == "/v1/traces" and self.headers["Content-Type"] == "application/json":
                 taken.append(self.rfile.read(int(self.headers["Content-Length"])))
-            self.send_response(200)
+            status, reply = (refusals or {}).get(len(taken), (200, '{"partialSuccess":{"rejectedSpans":"0"}}'))
+            self.send_response(status)
             self.end_headers()
+            self.wfile.write(reply.encode())
 
         def log_message(self, format: str, *args: object) -> None:
             """No news."""
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     try:
         yield f"http://127.0.0.1:{server.server_address[1]}", taken
     finally:
@@ -150,6 +212,40 @@ def test_a_window_holds_the_operations_that_lie_in_it(store: Path, tmp_path: Pat
     assert min(times) >= 0.9e6  # an open loop's operation may have been meant for a moment before
     assert max(times) <= 1.5e6
     assert any(event["ph"] == "b" for event in events)
+
+
+def test_each_operation_of_a_window_has_a_span_or_is_counted(store: Path, tmp_path: Path) -> None:
+    command = ("trace", "@last", "--to", "otlp", "--from", "2100ms", "--until", "2700ms")
+    said = splitbrain(*command, "--out", tmp_path / "part.jsonl", "--json", store=store)
+    run, omitted = load_recording(find_run(store, "@last").path), said.document["omitted"]
+    touched = [one for one in run.history if one.invoke_ns <= 2.7e9 and one.ended_ns >= 2.1e9]
+    inside = [one for one in touched if one.invoke_ns >= 2.1e9 and one.ended_ns <= 2.7e9]
+    assert said.document["operations"] == len(inside)
+    assert omitted["crossing_operations"] == len(touched) - len(inside) > 0
+    assert said.document["spans"] == len(spans_in((tmp_path / "part.jsonl").read_text().splitlines()))
+    assert len(said.err.splitlines()) == len(said.document["warnings"]) == sum(map(bool, omitted.values()))
+    assert splitbrain(*command, store=store).err == said.err, "also if the trace goes to standard output"
+
+
+def test_operations_and_calls_that_never_ended_are_counted(tmp_path: Path) -> None:
+    services = {"web": {"web": {}}, "cache": {"cache": {}}, "db": {"database": {"query": "20ms"}}}
+    workload = {"service": "web", "register": {"clients": 5}}
+    file = {"name": "cut", "services": services, "workload": workload, "duration": "300ms", "record": "messages"}
+    (plan,) = plans_of_mapping({**file, "seed": 1}, Changes()).plans
+    with create(tmp_path, plan, group="killed") as folder:
+        run_plan(plan, folder.path, watch=lambda _: None)
+    (journal,) = (path for path in (folder.path / "journal").iterdir() if "messages" not in path.name)
+    journal.write_bytes(journal.read_bytes()[: journal.stat().st_size // 2])
+    run = load_recording(folder.path)
+    unfinished = sum(one.ended_ns is None for one in run.history)
+    calls = sum(isinstance(one.event, CallBegan) - isinstance(one.event, CallEnded) for one in run.events)
+    assert min(unfinished, calls) > 0
+    trace, samples = (
+        splitbrain(name, folder.path, "--out", tmp_path / "f", "--json") for name in ("trace", "prometheus")
+    )
+    assert trace.document["omitted"]["unfinished_calls"] == calls
+    for said in (trace, samples):
+        assert (said.document["omitted"]["unfinished_operations"], "is cut off" in said.err) == (unfinished, True)
 
 
 def test_what_cannot_be_traced_is_refused_with_the_remedy(store: Path, tmp_path: Path) -> None:
