@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, overload
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.databases import QueriedFile, small_connection
+from splitbrain.experiments.recording.partitioned import Partitions
 from splitbrain.experiments.recording.stored_values import JSON_COLUMNS, OPERATION, operation_of, values_of
 
 if TYPE_CHECKING:
@@ -28,6 +29,7 @@ BATCH = 100_000  # operations in a range of time
 ENDLESS_NS = 1 << 62
 HELD = 100_000
 """Operations that may be held at once: about 50 MB."""
+FEW_PIECES, FEW_KEYS = 4, 256  # up to both, a pass for each piece is faster than splitting the file
 
 
 NUMBERED = f"SELECT * EXCLUDE file_row_number, file_row_number AS place FROM {parquet.NUMBERED_FILE}"
@@ -105,27 +107,40 @@ class LongHistory(Sequence[Operation]):
 
     def write(self, path: Path) -> None:
         """Write these operations to a file of their own, each with its place in this one's."""
-        found = f"SELECT * FROM ({NUMBERED}) WHERE {self._where}"
+        rows, values = self._rows()
         with small_connection() as connection:
-            query = f"COPY ({found}) TO {parquet.quoted(str(path))} (FORMAT parquet)"
-            connection.execute(query, [parquet.exactly(self.path), *self._values])
+            connection.execute(f"COPY ({rows}) TO {parquet.quoted(str(path))} (FORMAT parquet)", values)
 
     @contextmanager
     def _asked(self, query: str, values: Sequence[Any]) -> "Iterator[duckdb.DuckDBPyConnection]":
-        path = self._file.begin_query()
+        rows, own = self._rows()
         with self._file.database.cursor() as connection:
-            whole = f"WITH history AS (SELECT * FROM ({NUMBERED}) WHERE {self._where}) {query}"
-            yield connection.execute(whole, [parquet.exactly(path), *self._values, *values])
+            yield connection.execute(f"WITH history AS ({rows}) {query}", [*own, *values])
+
+    def _rows(self) -> tuple[str, list[Any]]:
+        """The query for these operations, and its parameters. Each call stands for one pass over the file."""
+        source, path = self._source()
+        return f"SELECT * FROM ({source}) WHERE {self._where}", [parquet.exactly(path), *self._values]
+
+    def _source(self) -> tuple[str, Path]:
+        """The query for all rows with `place`, and the file that is its parameter."""
+        return NUMBERED, self._file.begin_query()
 
     def pieces(self) -> Iterator["Piece"]:
         """All operations, whole keys at a time: as many as may be held, or one large key.
 
-        Keys come in the order of their first operation.
+        Keys come in the order of their first operation. However many pieces there are, the file is read a fixed number
+        of times: beyond FEW_PIECES or FEW_KEYS, one pass splits it into a temporary file for each piece.
         """
+        pieces = list(self._batches())
+        few = len(pieces) <= FEW_PIECES and sum(len(piece.keys) for piece in pieces) <= FEW_KEYS
+        return iter(pieces if few or len(pieces) == 1 else self._partitioned(pieces))
+
+    def _batches(self) -> Iterator["Piece"]:
         sizes = self.ask("SELECT key, count(*), min(place) AS first FROM history GROUP BY key ORDER BY first")
         keys: list[str] = []
         count = 0
-        for key, size, _ in list(sizes):
+        for key, size, _ in sizes:
             if keys and count + size > HELD:
                 yield Piece(self, tuple(keys), count)
                 keys, count = [], 0
@@ -133,6 +148,32 @@ class LongHistory(Sequence[Operation]):
             count += size
         if keys:
             yield Piece(self, tuple(keys), count)
+
+    def _partitioned(self, pieces: list["Piece"]) -> list["Piece"]:
+        """The same pieces, each with a file of its own if there is room for that."""
+        import duckdb
+
+        try:
+            files = Partitions(*self._rows(), [piece.keys for piece in pieces])
+        except (duckdb.Error, OSError):  # each piece then reads the whole file, which is only slower
+            return pieces
+        return [
+            Piece(_Partition(self, files, number, piece.count), piece.keys, piece.count)
+            for number, piece in enumerate(pieces)
+        ]
+
+
+class _Partition(LongHistory):
+    """The operations of some keys in a temporary file, with their places in the whole history."""
+
+    def __init__(self, whole: LongHistory, files: Partitions, number: int, count: int) -> None:
+        super().__init__(files.paths[number], count)
+        self._where = "place IS NOT NULL"  # not "true", which says that an operation's index is its place
+        self._file = whole._file  # for its database
+        self._files = files  # keeps them from being deleted
+
+    def _source(self) -> tuple[str, Path]:
+        return f"FROM {parquet.FILE}", self.path
 
 
 @dataclass(frozen=True)
@@ -159,12 +200,14 @@ class Piece:
 
     def where(self, condition: str, *values: Any) -> Iterator[Placed]:
         """Those of its operations for which a condition holds."""
-        return self.history.placed(f"list_contains(?, key) AND ({condition})", list(self.keys), *values)
+        of_keys, keys = self._of_keys()
+        return self.history.placed(f"{of_keys} AND ({condition})", *keys, *values)
 
     def fields(self, names: Sequence[str]) -> dict[str, list[Any]]:
         """Some fields of all its operations, and their places, without an object for each operation."""
         columns = ", ".join(f'"{name}"' for name in ("place", *names))
-        found = self.history.arrays(f"SELECT {columns} FROM history WHERE list_contains(?, key)", list(self.keys))
+        of_keys, keys = self._of_keys()
+        found = self.history.arrays(f"SELECT {columns} FROM history WHERE {of_keys}", *keys)
         fields = {name: column.tolist() for name, column in found.items()}
         return fields | {name: values_of(fields[name]) for name in JSON_COLUMNS if name in fields}
 
@@ -175,6 +218,10 @@ class Piece:
             found[one.operation.key].append(one)
         for key in self.keys:
             yield key, found.pop(key)
+
+    def _of_keys(self) -> tuple[str, list[Any]]:
+        """The condition for its operations, and its parameters. `list_contains` compares each row with each key."""
+        return ("true", []) if self.count == len(self.history) else ("list_contains(?, key)", [list(self.keys)])
 
 
 def of_functions(history: Sequence[Operation], *functions: str) -> Sequence[Operation]:

@@ -96,7 +96,7 @@ class LargeKey:
 
     def appends(self) -> bool:
         """Whether anything is ever appended to it."""
-        return any(self.piece.history.placed("list_contains(?, key) AND function = 'append'", list(self.piece.keys)))
+        return any(self.piece.where("function = 'append'"))
 
     def is_observed(self) -> bool:
         """Whether any operation has an answer that depends on the state."""

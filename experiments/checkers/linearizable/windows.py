@@ -9,8 +9,11 @@ one shows the state and began when all changes had ended, and the effect of ever
 every linearization passes the cut in that state. The beginning of the history is settled, too.
 """
 
+import math
+from bisect import bisect_left
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import islice, takewhile
+from itertools import accumulate, islice, takewhile
 from typing import NamedTuple
 
 from splitbrain.experiments.checkers.linearizable.models import NOTHING, KeyValue, State
@@ -67,10 +70,10 @@ def seen_unknown(unknown: Sequence[Placed], definite: Iterable[Placed], model: K
     if not unknown:
         return []
     gives = [model.gives(one) for one in unknown]
-    givers = {value: gives.count(value) for value in gives}
+    givers = Counter(gives)
     met_ns: dict[object, int] = {}
     seen: dict[int, Placed] = {}
-    for part in _parts(definite):
+    for part in _parts(definite, max(WINDOW, len(unknown))):  # each part takes a pass over the unknown ones
         seen.update((one.place, one) for one in model.visible(unknown, part))
         for one in part:
             if (value := model.needs(one)) in givers:
@@ -85,11 +88,11 @@ def seen_unknown(unknown: Sequence[Placed], definite: Iterable[Placed], model: K
     ]
 
 
-def _parts(operations: Iterable[Placed]) -> Iterator[list[Placed]]:
+def _parts(operations: Iterable[Placed], size: int) -> Iterator[list[Placed]]:
     part: list[Placed] = []
     for one in operations:
         part.append(one)
-        if len(part) == WINDOW:
+        if len(part) == size:
             yield part
             part = []
     if part:
@@ -118,6 +121,10 @@ class Windows:
         self.read = read
         self.unknown = tuple(unknown)
         self.most = most
+        in_order = sorted(unknown, key=lambda one: one.operation.invoke_ns)
+        self._begun_ns = [one.operation.invoke_ns - bound_ns for one in in_order]
+        met_ns = (math.inf if one.met_ns is None else one.met_ns + bound_ns for one in in_order)
+        self._all_met_ns = list(accumulate(met_ns, max, initial=-math.inf))  # [n]: when the first n had been seen
         self.windows = self.configurations = 0
 
     def judge(self, limits: Limits) -> Judged:
@@ -236,5 +243,4 @@ class Windows:
 
     def nothing_unknown_before(self, moment_ns: int) -> bool:
         """Whether all operations of unknown outcome that had begun by then had certainly taken effect."""
-        begun = (one for one in self.unknown if one.operation.invoke_ns - self.bound_ns < moment_ns)
-        return all(one.met_ns is not None and one.met_ns + self.bound_ns < moment_ns for one in begun)
+        return self._all_met_ns[bisect_left(self._begun_ns, moment_ns)] < moment_ns
