@@ -23,6 +23,8 @@ def junit(comparison: Comparison) -> bytes:
         if comparison.lost:
             case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name="all runs finished")
             ElementTree.SubElement(case, "failure", message=_text("; ".join(comparison.lost)))
+        if notes := [*comparison.notes, *filter(None, [words.hidden(comparison, side.letter)])]:
+            ElementTree.SubElement(suite, "system-out").text = _text("\n".join(notes))
         for name, tag in (("tests", "testcase"), ("failures", "failure"), ("skipped", "skipped")):
             suite.set(name, str(sum(1 for _ in suite.iter(tag))))
     ElementTree.indent(root)

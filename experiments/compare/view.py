@@ -56,7 +56,7 @@ def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
             out.print(text, soft_wrap=True)
     out.print()
     same = [row for row in judged if row not in changed]
-    for remark in (*_same(same, titles), words.footnote(comparison, of), _hidden(comparison, of)):
+    for remark in (*_same(same, titles), words.footnote(comparison, of), words.hidden(comparison, of)):
         if remark:
             out.print(remark)
 
@@ -92,16 +92,6 @@ def _same(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Iterator[str]:
             still.setdefault(words.judgement(row, "b").partition(" in ")[0], []).append(row.name)
     for outcome, names in still.items():
         yield f"{outcome} on both: {', '.join(names)}"
-
-
-def _hidden(comparison: Comparison, of: str) -> str:
-    """A line on the metrics that are not shown."""
-    others = [row for row in comparison.metrics if not row.shown and row.of == of and "[" not in row.name]
-    if not others:
-        return ""
-    changed = [row.name for row in others if row.word in ("worse", "better", "changed")]
-    which = f"; changed: {', '.join(changed[:4])}{' ...' if len(changed) > 4 else ''}" if changed else ""
-    return f"{len(others)} more metrics with --all{which}"
 
 
 def _print_differences(out: Console, comparison: Comparison) -> None:

@@ -149,6 +149,16 @@ def by_word(rows: Sequence[MetricRow]) -> list[tuple[str, list[MetricRow]]]:
     return found
 
 
+def hidden(comparison: Comparison, of: str) -> str:
+    """A line on the metrics that are not shown."""
+    others = [row for row in comparison.metrics if not row.shown and row.of == of and "[" not in row.name]
+    if not others:
+        return ""
+    changed = [row.name for row in others if row.word in ("worse", "better", "changed")]
+    which = f"; changed: {', '.join(changed[:4])}{' ...' if len(changed) > 4 else ''}" if changed else ""
+    return f"{len(others)} more metrics with --all{which}"
+
+
 def footnote(comparison: Comparison, of: str) -> str:
     """What the intervals rest on."""
     rows = [row for row in comparison.shown if row.of == of and row.p is not None]

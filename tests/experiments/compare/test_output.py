@@ -302,7 +302,9 @@ class TestCommand:
         said = splitbrain("compare", "@last-group", "--markdown", "--junit", tmp_path / "j.xml", store=store)
         assert said.code == 0
         assert "| latency_p50_ms |" in said.out
-        assert ElementTree.parse(tmp_path / "j.xml").getroot().tag == "testsuites"
+        root = ElementTree.parse(tmp_path / "j.xml").getroot()
+        assert root.tag == "testsuites"
+        assert re.search(r"\d+ more metrics with --all", root.findtext("testsuite/system-out", ""))
 
     @pytest.mark.parametrize(
         ("args", "says"),
