@@ -7,7 +7,8 @@ It uses the file as it was sent, whatever is at the same path on its own machine
 
 import linecache
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 from traceback import FrameSummary, extract_tb
@@ -41,8 +42,9 @@ class Source(NamedTuple):
     text: str
 
 
-_sent: dict[str, str] = {}  # files that another process sent to this one: path -> text
+_sent: dict[str, str] = {}  # files that another process sent, or that a repeated run kept: path -> text
 _copies: dict[str, str] = {}  # files that runs have kept: path -> text, for when there is no file any more
+_announcers: list[Callable[[str], None]] = []  # each gets the path of a file before a class is loaded from it
 
 
 def load_class(place: str) -> type:
@@ -51,7 +53,7 @@ def load_class(place: str) -> type:
     if not path_text.endswith(".py") or not name.isidentifier():
         raise NoSuchClass(f"{place!r} is no place; write path/to/file.py:ClassName")
     try:
-        path = Path(path_text) if path_text in _sent else Path(path_text).resolve()
+        path = _path_of(path_text)
         text = _text_at(path)
         if text is None:
             raise NoSuchClass(f"there is no file {path}")
@@ -59,6 +61,8 @@ def load_class(place: str) -> type:
         if isinstance(error, NoSuchClass):
             raise
         raise NoSuchClass(f"{path_text} can't be read: {getattr(error, 'strerror', None) or error}") from error
+    for announce in _announcers:
+        announce(str(path))
     module = load_source(Source(str(path), text))
     found = getattr(module, name, None)
     if not isinstance(found, type):
@@ -66,6 +70,51 @@ def load_class(place: str) -> type:
         raise NoSuchClass(f"{path} has no class {name}; it has {', '.join(there) or 'none'}")
     _check(found, module)
     return found
+
+
+def _path_of(named: str) -> Path:
+    """The file that a name means. A relative one, as in a run's experiment file, means a sent file that ends so."""
+    return Path(named if named in _sent else file_ending_in(named, _sent) or Path(named).resolve())
+
+
+def file_ending_in(named: str, paths: Iterable[str]) -> str | None:
+    """The one among some paths that a name stands for, from whichever folder; None if there is not exactly one."""
+    end = tuple(part for part in Path(named).parts if part != "..")
+    found = [path for path in paths if Path(path).parts[-len(end) :] == end]
+    return found[0] if len(found) == 1 else None
+
+
+def text_in(path: str) -> str | None:
+    """The text of the file at a path now; None if there is none that can be read."""
+    try:
+        return Path(path).read_text("utf-8") if Path(path).is_file() else None
+    except (OSError, ValueError):
+        return None
+
+
+@contextmanager
+def announcing(announce: Callable[[str], None]) -> Iterator[None]:
+    """Inside this, `announce` gets the path of a file before a class is loaded from it."""
+    _announcers.append(announce)
+    try:
+        yield
+    finally:
+        _announcers.remove(announce)
+
+
+@contextmanager
+def with_texts(sources: Iterable[Source]) -> Iterator[None]:
+    """Inside this, classes are loaded from these texts, whatever is at their paths."""
+    before = dict(_sent)
+    for source in sources:
+        _replace_file(source)
+    try:
+        yield
+    finally:
+        for path in _sent:
+            linecache.cache.pop(path, None)
+        _sent.clear()
+        _sent.update(before)
 
 
 def _text_at(path: Path) -> str | None:
@@ -116,10 +165,14 @@ def _changing(kind: type, module: ModuleType) -> Iterator[str]:
 
 def take_in(source: Source) -> None:
     """Load a file that another process has sent."""
+    _replace_file(source)
+    load_source(source)
+
+
+def _replace_file(source: Source) -> None:
     _sent[source.path] = source.text
     lines = source.text.splitlines(keepends=True)
     linecache.cache[source.path] = (len(source.text), None, lines, source.path)  # for tracebacks, which show its lines
-    load_source(source)
 
 
 def keep_copy(source: Source) -> None:

@@ -2,14 +2,15 @@
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from importlib.abc import InspectLoader, MetaPathFinder
 from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_loader
 from pathlib import Path
 from types import CodeType, ModuleType
 
-from splitbrain.cluster.own_class import Source, loaded_sources
+from splitbrain.cluster.own_class import Source, loaded_sources, text_in, with_texts
 
 PACKAGE = "__init__.py"
 
@@ -64,6 +65,38 @@ def take_in_modules(sources: dict[str, Source]) -> None:
     _SENT.sources.update(sources)
     if _SENT not in sys.meta_path:
         sys.meta_path.insert(0, _SENT)
+
+
+@contextmanager
+def in_place_of_files(files: Sequence[Source], modules: dict[str, Source]) -> Iterator[None]:
+    """Inside this, classes are loaded and modules are imported from these texts, whatever is at their paths.
+
+    If a module differs from its file, what this process has loaded of them is set aside meanwhile.
+    """
+    paths, finder = {source.path for source in files}, SentModules()
+    if any(text_in(source.path) != source.text for source in modules.values()):
+        finder.sources.update(modules)
+
+    def unload() -> dict[str, ModuleType]:
+        loaded = list(sys.modules.items()) if finder.sources else []
+        names = [name for name, one in loaded if name in modules or _path_of(one) in paths]
+        return {name: sys.modules.pop(name) for name in names}
+
+    aside = unload()
+    sys.meta_path.insert(0, finder)
+    try:
+        with with_texts(files):
+            yield
+    finally:
+        sys.meta_path.remove(finder)
+        unload()
+        sys.modules.update(aside)
+
+
+def _path_of(module: object) -> str | None:
+    """The path of a file of the user's own, given its module."""
+    source = getattr(module, "__dict__", {}).get("__source__")
+    return source.path if isinstance(source, Source) else None
 
 
 def keep_modules(sources: dict[str, Source]) -> None:

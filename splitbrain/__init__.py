@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
     from splitbrain.experiments.checkers.verdict import Verdict
     from splitbrain.experiments.hunt.hunting import Outcome
+    from splitbrain.experiments.judge import Judged
     from splitbrain.experiments.judge.claims import JudgedClaim
     from splitbrain.experiments.notebook.plots import Plot
     from splitbrain.experiments.recording import Recording
@@ -64,9 +65,30 @@ class Run(NamedTuple):
 
     def recording(self) -> "Recording":
         """Operations, events and faults. Raises splitbrain.experiments.store.StoreError if they can't be read."""
-        from splitbrain.experiments.store import load_recording
+        from splitbrain.experiments.run.kept_code import running_code_of
+        from splitbrain.experiments.store import open_run
+        from splitbrain.experiments.store.folder import trusted
+        from splitbrain.experiments.store.recorded import recording_of
 
-        return load_recording(self.stored.path)
+        stored = open_run(self.stored.path)  # it may have ended since
+        if not self.stored.is_trusted:
+            return recording_of(stored)
+        with running_code_of(stored.path, say=lambda _: None):
+            return recording_of(trusted(stored))
+
+    def check(self) -> "Judged":
+        """Judge the run again, as `splitbrain check` does: the result has `verdicts`, `metrics` and `ok`.
+
+        Unless the run is trusted, a verdict that needs code of your own is the stored one, and is listed in `stored`.
+
+        Raises: splitbrain.experiments.store.StoreError if the recording can't be read.
+        """
+        from splitbrain.experiments.run.kept_code import running_code_of
+        from splitbrain.experiments.run.recheck import recheck
+        from splitbrain.experiments.store.recorded import recording_of
+
+        with running_code_of(self.stored.path if self.stored.is_trusted else None, say=lambda _: None):
+            return recheck(self.stored, recording_of(self.stored))
 
     def history(self) -> "duckdb.DuckDBPyRelation":
         """One row per operation; `.df()` converts it to a pandas frame, `.arrow()` to an Arrow table."""
@@ -152,6 +174,7 @@ def run(
     sets: Mapping[str, str] | None = None,
     store: str | Path = "runs",
     address: str | None = None,
+    current_code: bool = False,
 ) -> Runs:
     """Run an experiment file, a plan, a recorded run again, or an experiment given as a mapping.
 
@@ -160,21 +183,22 @@ def run(
         sets: dotted path -> value as the file would write it.
         store: the folder that holds the runs.
         address: a running Ray cluster's; without it the Ray fabric starts one.
+        current_code: for a recorded run: execute your Python files as they are now, not the copies that it kept.
 
     Raises:
         splitbrain.experiments.spec.InvalidFile, splitbrain.experiments.run.request.BadRequest: the request is
         wrong. splitbrain.cluster.fabric.FabricError: the fabric failed; the run's folder is kept. KeyboardInterrupt:
         after the interrupted run's folder was closed.
     """
+    from splitbrain.experiments.run.kept_code import folder_of, running_code_of
     from splitbrain.experiments.run.request import Changes, plans_of, plans_of_mapping
 
     assigned = tuple(f"{path}={value}" for path, value in (sets or {}).items())
     changes = Changes(fabric=fabric, seed=seed, sets=assigned, repeat=repeat, duration=duration, variant=variant)
     if isinstance(experiment, Mapping):
-        wanted = plans_of_mapping(experiment, changes)
-    else:
-        wanted = plans_of(str(experiment), Path(store), changes)
-    return _run_all(wanted, Path(store), address)
+        return _run_all(plans_of_mapping(experiment, changes), Path(store), address)
+    with running_code_of(folder_of(experiment, Path(store)), current=current_code):
+        return _run_all(plans_of(str(experiment), Path(store), changes), Path(store), address)
 
 
 def _run_all(wanted: "Wanted", store: Path, address: str | None) -> Runs:
@@ -186,6 +210,7 @@ def _run_all(wanted: "Wanted", store: Path, address: str | None) -> Runs:
     from splitbrain.experiments.run.execute import new_group
     from splitbrain.experiments.spec import InvalidFile
     from splitbrain.experiments.store import open_run
+    from splitbrain.experiments.store.folder import trusted
 
     batch = Batch(plans=wanted.plans, store=store, group=new_group(), source=wanted.source, address=address)
     ended = {}
@@ -204,7 +229,7 @@ def _run_all(wanted: "Wanted", store: Path, address: str | None) -> Runs:
     expected, claims = judge_group(together), judge_claims(together)
     ok = all(done.summary.ok for done in finished) and all(line.holds is True for line in expected)
     ok = ok and all(claim.as_declared for claim in claims)
-    return Runs([Run(open_run(done.path)) for done in finished], batch.group, ok, expected, claims)
+    return Runs([Run(trusted(open_run(done.path))) for done in finished], batch.group, ok, expected, claims)
 
 
 def hunt(
@@ -247,14 +272,17 @@ def hunt(
     return outcome
 
 
-def load_run(name: str | Path, *, store: str | Path = "runs") -> Run:
-    """A recorded run.
+def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = False) -> Run:
+    """A recorded run. Reading it executes none of the Python files that it names or holds.
 
     Args:
         name: a folder, an id, a unique prefix, `@last` or `@last~1`.
+        trust: execute them after all: `check` then judges by your own model, and events are of your own classes.
 
     Raises: splitbrain.experiments.store.StoreError if there is no such run, or it can't be read.
     """
     from splitbrain.experiments.store import find_run
+    from splitbrain.experiments.store.folder import trusted
 
-    return Run(find_run(Path(store), str(name)))
+    stored = find_run(Path(store), str(name))
+    return Run(trusted(stored) if trust else stored)

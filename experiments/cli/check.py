@@ -21,20 +21,22 @@ from splitbrain.experiments.checkers.foreign import UNSAID, Options
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.picture import svg_picture
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
 from splitbrain.experiments.cli.run_view import print_broken, verdicts_table, word
 from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.formats import FORMATS, Foreign, HistoryError, read_history
 from splitbrain.experiments.formats.values import TOO_DEEP, TooDeep, freeze
-from splitbrain.experiments.judge import judge_run
 from splitbrain.experiments.judge.judge import named_checkers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.connected import by_connected_services
-from splitbrain.experiments.run.crash_points import with_crash_points
+from splitbrain.experiments.run.recheck import recheck
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoreError, find_run, load_recording
+from splitbrain.experiments.store.folder import trusted
+from splitbrain.experiments.store.recorded import recording_of
 
 DURATION = re.compile(r"(\d+(?:\.\d+)?)(ms|s|m|min|h)?")
 UNITS_S = {None: 1.0, "ms": 1e-3, "s": 1.0, "m": 60.0, "min": 60.0, "h": 3600.0}
@@ -61,12 +63,15 @@ OF_JEPSEN = ("history.edn", "history.jsonl", "history.json", "history.txt")
 @click.option(
     "--svg", type=click.Path(path_type=Path, dir_okay=False), help="Draw the first anomaly into this SVG file."
 )
+@click.option("--trust", is_flag=True, help="Execute the Python files that a run names, to judge by its own model.")
+@current_code_option
 @store_option
 @answering
-def check(target: str, store: Path, svg: Path | None, **asked: Any) -> Answer:
+def check(target: str, store: Path, svg: Path | None, *, trust: bool, **asked: Any) -> Answer:
     """Judge a recorded run again, or the history in a file.
 
     RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is judged by what it recorded.
+    Where code of your own judged it, the stored verdict is shown, unless you add --trust.
     FILE is a history in JSON, EDN, CSV or a Jepsen log, which may be compressed. It can also be a pipe, - or a folder
     of Jepsen's store. It needs a --model.
     """
@@ -76,7 +81,7 @@ def check(target: str, store: Path, svg: Path | None, **asked: Any) -> Answer:
     for option in ("format_name", "initial", "failed", "independent", "consistency"):
         if asked[option] is not None:
             raise BadRequest(f"--{option.removesuffix('_name')} goes with the history in a file; {target} is a run")
-    return _judge_run(target, store, _bound_ns(asked["within"]))
+    return _judge_run(target, store, _bound_ns(asked["within"]), trust=trust)
 
 
 def _bound_ns(text: str | None) -> int | None:
@@ -350,7 +355,7 @@ def _bounded(plan: Plan, recording: Recording, within_ns: int | None) -> Recordi
     return msgspec.structs.replace(recording, within_ns=recording.within_ns | dict.fromkeys(timed, within_ns))
 
 
-def _judge_run(run: str, store: Path, within_ns: int | None) -> Answer:
+def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> Answer:
     """Judge a run by its own plan, with another time bound if one is given."""
     try:
         stored = find_run(store, run)
@@ -358,13 +363,10 @@ def _judge_run(run: str, store: Path, within_ns: int | None) -> Answer:
         if Path(run).suffix and not os.path.exists(run):
             raise BadRequest(f"there is no file {run}, and {error}") from error
         raise
-    judged = judge_run(
-        stored.plan,
-        _bounded(stored.plan, load_recording(stored.path), within_ns),
-        too_small=stored.summary is not None and stored.summary.too_small,
-    )
-    if stored.plan.crash_points and stored.plan.fabric == "sim" and stored.state == "complete":
-        judged = with_crash_points(stored.plan, judged)
+    if trust:
+        use_kept_code(stored.path, store)
+        stored = trusted(stored)
+    judged = recheck(stored, _bounded(stored.plan, recording_of(stored), within_ns))
 
     def view(out: Console) -> None:
         state = "" if stored.state == "complete" else f" ({stored.state}: what was recorded is judged)"
@@ -378,6 +380,8 @@ def _judge_run(run: str, store: Path, within_ns: int | None) -> Answer:
             out.print("ok" if judged.ok else "NOT OK")
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}
+    if judged.stored:
+        document["stored_verdicts"] = list(judged.stored)
     if judged.notes:
         document["notes"] = list(judged.notes)
     return Answer(document, view, OK if judged.ok else NOT_OK)

@@ -13,6 +13,7 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.durations import option_ns
+from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
     INTERRUPTED,
@@ -61,6 +62,7 @@ SHOWN = 5  # of a kind
 @click.option("--jobs", type=click.IntRange(min=1), help="Number of processes; by default one per core.")
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--resume", is_flag=True, help="Continue an interrupted hunt with the same arguments.")
+@current_code_option
 @store_option
 @answering
 def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
@@ -74,6 +76,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file that reproduces
     it. Exits 1 if something was found, 2 if no run could be judged, 3 if nothing was found and runs were lost.
     """
+    use_kept_code(file, store)
     sets = overrides(Changes(sets=options["sets"]))
     target = quarry_of(file, sets=sets, mutant=options["mutant"])
     if (reason := idle_in(target)) is not None:

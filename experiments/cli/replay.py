@@ -27,6 +27,7 @@ from splitbrain.cluster.sim.replay import (
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.durations import option_ns
+from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option, warn
 from splitbrain.experiments.cli.replay_counterexample import counterexample_again, marks_in
 from splitbrain.experiments.cli.replay_flight import fly_again, recorded_flight, recorded_run, same_flight, was_on_ray
@@ -50,6 +51,7 @@ LONG = 400  # characters
 @click.option("--around", metavar="EVENT", help="Show what happened around an event (its number) or a time.")
 @click.option("--watch", metavar="NODE.NAME", help="Show every change of a part of a node's state: n2.term.")
 @steer_options
+@current_code_option
 @store_option
 @answering
 def replay_command(
@@ -79,6 +81,7 @@ def replay_command(
         raise BadRequest("--around shows what all nodes did around one moment; leave out --node, --until and --watch")
     if watch is not None and node is not None:
         raise BadRequest("--watch names its node itself; leave out --node")
+    use_kept_code(target, store)
     flight = recorded_flight(target, store)
     plan = flight.plan if flight else plans_of(target, store, Changes(fabric="sim")).plans[0]
     marks, looks = marks_in(target), (until, node, around, watch) != (None,) * 4

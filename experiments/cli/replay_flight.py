@@ -13,6 +13,7 @@ from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, StoreError, find_run, load_recording
 
@@ -45,7 +46,7 @@ def recorded_flight(target: str, store: Path) -> Flight | None:
     """The run that a target names; None if there is none, or its inputs were not recorded."""
     stored = recorded_run(target, store)
     files = [] if stored is None else flights_of(stored.path)
-    return Flight(stored.plan, stored.path, files) if stored is not None and files else None
+    return Flight(to_run(stored.plan), stored.path, files) if stored is not None and files else None
 
 
 def fly_again(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer | None:

@@ -12,6 +12,7 @@ from urllib.parse import quote
 import click
 from rich.console import Console
 
+from splitbrain.cluster.own_class import file_ending_in
 from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
@@ -22,11 +23,14 @@ from splitbrain.experiments.report.page import Page
 from splitbrain.experiments.report.run_page import Commands, run_page
 from splitbrain.experiments.report.source import opened
 from splitbrain.experiments.short_path import near
-from splitbrain.experiments.spec import InvalidFile, load_spec
+from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.spec.beside import file_in, files_named
+from splitbrain.experiments.spec.document import read_tree
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.index import PLAN
 from splitbrain.experiments.store.lost import lacks_others, lost_runs
+from splitbrain.experiments.store.own_code import kept_code
 
 REPORT = "report.html"
 NAME_LENGTH = 60  # of a comparison's file name, at most
@@ -141,12 +145,19 @@ def _commands(stored: StoredRun) -> Commands:
 
 
 def _stands_alone(experiment: Path) -> bool:
-    """Whether an experiment file can be run from a run's folder; files that it refers to may be missing there."""
+    """Whether an experiment file can be run from a run's folder; files that it refers to may be missing there.
+
+    It is not validated, since that would execute the Python files that it names.
+    """
     try:
-        load_spec(experiment)
-    except InvalidFile:
+        tree, code = read_tree(experiment), kept_code(experiment.parent)
+    except (InvalidFile, OSError, ValueError):
         return False
-    return True
+    kept = [source.path for source in code.files] if code else []
+    return "extends" not in tree.keys and all(
+        file_ending_in(name, kept) or file_in(experiment.parent, name) or file_in(Path(), name)
+        for name in files_named(tree)
+    )
 
 
 def _recording(stored: StoredRun, folder: str) -> str | None:

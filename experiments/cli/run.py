@@ -13,6 +13,7 @@ import msgspec
 from splitbrain.cluster.fabric import FabricError, unwatched
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.group_answer import group_document, judged_together
+from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
     INTERRUPTED,
@@ -52,6 +53,7 @@ if TYPE_CHECKING:
 @click.option("--quiet", is_flag=True, help="Print no progress.")
 @click.option("--metrics-port", type=click.IntRange(0, 65535), help="On Ray: serve metrics to Prometheus; 0: any port.")
 @click.option("--twice", is_flag=True, help="Run each again in two new processes, and show the first difference.")
+@current_code_option
 @store_option
 @answering
 def run(
@@ -66,6 +68,7 @@ def run(
     splitbrain run FILE --fabric ray --seed 7 --set system.raft.batch=1
     splitbrain run @last --json
     """
+    use_kept_code(file, store)
     wanted = plans_of(file, store, Changes(**changes))
     if twice and any(plan.fabric != "sim" for plan in wanted.plans):
         raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")

@@ -12,6 +12,7 @@ from rich.console import Console
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.cli.curves import curves, lines
+from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
     NOT_OK,
@@ -56,6 +57,7 @@ LOST_SHOWN = 5
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value at every point.")
 @click.option("--fabric", type=click.Choice(["sim", "ray"]), default="sim", show_default=True)
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
+@current_code_option
 @store_option
 @answering
 def sweep(file: Path, store: Path, **options: Any) -> Answer:
@@ -66,6 +68,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
 
     Repeating the command continues an interrupted sweep. The result is one Parquet file with a row per run.
     """
+    use_kept_code(file, store)
     grid = _planned(file, options)
     for problem in grid.warnings:
         warn(text(problem))

@@ -17,6 +17,7 @@ from rich.console import Console
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
     INTERRUPTED,
@@ -56,6 +57,7 @@ _RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=
 @click.option("--every-size", is_flag=True, help="Try every size, to find larger ones that it recovers from.")
 @click.option("--confirm", is_flag=True, help="Run a size on each side of the tipping point on Ray, too.")
 @click.option("--open", "show", is_flag=True, help="Open the page in the browser.")
+@current_code_option
 @store_option
 @answering
 def tip(file: Path, store: Path, **options: Any) -> Answer:
@@ -74,6 +76,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     """
     for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
+    use_kept_code(file, store)
     every_size: bool = options["every_size"]
     sets = overrides(Changes(sets=options["sets"]))
     progress = Progress(console(sys.stderr))

@@ -8,6 +8,7 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import Answer, answering, console, store_option, warn
 from splitbrain.experiments.cli.replay_flight import was_on_ray
 from splitbrain.experiments.hunt.why import why as find_why
@@ -16,6 +17,7 @@ from splitbrain.experiments.run.request import Changes, plans_of
 
 @click.command(name="why")
 @click.argument("target", metavar="RUN")
+@current_code_option
 @store_option
 @answering
 def why(target: str, store: Path) -> Answer:
@@ -23,6 +25,7 @@ def why(target: str, store: Path) -> Answer:
 
     RUN is the name of a run, a plan.json or an experiment file (its first run). All runs are simulated.
     """
+    use_kept_code(target, store)
     plan = plans_of(target, store, Changes(fabric="sim")).plans[0]
     if not plan.chaos:
         raise BadRequest(f"{target} has no fault in its schedule; there is nothing to leave out")

@@ -17,7 +17,7 @@ from splitbrain.experiments.compare.verdicts import matched_rows
 from splitbrain.experiments.metrics import METRICS, measure
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import point_name
-from splitbrain.experiments.plan.actors import workload_of
+from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, load_recording
 from splitbrain.experiments.store.origin import ENGINE, versions
@@ -115,7 +115,7 @@ def _shown(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, la
 
 def _waits(run: StoredRun) -> bool:
     """Whether clients wait for an answer before they ask again, so that availability hides their outages."""
-    return not all(workload_of(part).is_open for part in run.plan.workloads)
+    return not all(workload.is_open for workload in workloads_of(run.plan))
 
 
 def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]:

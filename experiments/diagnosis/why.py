@@ -11,7 +11,7 @@ from splitbrain.experiments.diagnosis.causes import PART, Attribution, Cause
 from splitbrain.experiments.diagnosis.evidence import Evidence, gather
 from splitbrain.experiments.diagnosis.inquiry import SpikeInquiry
 from splitbrain.experiments.diagnosis.location import locate
-from splitbrain.experiments.plan.actors import workload_of
+from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.store import StoredRun
 
 MOST = 0.6  # of the added wait: a cause that explains less is not named
@@ -46,7 +46,7 @@ def why(stored: StoredRun, from_ns: int | None = None, to_ns: int | None = None)
 
     begin_ns = evidence.from_ns if from_ns is None else from_ns
     end_ns = evidence.to_ns if to_ns is None else min(to_ns, evidence.to_ns)
-    settle_ns = max((getattr(workload_of(one), "settle_ns", 0) for one in stored.plan.workloads), default=0)
+    settle_ns = max((getattr(one, "settle_ns", 0) for one in workloads_of(stored.plan)), default=0)
     reads_ns = evidence.to_ns - settle_ns  # from here on clients only read, so their latencies can't be compared
     is_split = begin_ns < reads_ns < end_ns
     last_ns = reads_ns if is_split else end_ns

@@ -29,6 +29,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     ok: bool
     notes: tuple[str, ...] = ()  # what limits the meaning of the verdicts
     no_value: dict[str, str] = {}  # metrics whose assumptions don't hold in the run, each with the reason
+    stored: tuple[str, ...] = ()  # the verdicts that are those of the run's folder, and were not judged again
 
 
 def judge_run(
@@ -49,12 +50,14 @@ def judge_run(
         known: verdicts of checkers that have judged already.
         with_metrics: False: measure only if an expectation names a metric. Measuring takes longer than a short run.
     """
-    from splitbrain.experiments.checkers import one_client
-    from splitbrain.experiments.judge.verdicts import verdicts_of  # here: showing results needs no checker
+    from splitbrain.experiments.checkers import one_client  # here: showing results needs no checker
+    from splitbrain.experiments.judge.verdicts import needs_own_model, stored_verdict, verdicts_of  # here, as above
 
     named = named_checkers(plan)
     names = dict.fromkeys((*plan.check, *named))
     views = by_service(recording)
+    stored = {name: stored_verdict(name, recording) for name in names if needs_own_model(name, recording)}
+    known = {**stored, **known}
     found = verdicts_of([name for name in names if name not in known], recording, views)
     verdicts = {name: known[name] if name in known else found[name] for name in names}
     if (unmet := schedule_verdict(recording)) is not None:
@@ -64,7 +67,7 @@ def judge_run(
     trusted_metrics = trusted(measured, too_small=too_small)
     expected = tuple(_expected(line, trusted_metrics, verdicts, no_value) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
-    return Judged(
+    judged = Judged(
         verdicts=verdicts,
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
@@ -72,6 +75,16 @@ def judge_run(
         notes=(one_client.NOTE,) if one_client.is_of_one_client(recording.history) else (),
         no_value=no_value,
     )
+    return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
+
+
+def with_stored(judged: Judged, names: Iterable[str], reason: str, recording: Recording) -> Judged:
+    """The judgement, saying that these verdicts are the stored ones, and why."""
+    names = [name for name in names if name in (recording.stored_verdicts or ())]
+    notes = [
+        f"{name}: the stored verdict, since {reason}; --trust executes the code and judges again" for name in names
+    ]
+    return msgspec.structs.replace(judged, stored=(*judged.stored, *names), notes=(*judged.notes, *notes))
 
 
 def named_checkers(plan: Plan) -> tuple[str, ...]:

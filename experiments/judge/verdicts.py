@@ -52,6 +52,22 @@ def verdicts_of(
     return found
 
 
+def needs_own_model(name: str, run: Recording) -> bool:
+    """Whether a checker would load a model of the user's own for a stored run that is not trusted."""
+    checker, service = parted(name)
+    if checker != "linearizable" or run.stored_verdicts is None:
+        return False
+    known = run.known_of.get(service or "")
+    return any(":" in str(model) for model in ([known.model] if known and known.model else run.models.values()))
+
+
+def stored_verdict(name: str, run: Recording) -> Verdict:
+    """The verdict that a stored run got when it ended; unknown if it got none."""
+    reason = "the run has no stored verdict, and judging it executes Python files that it names; add --trust"
+    verdict: Verdict = (run.stored_verdicts or {}).get(name) or Verdict(valid="unknown", checked=0, reason=reason)
+    return verdict
+
+
 def _reads_services(name: str) -> bool:
     """Whether a checker judges each service alone: the file names one, or it reads events and not operations."""
     checker, service = parted(name)

@@ -1,9 +1,13 @@
-"""The actors of a plan: their classes and settings, the clients, and the facts that checkers need about them."""
+"""The actors of a plan: their classes and settings, the clients, and the facts that checkers need about them.
+
+`class_of`, `system_class`, `workload_of`, `servers_of` and `client_pools` are for running, and load the classes of the
+user's own. The others use the stand-ins of a stored run's plan (`stored.py`).
+"""
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from inspect import getattr_static
-from itertools import islice
+from itertools import islice, takewhile
 from typing import Any
 
 import msgspec
@@ -21,7 +25,8 @@ from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import KEPT
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
-from splitbrain.experiments.plan.plan import PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
+from splitbrain.experiments.plan.stored import ServiceFacts, StoredPlan, stand_in, to_run
 from splitbrain.experiments.recording import KnownOf, Recording
 from splitbrain.experiments.spec.systems import recorded_events, system_named
 from splitbrain.experiments.workloads.named import workload_named
@@ -44,13 +49,23 @@ def class_of(system: PartPlan) -> type[Actor]:
     return mutant_class(system.name, mutant)
 
 
+def place_of_system(system: PartPlan) -> str:
+    """The place of a system's class, if that or its mutant is the user's own; else its name."""
+    mutant = str(system.settings.get("mutant"))
+    return mutant if ":" in mutant else system.name
+
+
+def _system_in(plan: Plan, system: PartPlan) -> type[Actor]:
+    return stand_in(plan, place_of_system(system), Actor) or class_of(system)
+
+
 PARTS_TELL = (Evicted, Lagged, Missed, Replayed, EventsShown, ModelReplaced)
 """Events of `Consumer`, `States` and `Projection`; a service of the user's own need not list them."""
 
 
 def event_types(plan: Plan) -> tuple[type[Event], ...]:
     """The events that a run of this plan can record, besides the fabric's own."""
-    kinds = [class_of(part.system) for part in plan.parts]
+    kinds = [_system_in(plan, part.system) for part in plan.parts]
     servers = [event for kind in kinds for event in kind.events]
     return tuple(dict.fromkeys((*servers, *(event for kind in kinds for event in client_of(kind).events), *PARTS_TELL)))
 
@@ -83,10 +98,20 @@ def workload_of(part: WorkloadPlan) -> Workload:
     return msgspec.convert(part.settings, workload_named(part.name))
 
 
+def workload_type(plan: Plan, part: WorkloadPlan) -> type[Workload]:
+    """The class of one of a plan's workloads. Raises KeyError, NoSuchClass."""
+    return stand_in(plan, part.name, Workload) or workload_named(part.name)
+
+
+def workloads_of(plan: Plan) -> list[Workload]:
+    """The settings of a plan's workloads."""
+    return [msgspec.convert(part.settings, workload_type(plan, part)) for part in plan.workloads]
+
+
 def models_of(plan: Plan) -> dict[str, str]:
     """Workload -> its model for linearizability: the file's, or the workload's own."""
     asked = plan.check_options.get("linearizable", {}).get("model")
-    return {part.called: asked or workload_named(part.name).model for part in plan.workloads}
+    return {part.called: asked or workload_type(plan, part).model for part in plan.workloads}
 
 
 def with_plan(recording: Recording, plan: Plan) -> Recording:
@@ -109,32 +134,44 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
 
 def known_of_services(plan: Plan) -> dict[str, KnownOf]:
     """The facts about each service that only the plan has."""
-    found, first = {}, 0
+    found, first, workloads = {}, 0, workloads_of(plan)
+    stored = plan.classes.services if isinstance(plan, StoredPlan) else {}
     for part in plan.parts:
-        kind = class_of(part.system)
+        kind = _system_in(plan, part.system)
         settings = msgspec.convert(part.system.settings, kind.settings_type)
-        regions = plan.cluster.regions[first : first + part.servers]
         events = recorded_events(kind, plan.record)
-        asking = _workloads_of(part.name, plan)
-        quorums = {name: kind.quorums_for(settings, workload, regions) for name, workload in asking.items()}
-        is_replicated = part.servers > 1 and _overrides(kind, "made_for")
+        facts = stored.get(part.name) or facts_of(plan, part, kind, workloads)
         found[part.name] = KnownOf(
-            deciders=tuple(first + node for node in kind.deciders(settings, part.servers)),
+            **msgspec.structs.asdict(facts) | {"deciders": tuple(first + node for node in facts.deciders)},
             system_events=events,
             model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
-            settle_times=kind.settle_times(settings, plan.duration_ns),
-            quorums={name: one for name, one in quorums.items() if one is not None},
             shows_calls=part.system.name in SYSTEMS and (CallBegan in events or CallBegan not in kind.events),
             only_coordinates=kind.only_coordinates,
-            has_voters=_overrides(kind, "deciders"),
             longest_timeout_ns=max(_timeouts_ns(msgspec.to_builtins(settings)), default=0),
-            has_invariants=is_replicated or bool(invariant_hooks(kind)),
-            unchecked=_unchecked(kind, is_replicated=is_replicated),
             has_cpu=part.cpu is not None or plan.cluster.cpu_message_ns is not None,
-            calls=kind.needs_services(settings),
         )
         first += part.servers
     return found
+
+
+def facts_of(plan: Plan, part: ServicePlan, kind: type[Actor], workloads: Sequence[Workload]) -> ServiceFacts:
+    """What the methods of a service's class say about it, given the settings of all the plan's workloads."""
+    first = sum(other.servers for other in takewhile(lambda other: other is not part, plan.services))
+    regions = plan.cluster.regions[first : first + part.servers]
+    settings = msgspec.convert(part.system.settings, kind.settings_type)
+    every = zip(plan.workloads, workloads, _asked_services(plan), strict=True)
+    clients: dict[str, Workload | None] = {one.called: workload for one, workload, to in every if to == part.name}
+    quorums = {name: kind.quorums_for(settings, one, regions) for name, one in (clients or {"": None}).items()}
+    is_replicated = part.servers > 1 and _overrides(kind, "made_for")
+    return ServiceFacts(
+        deciders=tuple(kind.deciders(settings, part.servers)),
+        settle_times=kind.settle_times(settings, plan.duration_ns),
+        quorums={name: one for name, one in quorums.items() if one is not None},
+        has_voters=_overrides(kind, "deciders"),
+        has_invariants=is_replicated or bool(invariant_hooks(kind)),
+        unchecked=_unchecked(kind, is_replicated=is_replicated),
+        calls=kind.needs_services(settings),
+    )
 
 
 def _unchecked(kind: type[Actor], *, is_replicated: bool) -> str:
@@ -165,16 +202,6 @@ def _asked_services(plan: Plan) -> list[str]:
     return [part.service or plan.parts[0].name for part in plan.workloads]
 
 
-def _workloads_of(service: str, plan: Plan) -> dict[str, Workload | None]:
-    """The workloads that ask a service, by name; {"": None} if only other services do."""
-    asking: dict[str, Workload | None] = {
-        part.called: workload_of(part)
-        for part, asked in zip(plan.workloads, _asked_services(plan), strict=True)
-        if asked == service
-    }
-    return asking or {"": None}
-
-
 def checkers_of(plan: Plan) -> tuple[str, ...]:
     """The checkers that judge a run: those under `check`, and those that its expectations name."""
     return (*plan.check, *expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant))
@@ -197,13 +224,13 @@ def topology_of(plan: Plan) -> Topology:
 def _pools(plan: Plan) -> list[tuple[int, str]]:
     """The client nodes in order: the place of the workload, and the region."""
     regions = list(dict.fromkeys(plan.cluster.regions))
-    counts = [workload_of(part).clients for part in plan.workloads]
+    counts = [workload.clients for workload in workloads_of(plan)]
     return [(place, region) for place, clients in enumerate(counts) for region in regions[:clients]]
 
 
 def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
     """Deal each workload's client processes to its client nodes in turn. Processes count up over all workloads."""
-    workloads = [workload_of(part) for part in plan.workloads]
+    workloads = workloads_of(to_run(plan))
     pools = _pools(plan)
     first = [sum(workload.clients for workload in workloads[:place]) for place in range(len(workloads))]
     everybody = sum(workload.clients for workload in workloads)

@@ -6,15 +6,17 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings, file_key
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.own_class import NoSuchClass
 from splitbrain.cluster.settings import ClusterSettings
-from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan
+from splitbrain.experiments.plan.actors import workload_type
+from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
+from splitbrain.experiments.plan.stored import stand_in
 from splitbrain.experiments.spec.systems import short_name, system_named
 from splitbrain.experiments.spec.written import duration_text, size_text, unit_of, value_text
-from splitbrain.experiments.workloads.named import workload_named
 
 TOLD_OTHERWISE = (
     "format",
@@ -61,14 +63,14 @@ def _plan(plan: Plan) -> Iterator[tuple[str, Any]]:
         elif name == "services":
             regions = iter(plan.cluster.regions if len(set(plan.cluster.regions)) > 1 else ())
             for service in value:
-                yield from _service(f"services.{service.name}", service, tuple(islice(regions, service.servers)))
+                yield from _service(plan, service, tuple(islice(regions, service.servers)))
         elif name == "system":
             if not plan.services:  # else it is the first of them
-                yield from _system("system", value)
+                yield from _system(plan, "system", value)
         elif name == "workloads":
             for workload in value:
                 yield f"workload.{workload.called}", workload.name
-                yield from _part(f"workload.{workload.called}", workload, _workload_type(workload.name))
+                yield from _part(f"workload.{workload.called}", workload, _workload_type(plan, workload))
         elif name == "chaos":
             for number, step in enumerate(value):
                 yield from _step(f"chaos.{number}", step)
@@ -76,15 +78,16 @@ def _plan(plan: Plan) -> Iterator[tuple[str, Any]]:
             yield from _plain(file_key(name), name, msgspec.to_builtins(value))
 
 
-def _system(path: str, system: PartPlan) -> Iterator[tuple[str, Any]]:
+def _system(plan: Plan, path: str, system: PartPlan) -> Iterator[tuple[str, Any]]:
     name = short_name(system.name)
     yield path, name
-    yield from _part(f"{path}.{name}", system, _settings_type(system.name))
+    yield from _part(f"{path}.{name}", system, _settings_type(plan, system.name))
 
 
-def _service(path: str, service: ServicePlan, regions: Sequence[str]) -> Iterator[tuple[str, Any]]:
+def _service(plan: Plan, service: ServicePlan, regions: Sequence[str]) -> Iterator[tuple[str, Any]]:
     """One of several services: its system, how many servers it has, and what else is its own."""
-    yield from _system(path, service.system)
+    path = f"services.{service.name}"
+    yield from _system(plan, path, service.system)
     yield f"{path}.nodes", service.servers
     for region in dict.fromkeys(regions):
         yield f"{path}.regions.{region}", regions.count(region)
@@ -94,18 +97,18 @@ def _service(path: str, service: ServicePlan, regions: Sequence[str]) -> Iterato
             yield from _plain(f"{path}.{CLUSTER_KEYS.get(name, file_key(name))}", name, value)
 
 
-def _settings_type(system: str) -> type[Settings] | None:
+def _settings_type(plan: Plan, system: str) -> type[Settings] | None:
     """The settings of a system; None if another version of splitbrain had it, or its file is gone."""
     try:
-        return system_named(system).settings_type
+        return (stand_in(plan, system, Actor) or system_named(system)).settings_type
     except (KeyError, NoSuchClass):
         return None
 
 
-def _workload_type(workload: str) -> type[Settings] | None:
+def _workload_type(plan: Plan, workload: WorkloadPlan) -> type[Settings] | None:
     """`_settings_type` for a workload."""
     try:
-        return workload_named(workload)
+        return workload_type(plan, workload)
     except (KeyError, NoSuchClass):
         return None
 

@@ -14,6 +14,7 @@ from splitbrain.chaos.targets import LEADER_WORDS, TELLER, how_many
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.plan import Plan, Step
 from splitbrain.experiments.plan.parameters import system_names
+from splitbrain.experiments.plan.stored import stand_in
 from splitbrain.experiments.spec.fitted import why_left_out
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.written import duration_text, value_text
@@ -41,8 +42,8 @@ def bars(plan: Plan, most: int = 200) -> list[Bar]:
         times = occurrences(step, seed=plan.seed, duration_ns=plan.duration_ns)
         for occurrence in islice((one for one in times if one.at_ns < plan.duration_ns), most):
             end_ns = _end_ns(plan, planned, occurrence)
-            what = f"{describe(planned)}{_what_if(planned)}"
-            found.append(Bar(number, what, occurrence.at_ns, end_ns, _later(planned)))
+            what = f"{describe(planned, plan)}{_what_if(planned)}"
+            found.append(Bar(number, what, occurrence.at_ns, end_ns, _later(planned, plan)))
     return sorted(found, key=lambda bar: (bar.start_ns, bar.step))[:most]
 
 
@@ -52,16 +53,16 @@ def waiting(plan: Plan) -> Iterator[str]:
         yield f"nothing before: {plan.steady_state.condition}"
     for step in plan.chaos:
         if step.when is not None or step.after is not None:
-            yield conditional(step)
+            yield conditional(step, plan)
     yield from limits(plan)
 
 
-def conditional(step: Step) -> str:
+def conditional(step: Step, plan: Plan | None = None) -> str:
     """A step that waits for something, with what it waits for."""
     begins = f"after {step.after}" if step.when is None else f"when {step.when}"
     begins += f", by {duration_text(step.timeout_ns)} at the latest" if step.timeout_ns is not None else ""
     begins += f", {step.count} times" if step.count is not None else ""
-    return f"{begins}: {describe(step)}{_how_long(step)}"
+    return f"{begins}: {describe(step, plan)}{_how_long(step)}"
 
 
 def limits(plan: Plan) -> Iterator[str]:
@@ -76,7 +77,7 @@ def limits(plan: Plan) -> Iterator[str]:
 def _end_ns(plan: Plan, step: Step, begun: Occurrence) -> int:
     """When an injection is over, as planned."""
     once = msgspec.structs.replace(step, for_ns=begun.for_ns)
-    if step.fault and begun.for_ns is None and step.until_ns is None and not _ends_by_itself(step):
+    if step.fault and begun.for_ns is None and step.until_ns is None and not _ends_by_itself(step, plan):
         return plan.duration_ns
     return min(plan.duration_ns, _next_ns(plan, once, begun.at_ns))
 
@@ -95,34 +96,37 @@ def _next_ns(plan: Plan, step: Step, at_ns: int) -> int:
     return at_ns
 
 
-def _ends_by_itself(step: Step) -> bool:
-    fault = _fault_of(step)
+def _ends_by_itself(step: Step, plan: Plan) -> bool:
+    fault = _fault_of(step, plan)
     return fault is not None and (fault.is_momentary or fault.ends_with_its_moves)
 
 
 def _moves_ns(plan: Plan, step: Step) -> int:
     """How long a fault lasts that ends by itself."""
-    fault = _fault_of(step)
+    fault = _fault_of(step, plan)
     if fault is None or not fault.ends_with_its_moves:
         return 0
     topology = Topology(plan.cluster.regions, len(plan.cluster.regions))
     return fault.moves_ns(how_many(tuple(word for _, word in targets_in(fault)), topology))
 
 
-def _fault_of(step: Step) -> Fault | None:
-    """A step's fault; None if it is from another version, or from a file that is gone."""
+def _fault_of(step: Step, plan: Plan | None) -> Fault | None:
+    """A step's fault; None if it is of another version or a lost file, or the user's own and there is no plan."""
+    if plan is None and ":" in (step.fault or ""):
+        return None
     try:
-        return fault_of(step)
+        kind = stand_in(plan, step.fault or "", Fault)
+        return fault_of(step) if kind is None else msgspec.convert(step.settings, kind)
     except (KeyError, ValueError):
         return None
 
 
-def describe(step: Step) -> str:
+def describe(step: Step, plan: Plan | None = None) -> str:
     """A step in the words of the file, without its own times, but with those of the steps inside it."""
     if step.fault is None:
-        inside = ", ".join(f"{describe(child)}{_how_long(child)}" for child in step.sequence or step.together)
+        inside = ", ".join(f"{describe(child, plan)}{_how_long(child)}" for child in step.sequence or step.together)
         return f"{step.name} [{inside}]" if inside else f"wait {duration_text(step.wait_ns or 0)}"
-    settings = _fault_of(step)
+    settings = _fault_of(step, plan)
     if settings is None:
         return f"{short_name(step.fault)} {step.settings or ''}".strip()
     said = []
@@ -166,11 +170,11 @@ def lines(plan: Plan) -> Iterator[str]:
         yield "* its servers are chosen when it is injected"
 
 
-def _later(step: Step) -> bool:
+def _later(step: Step, plan: Plan) -> bool:
     """Whether its targets are known only at run time."""
     if step.fault is None:
-        return any(map(_later, (*step.sequence, *step.together)))
-    fault = _fault_of(step)
+        return any(_later(inner, plan) for inner in (*step.sequence, *step.together))
+    fault = _fault_of(step, plan)
     if fault is None:
         return True
     if isinstance(fault, Partition) and (fault.halves or fault.bridge):

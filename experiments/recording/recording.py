@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import chain, islice
 from operator import itemgetter
-from typing import TYPE_CHECKING, NamedTuple, overload
+from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 import msgspec
 
@@ -111,6 +111,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     unrecorded: frozenset[type[Event]] = frozenset()  # kinds that its nodes may emit, and its level leaves out
     looked: bool = False  # whether the invariants of actors were checked during the run
     copies_may_differ: bool = False  # whether its services could refuse one copy of a request and carry out another
+    stored_verdicts: Mapping[str, Any] | None = None  # by checker, if models of the user's own must not be loaded
     known_of: dict[str, "KnownOf"] = {}  # of each of several services
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
     counts: "ServiceCounts | None" = None  # of a recording as a service sees it; None: see `events`

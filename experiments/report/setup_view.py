@@ -8,7 +8,7 @@ import msgspec
 
 from splitbrain.experiments.decoding import decoded
 from splitbrain.experiments.plan import Step, encode, timeline
-from splitbrain.experiments.plan.actors import workload_of
+from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report.bands import Told
@@ -30,7 +30,7 @@ def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str,
         parts.append(h("p", "No fault was injected in this run.", cls="empty"))
     else:
         parts.append(_faults(rows[:FAULTS_SHOWN]))
-        workloads = [workload_of(part) for part in stored.plan.workloads]
+        workloads = workloads_of(stored.plan)
         patience = of_recoveries(workloads, [row.recovery for row in rows], [row.hit for row in rows])
         parts.append(h("p", f"{patience[0].upper()}{patience[1:]}.", cls="note") if patience else None)
         if len(rows) > FAULTS_SHOWN:
@@ -45,7 +45,7 @@ def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str,
     injected = {row.fault.fault for row in rows}
     waiting = [step for step in stored.plan.chaos if step.when is not None or step.after is not None]
     in_vain = [step for step in waiting if (faults := set(_faults_of(step))) and not faults & injected]
-    parts += [h("p", f"Never triggered: {timeline.conditional(step)}.", cls="note") for step in in_vain]
+    parts += [h("p", f"Never triggered: {timeline.conditional(step, stored.plan)}.", cls="note") for step in in_vain]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
 
@@ -119,7 +119,7 @@ def _groups(stored: StoredRun) -> dict[str, list[tuple[str, str]]]:
             found.setdefault(name, []).append((inner, _text(value)))
         elif first not in ("system", "workload"):
             found.setdefault("run", []).append((path, _text(value)))
-    steps = [(_time_of(step), timeline.describe(step)) for step in stored.plan.chaos]
+    steps = [(_time_of(step), timeline.describe(step, stored.plan)) for step in stored.plan.chaos]
     return found | ({"chaos": steps} if steps else {})
 
 

@@ -9,7 +9,7 @@ from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.checkers.commands import undone_commands
 from splitbrain.experiments.metrics import Recovery, recoveries
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import workload_of
+from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.error_replies import FailedCall, errors_replied, uncaught
 from splitbrain.experiments.recording.fault_hits import Hit, hits
@@ -25,7 +25,7 @@ ERRORS_KEPT = 3
 def effects_of(plan: Plan, recording: Recording) -> Effects:
     """The effect of each fault, and remarks on those that did not happen or hit nothing."""
     hit, recovered = list(hits(recording)), recoveries(recording)
-    patience = caveats.of_recoveries([workload_of(part) for part in plan.workloads], recovered, hit)
+    patience = caveats.of_recoveries(workloads_of(plan), recovered, hit)
     of_faults = (*filter(None, [patience]), *_amid(recovered), *_idle(hit), *_not_injected(recording))
     rows = zip(recording.faults[:KEPT], recovered, hit, strict=False)
     return Effects(

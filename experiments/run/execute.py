@@ -11,6 +11,7 @@ from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Pro
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.collecting import seldom_collected
@@ -67,6 +68,7 @@ def execute(
 
     Raises: StoreError if the store can't be written to; InvalidFile for an error in a file of the user's own.
     """
+    plan = to_run(plan)
     with (
         seldom_collected(),
         create(store, plan, group=group, source=source, group_size=group_size) as folder,

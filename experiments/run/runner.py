@@ -19,6 +19,7 @@ from splitbrain.experiments.plan.actors import (
     topology_of,
     workload_of,
 )
+from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.run.watched_director import WatchedDirector
 
 
@@ -54,7 +55,7 @@ def controller_of(plan: Plan) -> Controller:
         duration_ns=plan.duration_ns,
         steady=plan.steady_state,
         stop_when=plan.stop_when,
-        events=event_types(plan),
+        events=event_types(to_run(plan)),
     )
 
 

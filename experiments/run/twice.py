@@ -22,7 +22,8 @@ from splitbrain.experiments import plan as plans
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.store.own_code import CODE, code_of, use_code
+from splitbrain.experiments.run.kept_code import running_code_of
+from splitbrain.experiments.store.own_code import CODE, code_of
 
 RUNS_BEFORE = {"1": 0, "2": 1}  # by hash seed
 
@@ -115,10 +116,10 @@ def _words(line: TraceLine | None, name: Callable[[NodeId], str]) -> str:
 def main(plan: str, trace: str, before: str) -> None:
     """Run the plan `before` times, then once more; write that run's trace and print its digest."""
     wanted = plans.decode(Path(plan).read_bytes())
-    use_code(Path(plan).parent)
-    for _ in range(int(before)):
-        _run(wanted, None)
-    print(_run(wanted, Path(trace)))
+    with running_code_of(Path(plan).parent, say=lambda _: None):
+        for _ in range(int(before)):
+            _run(wanted, None)
+        print(_run(wanted, Path(trace)))
 
 
 def _run(plan: Plan, trace: Path | None) -> str | None:

@@ -1,6 +1,7 @@
 """Resolves the files that an experiment file names: first in its own folder, else in the current folder."""
 
 import unicodedata
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Literal
 
@@ -25,6 +26,21 @@ def beside(tree: Tree, folder: Path, key: str = "") -> Tree:
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")
     there = file_in(folder, path) if name or key in WHOLE else None
     return tree if there is None else Tree(tree.mark, f"{there.resolve()}{colon}{name}")
+
+
+def files_named(tree: Tree, key: str = "") -> Iterator[str]:
+    """The files that an experiment file names, as it writes them."""
+    if isinstance(tree.value, dict):
+        for name, inner in tree.value.items():
+            yield from files_named(inner, _naming(key, name))
+    elif isinstance(tree.value, list):
+        for inner in tree.value:
+            yield from files_named(inner, key)
+    elif key in NAMING and isinstance(tree.value, str):
+        if ".py:" in tree.value:
+            yield tree.value.rpartition(":")[0]
+        elif key in WHOLE and Path(tree.value).suffix:
+            yield tree.value
 
 
 def _naming(key: str, name: str) -> str:

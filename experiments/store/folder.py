@@ -17,11 +17,12 @@ from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.store import origin as origins
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import LOCK, PLAN, SUMMARY, locked
 from splitbrain.experiments.store.origin import Origin
-from splitbrain.experiments.store.own_code import CODE, code_of, use_code
+from splitbrain.experiments.store.own_code import CLASSES, CODE, classes_of, code_of, to_read
 from splitbrain.experiments.store.summary import FORMAT, Summary
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
@@ -67,6 +68,7 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
     origin: Origin
     state: State
     summary: Summary | None  # None: running, or cut off
+    is_trusted: bool = False  # whether its classes and models of the user's own are loaded; see `trusted`
 
 
 def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, group_size: int = 0) -> OpenRun:
@@ -108,6 +110,8 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> int
     """Write the first files of a run folder. Returns the descriptor that holds its lock."""
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
+    if (classes := classes_of(plan)) is not None:
+        write_atomically(folder / CLASSES, classes)
     code = code_of(plain)
     if code is not None:
         write_atomically(folder / CODE, code)
@@ -119,19 +123,24 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> int
 
 
 def open_run(path: Path) -> StoredRun:
-    """Read a run's folder. Raises StoreError if it is not one, or can't be read."""
+    """Read a run's folder, as data alone. Raises StoreError if it is not one, or can't be read."""
     path = path.absolute()
     try:
         data = (path / PLAN).read_bytes()
         plan = plans.decode(data)
         origin = msgspec.json.decode(data, type=_PlanFile).origin
         state, summary = _state(path)
-        use_code(path)
+        plan = to_read(plan, path)
     except OSError as error:
         raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
-    except (msgspec.DecodeError, UnicodeDecodeError) as error:
+    except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
         raise StoreError(f"{path} is no run folder that this splitbrain can read: {error}") from error
     return StoredRun(path=path, plan=plan, origin=origin, state=state, summary=summary)
+
+
+def trusted(run: StoredRun) -> StoredRun:
+    """The run without stand-ins: reading and judging it loads the Python files that it names."""
+    return msgspec.structs.replace(run, plan=to_run(run.plan), is_trusted=True)
 
 
 def runs(store: Path) -> list[StoredRun]:

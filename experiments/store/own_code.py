@@ -1,18 +1,20 @@
-"""Copies of the user's own files in a run's folder, so that the run still opens when the originals are gone."""
+"""The user's own classes in a run's folder: copies of their files, to run again, and a description, to read the run."""
 
 from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.own_class import Source, is_current, keep_copy, loaded_sources
+from splitbrain.cluster.own_class import Source, is_current, keep_copy, load_subclass, loaded_sources
 from splitbrain.cluster.own_modules import imported_beside, keep_modules
-from splitbrain.experiments.decoding import decode_json
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.own_classes import described, own_places
+from splitbrain.experiments.plan.stored import OwnClasses, with_classes
 
-CODE = "code.json"
+CODE, CLASSES = "code.json", "classes.json"
 
 
 class OwnCode(msgspec.Struct, frozen=True):
-    """The content of that file."""
+    """The content of `code.json`."""
 
     files: tuple[Source, ...]  # those that the plan names
     modules: dict[str, Source]  # name -> what they have imported from their folders
@@ -20,7 +22,7 @@ class OwnCode(msgspec.Struct, frozen=True):
 
 def code_of(plan: bytes) -> bytes | None:
     """The files that a plan, as JSON, names; None if there are none."""
-    named = (source for source in loaded_sources() if f"{source.path}:".encode() in plan)
+    named = (source for source in loaded_sources() if msgspec.json.encode(f"{source.path}:")[1:-1] in plan)
     files = tuple({source.path: source for source in sorted(named, key=is_current)}.values())  # one text a file
     if not files:
         return None
@@ -33,15 +35,45 @@ def _lies_in(source: Source, folders: set[Path]) -> bool:
     return any(folder in folders for folder in Path(source.path).parents)
 
 
-def use_code(folder: Path) -> None:
-    """Make a run's own classes loadable if their files are gone. Files that still exist are used as they are now.
+def classes_of(plan: Plan) -> bytes | None:
+    """The content of `classes.json` for a plan that is about to run; None if it names no class of the user's own."""
+    if not own_places(plan):
+        return None
+    try:
+        return msgspec.json.format(msgspec.json.encode(described(plan, load_subclass)), indent=2) + b"\n"
+    except Exception:  # of the user's code: the run meets it too, and reports it with its line
+        return None
+
+
+def to_read(plan: Plan, folder: Path) -> Plan:
+    """The plan of the run in a folder, with stand-ins for the classes of the user's own.
+
+    Raises: OSError; ValueError, LookupError or TypeError if what the folder says of them can't be read.
+    """
+    if not own_places(plan):
+        return plan
+    try:
+        return with_classes(plan, msgspec.json.decode((folder / CLASSES).read_bytes(), type=OwnClasses))
+    except FileNotFoundError:
+        from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
+
+        return with_classes(plan, derived(folder, plan, kept_code(folder)))
+
+
+def kept_code(folder: Path) -> OwnCode | None:
+    """A run's copies; None if it has no own files, or is of release 0.3.0 or before.
 
     Raises: OSError, msgspec.DecodeError if there is such a file, and it can't be read.
     """
     try:
-        code = decode_json((folder / CODE).read_bytes(), OwnCode)
+        return msgspec.json.decode((folder / CODE).read_bytes(), type=OwnCode)
     except FileNotFoundError:
-        return  # no own files, or a run of release 0.3.0 or before
-    for source in code.files:
-        keep_copy(source)
-    keep_modules(code.modules)
+        return None
+
+
+def use_code(folder: Path) -> None:
+    """Trust a run: make its own classes loadable if their files are gone. Raises: see `kept_code`."""
+    if (code := kept_code(folder)) is not None:
+        for source in code.files:
+            keep_copy(source)
+        keep_modules(code.modules)

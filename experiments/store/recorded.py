@@ -36,8 +36,12 @@ def load_recording(folder: Path) -> Recording:
 
     Raises: StoreError if the folder is not a run's, or has events that this splitbrain doesn't know.
     """
-    stored = open_run(folder)
-    plan = stored.plan
+    return recording_of(open_run(folder))
+
+
+def recording_of(stored: StoredRun) -> Recording:
+    """`load_recording` of a run that is open."""
+    plan, folder = stored.plan, stored.path
     _nothing_lost(stored)
     with _explained(folder):
         if tables.written(folder):
@@ -50,6 +54,9 @@ def load_recording(folder: Path) -> Recording:
             recording = msgspec.structs.replace(recording, history=tables.read_history(folder))
         else:
             recording = _recording(plan, _merged(folder, plan), again=Entries(folder, plan))
+    if not stored.is_trusted:
+        verdicts = {} if stored.summary is None else stored.summary.verdicts
+        recording = msgspec.structs.replace(recording, stored_verdicts=verdicts)
     if stored.origin.engine > 1:
         return recording
     looked = recording.looked and plan.record not in WITH_MESSAGES and "invariants" in checkers_of(plan)

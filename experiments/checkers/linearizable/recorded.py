@@ -11,6 +11,7 @@ from splitbrain.experiments.checkers.linearizable.long import linearizable_long
 from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, UnusableModel
 from splitbrain.experiments.checkers.linearizable.single import APART, numbered_steps
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.workloads import WORKLOADS
 
@@ -109,12 +110,23 @@ def _together(verdicts: Mapping[str, Verdict]) -> Verdict:
     )
 
 
+def untrusted_models(run: Recording) -> list[str]:
+    """The models of the user's own that a stored run names, unless they may be loaded."""
+    models = () if run.stored_verdicts is None else run.models.values()
+    return sorted({str(model) for model in models if ":" in str(model)})
+
+
+def _of_run(run: Recording) -> Verdict:
+    if models := untrusted_models(run):
+        reason = f"reading a run does not execute {', '.join(models)}; `splitbrain check --trust` does"
+        return Verdict(valid="unknown", checked=0, reason=reason)
+    return linearizable_run(run.history, clock_bound_ns=run.clock_bound_ns, name=run.topology.name, models=run.models)
+
+
 LINEARIZABLE = Checker(
     "linearizable",
     linearizable_run,
-    lambda run: linearizable_run(
-        run.history, clock_bound_ns=run.clock_bound_ns, name=run.topology.name, models=run.models
-    ),
+    _of_run,
     models=(*MODELS, *APART),
     finds=(
         "stale-read",

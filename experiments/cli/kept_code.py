@@ -1,0 +1,28 @@
+"""For the commands that execute the Python files of a stored run."""
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import click
+
+from splitbrain.experiments.run.kept_code import folder_of, running_code_of
+
+CURRENT = "splitbrain.current_code"  # its key in the context of click
+
+
+def current_code_option(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add `--current-code`, which `use_kept_code` reads."""
+    return click.option(
+        "--current-code",
+        is_flag=True,
+        expose_value=False,
+        callback=lambda context, _option, value: context.meta.update({CURRENT: value}),
+        help="For a stored run: execute your Python files as they are now, not the copies that it kept.",
+    )(command)
+
+
+def use_kept_code(target: str | Path, store: Path) -> None:
+    """If the target is a stored run, name its Python files, and load classes from them until the command ends."""
+    context = click.get_current_context()
+    context.with_resource(running_code_of(folder_of(target, store), current=context.meta.get(CURRENT, False)))

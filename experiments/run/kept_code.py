@@ -1,0 +1,89 @@
+"""Runs the Python files of a stored run, as it kept them, after naming each one."""
+
+import os
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import msgspec
+
+from splitbrain.cluster.own_class import Source, announcing, text_in
+from splitbrain.cluster.own_modules import in_place_of_files
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.printable import printable
+from splitbrain.experiments.spec.catalogue import experiment_file
+from splitbrain.experiments.store import StoreError, find_run
+from splitbrain.experiments.store.folder import EXPERIMENT
+from splitbrain.experiments.store.index import PLAN
+from splitbrain.experiments.store.own_code import CODE, OwnCode, kept_code
+
+
+def folder_of(target: str | Path, store: Path) -> Path | None:
+    """The folder of the run that a target names, or whose plan or experiment file it is; None if there is none."""
+    path = experiment_file(Path(target))
+    if os.path.isfile(path):
+        is_of_run = path.name == EXPERIMENT or path.suffix == ".json"
+        return path.parent if is_of_run and os.path.isfile(path.with_name(PLAN)) else None
+    with suppress(StoreError):
+        return find_run(store, str(target)).path
+    return None
+
+
+def to_stderr(line: str) -> None:
+    """Print a line that may hold text from a run's folder."""
+    print(printable(line), file=sys.stderr, flush=True)
+
+
+@contextmanager
+def running_code_of(
+    folder: Path | None, *, current: bool = False, say: Callable[[str], None] = to_stderr
+) -> Iterator[None]:
+    """Inside this, the user's classes are loaded from a run's copies, whatever is at their paths now.
+
+    Args:
+        folder: the run's; None: this does nothing.
+        current: take the files as they are now, and a copy only for one that is gone.
+        say: gets a line for each file, before that is executed.
+
+    Raises: BadRequest if the copies can't be read.
+    """
+    if folder is None:
+        yield
+        return
+    code = _read(folder)
+    for source in dict.fromkeys((*code.files, *code.modules.values())):
+        say(f"executing {source.path}: {_which(source, current=current)}")
+    named = {source.path for source in code.files}
+
+    def announce(path: str) -> None:
+        if path not in named:
+            named.add(path)
+            say(f"executing {path}: the file as it is now; the run kept no copy")
+
+    def chosen(source: Source) -> Source:
+        now = text_in(source.path) if current else None
+        return source if now is None else Source(source.path, now)
+
+    modules = {name: chosen(source) for name, source in code.modules.items()}
+    with announcing(announce), in_place_of_files([chosen(source) for source in code.files], modules):
+        yield
+
+
+def _read(folder: Path) -> OwnCode:
+    try:
+        return kept_code(folder) or OwnCode((), {})
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError) as error:
+        raise BadRequest(f"{folder / CODE}, the copy of a run's own files, can't be read: {error}") from error
+
+
+def _which(source: Source, *, current: bool) -> str:
+    """Which text of a file is executed, and how to get the other one."""
+    now = text_in(source.path)
+    if now is None:
+        return "the copy that the run kept; there is no such file here"
+    if now == source.text:
+        return "the copy that the run kept, which equals the file"
+    if current:
+        return "the file as it is now, which has changed since the run; without --current-code its copy is executed"
+    return "the copy that the run kept; the file has changed since, and --current-code executes it as it is now"

@@ -1,0 +1,48 @@
+"""Judges a stored run again. Unless it is trusted, a verdict that needs code of the user's own is the stored one."""
+
+from collections.abc import Iterator
+
+import msgspec
+
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.judge import Judged, judge_run
+from splitbrain.experiments.judge.judge import with_stored
+from splitbrain.experiments.judge.verdicts import needs_own_model, stored_verdict
+from splitbrain.experiments.plan.stored import StoredPlan
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.run.crash_points import NAME, with_crash_points
+from splitbrain.experiments.store import StoredRun
+
+CRASH_POINTS = "the crash points execute the Python files that the run names"
+INEXACT = "the record alone gives another one, and the run's release did not describe the classes that the run names"
+
+
+def recheck(stored: StoredRun, recording: Recording) -> Judged:
+    """The verdicts, metrics and expectations of a stored run, from its recording."""
+    plan = stored.plan
+    too_small = stored.summary is not None and stored.summary.too_small
+    judged = judge_run(plan, recording, too_small=too_small)
+    if disputed := dict(_disputed(stored, recording, judged)):
+        judged = judge_run(plan, recording, too_small=too_small, known=judged.verdicts | disputed)
+        judged = with_stored(judged, disputed, INEXACT, recording)
+    if not plan.crash_points or plan.fabric != "sim" or stored.state != "complete":
+        return judged
+    if not isinstance(plan, StoredPlan) and not any(needs_own_model(name, recording) for name in judged.verdicts):
+        return with_crash_points(plan, judged)
+    verdict = stored_verdict(NAME, recording)
+    ok = judged.ok and verdict.valid is True
+    judged = msgspec.structs.replace(judged, verdicts={**judged.verdicts, NAME: verdict}, ok=ok)
+    return with_stored(judged, [NAME], CRASH_POINTS, recording)
+
+
+def _disputed(stored: StoredRun, recording: Recording, judged: Judged) -> Iterator[tuple[str, Verdict]]:
+    """The stored verdicts that differ from today's, if that may come from what is unknown about the run's classes."""
+    plan = stored.plan
+    if not isinstance(plan, StoredPlan) or plan.classes.is_exact or stored.summary is None:
+        return
+    planned = {name: options.get("within") for name, options in plan.check_options.items()}
+    for name, verdict in stored.summary.verdicts.items():
+        is_unchecked = name.partition(" of ")[0] == "invariants" and not recording.looked  # whatever the class says
+        is_same_question = recording.within_ns.get(name) == planned.get(name)
+        if judged.verdicts.get(name, verdict).valid != verdict.valid and is_same_question and not is_unchecked:
+            yield name, verdict
