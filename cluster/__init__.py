@@ -4,6 +4,7 @@ fabric    the input and the result of a fabric
 control   the operations ("levers") that faults use, on either fabric
 topology  the nodes and their regions
 journal   the events that each host records
+whole_files  writes a file so that it appears whole or not at all
 engine/   code that both fabrics share: run a handler, carry out its calls, queue messages
 models/   links, disks, CPUs and clocks, and their impairments
 """

@@ -377,7 +377,7 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
             out.print(f"note: {note}", soft_wrap=True)
         out.print()
         if not print_broken(out, stored.path, judged, fabric=stored.plan.fabric):
-            out.print("ok" if judged.ok else "NOT OK")
+            out.print("ok" if judged.ok else "NOT OK" if stored.state == "complete" else stored.state)
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}
     if judged.stored:

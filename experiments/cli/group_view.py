@@ -47,8 +47,14 @@ def print_group(out: Console, done: Sequence[Finished], group: str, together: To
     apart = "" if together.ok or good < total else ", but not together"
     valid = [name for name in done[0].summary.verdicts if all(_is_valid(one, name) for one in done)] if done else []
     checks = f"; valid in all: {', '.join(valid)}" if valid else ""
-    out.print(f"{good} of {total} runs ok{apart}{checks}", soft_wrap=True)
+    out.print(f"{good} of {total} runs ok{_interrupted(done)}{apart}{checks}", soft_wrap=True)
     print_broken_of(out, done, group)
+
+
+def _interrupted(done: Sequence[Finished]) -> str:
+    """Words that follow the number of runs that are ok, so that interrupted ones are not taken for failures."""
+    count = sum(one.summary.interrupted for one in done)
+    return f", {count} interrupted" if count else ""
 
 
 def _is_valid(one: Finished, checker: str) -> bool:
@@ -98,7 +104,7 @@ def _outcomes(done: Sequence[Finished]) -> TextTable:
     for name, runs, broken in rows[:BROKEN_SHOWN]:
         good = sum(one.summary.ok for one in runs)
         style = RED if good < len(runs) else YELLOW if broken else GREEN
-        table.add_row(name, Text(f"{good} of {len(runs)}", style=style), "\n".join(broken))
+        table.add_row(name, Text(f"{good} of {len(runs)}{_interrupted(runs)}", style=style), "\n".join(broken))
     if len(rows) > BROKEN_SHOWN:
         table.add_row("...", "", f"and {len(rows) - BROKEN_SHOWN} more")
     return table

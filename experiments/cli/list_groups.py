@@ -1,6 +1,7 @@
 """`splitbrain list groups`: the groups of runs, each started by one command."""
 
 import time
+from collections import Counter
 from collections.abc import Sequence
 
 from rich.console import Console
@@ -20,6 +21,8 @@ def groups_of(runs: Sequence[Entry], limit: int | None) -> Answer:
         table = plain_table("group", "when", "experiment", "on", "runs ok", "variants")
         for name, members in shown:
             good = f"{sum(entry.ok is True for entry in members)} of {len(members)}"
+            unfinished = Counter(entry.state for entry in members if entry.state != "complete")
+            good += "".join(f", {count} {state}" for state, count in unfinished.items())
             fabrics = ", ".join(dict.fromkeys(entry.fabric for entry in reversed(members) if entry.fabric))
             table.add_row(name, when(members[-1]), members[0].experiment, fabrics, good, ", ".join(_variants(members)))
         out.print(table)

@@ -48,7 +48,10 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
         _print(out, rows, limit)
 
     columns = [{"name": name, "type": kind} for name, kind in zip(rows.columns, rows.kinds, strict=True)]
-    return Answer({"columns": columns, "rows": [_row(rows.columns, row) for row in rows.rows]}, view)
+    try:
+        return Answer({"columns": columns, "rows": [_row(rows.columns, row) for row in rows.rows]}, view)
+    except RecursionError as error:
+        raise BadRequest("the answer is nested too deeply to be shown; cast it to VARCHAR") from error
 
 
 def _row(columns: list[str], row: tuple[Any, ...]) -> dict[str, Any]:

@@ -39,7 +39,7 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
     if summary.failed is not None:
         return "bad", "Failed", f"The fabric failed: {summary.failed}"
     if summary.interrupted:
-        return "bad", "Interrupted", "The run was interrupted before its end, so it counts as not ok."
+        return "unsure", "Interrupted", "The run was interrupted before its end. The page shows what it has recorded."
     counted = _counted(stored, summary)
     if summary.ok:
         return "ok", "Ok", counted

@@ -4,6 +4,8 @@ The files of other folders, the network and every statement but one SELECT are r
 somewhere else can harm nothing.
 """
 
+import errno
+import os
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -34,6 +36,7 @@ OF_THE_QUERY = (
     duckdb.OutOfMemoryException,
 )
 """Errors that come from the query, not from a broken file."""
+NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 T = TypeVar("T")
 LOOKS_AROUND = re.compile(r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE)  # asks which tables there are
 
@@ -125,7 +128,8 @@ def write(
         except duckdb.Error as error:
             if draft.name not in str(error):
                 raise
-            raise OSError(str(error).rpartition(": ")[2]) from error  # DuckDB has the system's reason only as text
+            number = next((one for one in NO_ROOM if os.strerror(one) in str(error)), None)  # DuckDB has no errno
+            raise (OSError(number, os.strerror(number)) if number else OSError(str(error))) from error
         return int(found[0]) if found else 0
 
     with draft_of_output(out) as draft:

@@ -208,7 +208,7 @@ def _explained(folder: Path) -> Iterator[None]:
     """Turn errors from reading a record into a StoreError that names its folder."""
     try:
         yield
-    except (msgspec.MsgspecError, tables.UnreadableTable, LookupError, TypeError, ValueError) as error:
+    except (msgspec.MsgspecError, tables.UnreadableTable, LookupError, TypeError, ValueError, RecursionError) as error:
         raise StoreError(f"the record in {folder} can't be read by this splitbrain: {error}") from error
 
 
