@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from support.command import splitbrain
+from support.file_limit import files_of_at_most
 
 from splitbrain.experiments.hunt.handout import evidence
 
@@ -95,6 +96,13 @@ def test_a_sheet_works_where_only_its_folder_is_and_does_not_tell_the_answer(tea
     assert splitbrain("mystery", student, "--answer", "on_request").code == 0
     assert splitbrain("mystery", student, "--answer", "answer").code == 1
     assert splitbrain("mystery", student, "--reveal").code == 2
+
+
+def test_a_full_disk_leaves_no_half_of_a_sheet(teacher: Path, tmp_path: Path) -> None:
+    with files_of_at_most(1_000):
+        said = splitbrain("mystery", teacher / "forgetful.yaml", "--out", tmp_path / "sheet")
+    assert (said.code, "sheet can't be written: File too large" in said.err) == (2, True)
+    assert list(tmp_path.iterdir()) == [teacher]
 
 
 def test_hints_come_one_at_a_time_and_the_answer_lies_beside_the_folder(teacher: Path) -> None:
