@@ -19,7 +19,9 @@ from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.store.index import INDEX, LOCK, PLAN, SUMMARY
+from splitbrain.experiments.store.checksums import CHECKSUMS, Checksums, Identity, of_files
+from splitbrain.experiments.store.description import PLAN, SUMMARY
+from splitbrain.experiments.store.index import INDEX, LOCK
 
 Progress = Callable[[object], None]
 ROOT = Path(__file__).parents[2]
@@ -85,6 +87,8 @@ def fill(store: Path, runs: int) -> None:
         plain["seed"] = number
         (path / PLAN).write_bytes(msgspec.json.encode(plain))
         (path / SUMMARY).write_bytes(msgspec.json.encode(summary | {"run": run, "seed": number}))
+        identity = Identity(run, plain["origin"]["group"], created_ns, plain["experiment"])
+        (path / CHECKSUMS).write_bytes(Checksums(identity, of_files(path)).encoded())
         (path / LOCK).touch()
 
 

@@ -1,13 +1,15 @@
 """Journals: what happened on a host, appended as MessagePack, readable at any moment of the run.
 
-A journal file is a stream of MessagePack values: a header, then lists of entries, one list a flush.
-`journal_reader` reads it.
+A journal file is a stream of MessagePack values: a header, then lists of entries, one list a flush. Before each list is
+another header with the list's size and checksum, which earlier releases ignore. `journal_reader` reads it.
 """
 
 import errno
+import zlib
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from struct import Struct
 from types import TracebackType
 from typing import BinaryIO, Literal, NamedTuple, TypeAlias
 
@@ -296,11 +298,16 @@ Written: TypeAlias = tuple[int, NodeId, Event]
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
-    """The first value of a journal file."""
+    """The first value of a journal file, and the value before each list."""
 
     format: int = FORMAT
     host: str
     origin_ns: int  # this host's monotonic clock at the start of the run
+    next: bytes | None = None  # see NEXT; empty in the first header; None: an earlier release wrote it
+
+
+NEXT = Struct(">II")
+"""The last bytes of a header before a list: the list's size, and the CRC-32 of the rest of the header and the list."""
 
 
 def write_whole(file: BinaryIO, data: bytes) -> None:
@@ -324,15 +331,18 @@ class Journal:
         self.entries: list[Entry] = []
         self.holds_entries = path is None
         self.copy_to: Callable[[bytes], None] | None = None  # gets all that is flushed, whatever is kept
+        self.mirror: Callable[[bytes], None] | None = None  # gets what is appended to the file
         self.follow: Callable[[list[Written]], None] | None = None  # gets what was kept, so that nobody reads it again
         self.pending: list[tuple[int, NodeId, Event]] = []  # always the same list: fast loops append to it directly
         self._path = path
         self._file: BinaryIO | None = None
         self._encoder = msgspec.msgpack.Encoder(order="deterministic")
         self._flush_at = flush_at
+        self._header = msgspec.msgpack.encode(Header(host="", origin_ns=origin_ns, next=bytes(NEXT.size)))[: -NEXT.size]
+        self._header_crc = zlib.crc32(self._header)
         if path is not None:
             self._file = path.open("ab", buffering=0)
-            write_whole(self._file, self._encoder.encode(Header(host=host, origin_ns=origin_ns)))
+            write_whole(self._file, self._encoder.encode(Header(host=host, origin_ns=origin_ns, next=b"")))
 
     def write(self, time_ns: int, node: NodeId, item: Event) -> None:
         """Record one event; `time_ns` is the host's raw clock."""
@@ -362,12 +372,18 @@ class Journal:
         if self._file is not None or self.copy_to is not None:
             data = self._encoder.encode(flushed)
         if self._file is not None:
-            write_whole(self._file, data if kept is flushed else self._encoder.encode(kept))
+            self._append(self._file, data if kept is flushed else self._encoder.encode(kept))
         if self.copy_to is not None:
             self.copy_to(data)
         if self.follow is not None:
             self.follow(kept)
         return data
+
+    def _append(self, file: BinaryIO, entries: bytes) -> None:
+        data = self._header + NEXT.pack(len(entries), zlib.crc32(entries, self._header_crc)) + entries
+        write_whole(file, data)
+        if self.mirror is not None:
+            self.mirror(data)
 
     def close(self) -> None:
         self.flush()

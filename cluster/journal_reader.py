@@ -1,5 +1,7 @@
 """Reads journals, at any moment of a run. What a killed process left half-written at the end is cut off."""
 
+import struct
+import zlib
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any, BinaryIO, NamedTuple
@@ -8,10 +10,15 @@ import msgpack
 import msgspec
 
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Header, Written
+from splitbrain.cluster.journal import FABRIC_EVENTS, NEXT, Entry, Header, Written
 
 MAX_VALUE_BYTES = 64 * 1024 * 1024
 A_MAP = 0x80  # how a small map begins in MessagePack; entries are an array
+HEADER_BYTES = 128  # at most
+
+
+class DamagedJournal(msgspec.DecodeError):
+    """A journal was changed after it was written. Its arguments are the file and what is wrong."""
 
 
 def event_union(events: Iterable[type[Event]]) -> Any:
@@ -28,7 +35,7 @@ def read_journal(path: Path, events: tuple[type[Event], ...]) -> Iterator[Entry]
     Args:
         events: the types that the run's actors emit; the fabric's own are known.
 
-    Raises: msgspec.DecodeError if it is no journal, or holds an event of an unknown type.
+    Raises: DamagedJournal; msgspec.DecodeError if it holds an event of an unknown type.
     """
     new = tuple.__new__  # as Entry(...) does, but for a call in Python: there are millions
     return (new(Entry, entry) for written in read_flushes(path, events) for entry in written)
@@ -42,20 +49,38 @@ def read_flushes(
     Args:
         may_grow: called at the end of the file. Waits a moment, and returns False once all has been written.
     """
-    decode_header = msgspec.msgpack.Decoder(Header).decode
     kinds: Any = event_union(events)
     decode = msgspec.msgpack.Decoder(list[tuple[int, NodeId, kinds]]).decode
+    for origin_ns, value in _lists(path, may_grow):
+        written = decode(value)
+        yield [(time_ns - origin_ns, node, item) for time_ns, node, item in written] if origin_ns else written
+
+
+def _lists(path: Path, may_grow: Callable[[], bool]) -> Iterator[tuple[int, bytes]]:
+    """Each list of entries, encoded, with its host's origin. Raises DamagedJournal."""
+    decode_header = msgspec.msgpack.Decoder(Header).decode
     header: Header | None = None
+    size = crc = header_crc = 0  # of the next list; a size of 0: none is announced
+    has_sizes = False
     with path.open("rb") as file, path.open("rb") as contents:
-        for size in _value_sizes(_GrowingFile(file, may_grow)):
-            value = contents.read(size)
-            if header is None or value[0] & 0xF0 == A_MAP:  # a host that Ray started twice has written two headers
-                header = decode_header(value)
+        for length in _value_sizes(_GrowingFile(file, may_grow)):
+            value = contents.read(length)
+            if size and (length, zlib.crc32(value, header_crc)) != (size, crc):
+                raise DamagedJournal(path, f"the entries at byte {contents.tell() - length} fail their checksum")
+            if header is not None and (size or (not has_sizes and value[0] & 0xF0 != A_MAP)):
+                size = 0
+                yield header.origin_ns, value
                 continue
-            written = decode(value)
-            if origin_ns := header.origin_ns:
-                written = [(time_ns - origin_ns, node, item) for time_ns, node, item in written]
-            yield written
+            try:  # a host that Ray started twice has begun anew, with another origin
+                header = decode_header(value)
+                has_sizes = has_sizes or header.next is not None
+                if header.next:
+                    (size, crc), header_crc = NEXT.unpack(header.next), zlib.crc32(value[: -NEXT.size])
+            except (msgspec.DecodeError, UnicodeDecodeError, struct.error) as error:
+                raise DamagedJournal(path, f"there is no header at byte {contents.tell() - length}") from error
+        unread = file.tell() - contents.tell()
+        if (has_sizes or header is None) and unread >= (size or HEADER_BYTES):  # a kill leaves less than a value
+            raise DamagedJournal(path, f"it can't be read from byte {contents.tell()} on")
 
 
 class _GrowingFile(NamedTuple):

@@ -162,11 +162,13 @@ class HostLoop(DurableLoop):
             flush_at=NEVER_AUTOMATICALLY,
             record=self.setup.record,
         )
+        if self._far:
+            self._journal.mirror = partial(self.forwarder.copy, JOURNAL)
         heads = [(JOURNAL, path.read_bytes())]
         if self.setup.record in WITH_MESSAGES:
             messages = path.with_name(f"{path.stem}-messages.msgpack")
             journal = Journal(messages, host=self.host, origin_ns=origin_ns)
-            journal.copy_to = partial(self.forwarder.copy, MESSAGES)
+            journal.mirror = partial(self.forwarder.copy, MESSAGES)
             heads.append((MESSAGES, messages.read_bytes()))
             self.recorder = MessageRecorder(journal, origin_ns=origin_ns, life=self.plan.life)
             self.recorder.measure_by(lambda: time.monotonic_ns() - origin_ns)
@@ -205,11 +207,9 @@ class HostLoop(DurableLoop):
 
     def _flush(self) -> None:
         """Write the turn's events to the journal, before any of its messages leaves."""
-        data = self._journal.flush()
+        self._journal.flush()
         if self.recorder is not None:
             self.recorder.flush()
-        if self._far:
-            self.forwarder.copy(JOURNAL, data)
 
     def _take_commands(self) -> None:
         """Run other threads' calls, at the present time: an idle loop still has that of its last turn."""

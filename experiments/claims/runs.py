@@ -14,7 +14,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.store import StoredRun, open_run, origin
+from splitbrain.experiments.store import StoredRun, StoreError, open_run, origin
 from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.store.summary import Summary
 
@@ -70,7 +70,10 @@ def _variants_named(plans: Sequence[Plan]) -> set[str | None]:
 
 
 def finished(plans: Sequence[Plan], store: Path) -> Runs:
-    """The plans that the current commit has already run to the end, on a machine that kept up, with summaries."""
+    """The plans that the current commit has already run to the end, on a machine that kept up, with summaries.
+
+    Raises: StoreError if a stored run of their experiment is damaged.
+    """
     commit = origin.commit()
     if commit is None or commit.endswith("-dirty"):  # the code may have changed since
         return []
@@ -78,6 +81,8 @@ def finished(plans: Sequence[Plan], store: Path) -> Runs:
     wanted = {msgspec.json.encode(plan): plan for plan in plans}  # as text, since a stored plan has lists for tuples
     found: Runs = []
     for entry in entries(store):
+        if entry.state == "unreadable" and entry.experiment in {plan.experiment for plan in plans}:
+            raise StoreError(entry.problem)
         if entry.commit == commit and entry.state == "complete" and _key(entry) in names:
             run = open_run(store / entry.folder)
             if run.summary is None or _needs_another_try(run.plan, run.summary):

@@ -35,6 +35,7 @@ from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.run.recheck import recheck
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoreError, find_run, load_recording
+from splitbrain.experiments.store.description import is_run_folder
 from splitbrain.experiments.store.folder import trusted
 from splitbrain.experiments.store.recorded import recording_of
 
@@ -97,7 +98,7 @@ def history_file(path: Path) -> Path | None:
     if str(path) == "-":
         return path
     if os.path.isdir(path):
-        there = (path / name for name in OF_JEPSEN if not os.path.exists(path / PLAN))
+        there = (path / name for name in OF_JEPSEN if not is_run_folder(path))
         return next((one for one in there if one.is_file()), None)
     return path if os.path.exists(path) and path.name != PLAN else None
 

@@ -10,7 +10,7 @@ from rich.console import Console
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, store_option, warn
+from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, incomplete, store_option, warn
 from splitbrain.experiments.exporters.files import write_lines, writing
 from splitbrain.experiments.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.store import find_run, find_runs, load_recording
@@ -85,16 +85,19 @@ def _select(table: str | None, sql: str | None) -> str:
 def _table(
     store: Path, names: Sequence[str], form: Literal["csv", "parquet"], *, select: str, out: Path | None
 ) -> Answer:
-    """A table of the runs that are named, or of all."""
+    """A table of the runs that are named, none of which may be damaged; or of all that can be read."""
     known = entries(store)
     if names:
         wanted = {run.origin.run for name in names for run in find_runs(store, name)}
         known = [entry for entry in known if entry.run in wanted]
     if out is None:
         raise BadRequest(f"--to {form} needs a file: --out FILE")
+    left_out: list[str] = []
     try:
         with writing(out):
-            count = write(store, select, out, form=form, runs=known, warn=warn)
+            count = write(
+                store, select, out, form=form, runs=known, warn=warn, left_out=_refuse if names else left_out.append
+            )
     except QueryError as error:
         raise BadRequest(str(error)) from error
 
@@ -108,7 +111,12 @@ def _table(
             )
             console.print(note, soft_wrap=True)
 
-    return Answer({"runs": [entry.run for entry in known], "format": form, "rows": count, "file": str(out)}, view)
+    runs = [entry.run for entry in known if entry.state != "unreadable"]
+    return incomplete(Answer({"runs": runs, "format": form, "rows": count, "file": str(out)}, view), left_out)
+
+
+def _refuse(problem: str) -> None:
+    raise BadRequest(problem)
 
 
 def _print(lines: Iterator[str]) -> None:

@@ -98,12 +98,15 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
             raise BadRequest(f"filters, --sort and --limit are for runs; `splitbrain list {what}` takes none")
         return _known(what)
     known = entries(store)
-    for broken in (entry for entry in known if entry.state == "unreadable"):
-        click.echo(one_line(broken.problem), err=True)
+    problems = [entry.problem for entry in known if entry.state == "unreadable"]
+    for problem in problems:
+        click.echo(one_line(problem), err=True)
+    left_out = {"left_out": problems} if problems else {}
     readable = [entry for entry in known if entry.state != "unreadable"]
     found = _sorted(list(_chosen(store, readable[::-1], asked)), sort)
     if what == "groups" and found:
-        return groups_of(found, limit)
+        groups = groups_of(found, limit)
+        return groups._replace(document=groups.document | left_out)
     found = found[:limit]
 
     def view(out: Console) -> None:
@@ -116,7 +119,7 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
         else:
             out.print(f"no runs in {looked_in(store)}; `splitbrain run FILE` makes one", soft_wrap=True)
 
-    return Answer({what: [row(store, entry) for entry in found]}, view)
+    return Answer({what: [row(store, entry) for entry in found], **left_out}, view)
 
 
 def _known(what: str) -> Answer:

@@ -181,6 +181,14 @@ def warn(message: str) -> None:
     click.echo(f"{printable(message)} (warning)", err=True)
 
 
+def incomplete(answer: Answer, left_out: Sequence[str]) -> Answer:
+    """An answer that lacks runs or files which can't be read, if there are any. It names them, and exits with 2."""
+    if not (problems := list(dict.fromkeys(left_out))):
+        return answer
+    refused = refusal([f"left out: {problem}" for problem in problems])
+    return Answer(answer.document | refused.document | {"left_out": problems}, answer.view, refused.code)
+
+
 def _silent(_: "Console") -> None:
     """The view of an answer whose message is already on standard error."""
 

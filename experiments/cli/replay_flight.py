@@ -7,7 +7,7 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.actors.message import NodeId
-from splitbrain.cluster.engine.flight import DamagedFlight, flights_of, merged
+from splitbrain.cluster.engine.flight import FOLDER, DamagedFlight, flights_of, merged
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted
 from splitbrain.experiments.bad_request import BadRequest
@@ -16,6 +16,8 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, StoreError, find_run, load_recording
+from splitbrain.experiments.store.checksums import verify_folder
+from splitbrain.experiments.store.errors import DamagedRun
 
 
 class Flight(NamedTuple):
@@ -27,11 +29,13 @@ class Flight(NamedTuple):
 
 
 def recorded_run(target: str, store: Path) -> StoredRun | None:
-    """The run of the store that a target names; None if it is a file, or names none."""
+    """The run of the store that a target names; None if it is a file, or names none. Raises DamagedRun."""
     if Path(target).is_file():
         return None
     try:
         return find_run(store, target)
+    except DamagedRun:
+        raise
     except StoreError:
         return None
 
@@ -43,8 +47,10 @@ def was_on_ray(target: str, store: Path) -> bool:
 
 
 def recorded_flight(target: str, store: Path) -> Flight | None:
-    """The run that a target names; None if there is none, or its inputs were not recorded."""
+    """The run that a target names; None if there is none, or its inputs were not recorded. Raises DamagedRun."""
     stored = recorded_run(target, store)
+    if stored is not None:
+        verify_folder(stored.path, FOLDER)
     files = [] if stored is None else flights_of(stored.path)
     return Flight(to_run(stored.plan), stored.path, files) if stored is not None and files else None
 
@@ -52,13 +58,15 @@ def recorded_flight(target: str, store: Path) -> Flight | None:
 def fly_again(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer | None:
     """Replay the recorded inputs up to a given time. Returns an answer only if the replay diverges from the run.
 
-    Raises: BadRequest if the recording can't be read.
+    Raises: DamagedRun; BadRequest if the recording can't be read.
     """
     try:
         loop.run(merged(flight.files, _kills(flight)), until_ns)
     except Parted as parted:
         return _parted(loop, parted)
-    except (DamagedFlight, msgspec.MsgspecError, KeyError) as error:
+    except DamagedFlight as error:
+        raise DamagedRun(flight.folder / FOLDER, str(error)) from error
+    except (msgspec.MsgspecError, KeyError) as error:
         raise BadRequest(f"what the flight recorder wrote can't be replayed: {error}") from error
     return None
 

@@ -5,7 +5,6 @@ import re
 import shlex
 import webbrowser
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 from urllib.parse import quote
 
@@ -27,8 +26,9 @@ from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.spec.beside import file_in, files_named
 from splitbrain.experiments.spec.document import read_tree
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.store.description import PLAN
+from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.index import PLAN
 from splitbrain.experiments.store.lost import lacks_others, lost_runs
 from splitbrain.experiments.store.own_code import kept_code
 
@@ -120,14 +120,18 @@ def _run_page(stored: StoredRun) -> Page:
 def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
     """Write the pages of a group's runs, those that are not ok first. Returns run id -> link from the group's page.
 
-    A run gets no page if its recording can't be read or its folder can't be written.
+    A run gets no page if its recording can't be read or its folder can't be written. Raises DamagedRun.
     """
     links = {}
     for run in sorted(runs, key=lambda run: run.summary is not None and run.summary.ok)[:LINKED]:
         page = run.path.absolute() / REPORT
-        with suppress(StoreError, OSError):
+        try:
             write_atomically(page, _run_page(run).html().encode())
             links[run.origin.run] = quote(os.path.relpath(page, group_page.parent))
+        except DamagedRun:
+            raise
+        except (StoreError, OSError):
+            continue
     return links
 
 

@@ -10,8 +10,9 @@ from rich.console import Console
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun, find_group
-from splitbrain.experiments.store.marks import read_marks
+from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.index import Entry, entry_of
+from splitbrain.experiments.store.naming import find_entries
 from splitbrain.experiments.store.removal import remove, size_bytes, size_text
 
 SHOWN = 10
@@ -32,10 +33,11 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
     splitbrain rm @last
     splitbrain rm g1a2b3c4 --yes
     """
-    found = {run.path: run for name in names for run in find_group(store, name)}
-    running = [run.path.name for run in found.values() if run.state == "running"]
+    found = {path: run for name in names for path, run in find_entries(store, name).items()}
+    running = [run.folder for run in found.values() if run.state == "running"]
     if running:
         raise BadRequest(f"{', '.join(running)}: in progress, so nothing is removed; end it first")
+    ids = [run.run or run.folder for run in found.values()]
     size = size_text(sum(map(size_bytes, found)))
     what = f"{counted(len(found), 'run')}, {size}"
     if not dry_run and not yes:
@@ -51,23 +53,22 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
 
     return Answer(
         {
-            "removed": [] if dry_run else [run.origin.run for run in found.values()],
-            "runs": [run.origin.run for run in found.values()],
+            "removed": [] if dry_run else ids,
+            "runs": ids,
             "dry_run": dry_run,
         },
         view,
     )
 
 
-def described(run: StoredRun) -> str:
+def described(run: Entry | StoredRun) -> str:
     """A run in a line."""
-    tags = read_marks(run.path).tags
-    return "  ".join(
-        filter(None, (run.path.name, run.plan.variant, run.state, f"tags: {' '.join(tags)}" if tags else ""))
-    )
+    row = run if isinstance(run, Entry) else entry_of(str(run.path))
+    tags = f"tags: {' '.join(row.tags)}" if row.tags else ""
+    return "  ".join(filter(None, (row.folder, row.variant, run.state, tags)))
 
 
-def _ask(runs: Sequence[StoredRun], what: str) -> None:
+def _ask(runs: Sequence[Entry], what: str) -> None:
     """Ask the user to confirm. Raises BadRequest if standard input is not a terminal, Abort on a no."""
     if not sys.stdin.isatty():
         raise BadRequest(f"this would remove {what}; add --yes to do so, or --dry-run to see which")

@@ -15,6 +15,7 @@ from splitbrain.experiments.plan.actors import event_types
 from splitbrain.experiments.report.caveats import of_missing_values
 from splitbrain.experiments.report.words import figure
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.lost import lacks_others
 from splitbrain.experiments.store.marks import read_marks
 from splitbrain.experiments.store.summary import Effects
@@ -78,6 +79,8 @@ def _effects(stored: StoredRun) -> Effects | None:
 
     try:
         return effects_of(stored.plan, load_recording(stored.path))
+    except DamagedRun:
+        raise
     except StoreError as error:
         click.echo(str(error), err=True)
         return None

@@ -9,7 +9,7 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option, warn
+from splitbrain.experiments.cli.output import Answer, answering, incomplete, plain_table, store_option, warn
 from splitbrain.experiments.store.query import QueryError, Rows, query
 from splitbrain.experiments.store.views import EXAMPLES, VIEWS
 
@@ -38,9 +38,10 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
     """
     if select is None:
         return _tables()
+    left_out: list[str] = []
     try:
         select.encode()
-        rows = query(store, select, warn=warn)
+        rows = query(store, select, warn=warn, left_out=left_out.append)
     except (QueryError, UnicodeEncodeError) as error:
         raise BadRequest(str(error)) from error
 
@@ -49,9 +50,10 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
 
     columns = [{"name": name, "type": kind} for name, kind in zip(rows.columns, rows.kinds, strict=True)]
     try:
-        return Answer({"columns": columns, "rows": [_row(rows.columns, row) for row in rows.rows]}, view)
+        document = {"columns": columns, "rows": [_row(rows.columns, row) for row in rows.rows]}
     except RecursionError as error:
         raise BadRequest("the answer is nested too deeply to be shown; cast it to VARCHAR") from error
+    return incomplete(Answer(document, view), left_out)
 
 
 def _row(columns: list[str], row: tuple[Any, ...]) -> dict[str, Any]:

@@ -24,6 +24,7 @@ from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.databases import short_connection
 from splitbrain.experiments.store import StoredRun, StoreError
 from splitbrain.experiments.store.tables import HISTORY
+from splitbrain.experiments.store.verified import table
 
 if TYPE_CHECKING:
     from numpy.typing import NDArray
@@ -54,8 +55,10 @@ def shift_rows(sides: Mapping[str, Matched]) -> tuple[ShiftRow, ...]:
 
 def percentiles_ms(run: StoredRun) -> dict[int, float]:
     """Per mille -> the latency in ms of answered operations after the warm-up; none on a machine too small for it."""
-    path = run.path / HISTORY
-    if not path.is_file() or (run.summary is not None and run.summary.too_small):
+    if not run.origin.checksums and not any(run.path.glob("*.parquet")):  # only its summary was kept
+        return {}
+    path = table(run.path, HISTORY, run.state)
+    if path is None or (run.summary is not None and run.summary.too_small):
         return {}
     latencies = _latencies_ns(str(path), run.plan.warm_up_ns)
     found = {each: percentile(latencies, each, at_least=NEEDS.get(each, 1)) for each in PER_MILLE}

@@ -24,7 +24,7 @@ from splitbrain.experiments.recording import Recording, parquet, record
 from splitbrain.experiments.recording.databases import small_connection
 from splitbrain.experiments.recording.stored_values import OPERATION, from_json, operation_of
 from splitbrain.experiments.store import StoredRun, StoreError, load_recording, tables
-from splitbrain.experiments.store.recorded import lacking
+from splitbrain.experiments.store.verified import required_table
 
 ROWS = 4096  # that are fetched at a time
 
@@ -116,18 +116,15 @@ def recorded(stored: StoredRun) -> tuple[Recording, list[tuple[int, Traffic]]]:
 
     A run that was cut off has only its journals; of its messages only the total is known.
     """
-    traffic = []
+    recording, traffic = load_recording(stored.path), []
     if tables.written(stored.path):
         reports = entries(stored, [Traffic])
         traffic = [(entry.time_ns, entry.item) for entry in reports if isinstance(entry.item, Traffic)]
-    return load_recording(stored.path), traffic
+    return recording, traffic
 
 
 def _table(stored: StoredRun, name: str) -> str:
-    path = stored.path / name
-    if not path.exists():
-        raise lacking(stored, name)
-    return parquet.exactly(path)
+    return parquet.exactly(required_table(stored, name))
 
 
 def _end(to_ns: int | None) -> int:

@@ -9,6 +9,7 @@ from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.hunt.search import HuntTarget, Progress
 from splitbrain.experiments.store import StoreError
+from splitbrain.experiments.store.checksums import fails_checksum, with_checksum
 
 FOLDER = "hunts"
 
@@ -23,17 +24,19 @@ def path_of(store: Path, target: HuntTarget, first: int) -> Path:
 def recall(path: Path, first: int) -> Progress:
     """Load a hunt's progress; empty if it never ran. Raises StoreError if the file can't be read."""
     try:
-        return decode_json(path.read_bytes(), Progress)
+        if fails_checksum(data := path.read_bytes()):
+            raise StoreError(f"{path} is damaged: it fails its checksum; leave --resume out")
+        return decode_json(data, Progress)
     except FileNotFoundError:
         return Progress(first=first)
     except (OSError, msgspec.DecodeError) as error:
-        raise StoreError(f"{path} does not say how far the hunt was: {error}; leave --resume out") from error
+        raise StoreError(f"{path} is damaged: {error}; leave --resume out") from error
 
 
 def remember(path: Path, progress: Progress) -> None:
     """Save a hunt's progress. Raises StoreError if the store can't be written to."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(path, msgspec.json.encode(progress))
+        write_atomically(path, with_checksum(msgspec.json.encode(progress)))
     except OSError as error:
         raise StoreError(f"{path} can't be written: {error.strerror or error}") from error

@@ -7,8 +7,8 @@ import duckdb
 
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.recorded import lacking
 from splitbrain.experiments.store.tables import EVENTS, HISTORY, METRICS
+from splitbrain.experiments.store.verified import required_table
 
 
 def relation(runs: Sequence[StoredRun], table: str) -> duckdb.DuckDBPyRelation:
@@ -19,14 +19,12 @@ def relation(runs: Sequence[StoredRun], table: str) -> duckdb.DuckDBPyRelation:
 
     Raises:
         KeyError: there is no such table.
-        StoreError: a run has no tables yet: it is still running, or was cut off.
+        StoreError: a table is damaged, or a run has none yet: it is still running, or was cut off.
     """
     file = {"history": HISTORY, "events": EVENTS, "metrics": METRICS}[table]
     parts, values = [], []
     for run in runs:
-        path = run.path / file
-        if not path.exists():
-            raise lacking(run, file)
+        path = required_table(run, file)
         parts.append(f"SELECT ? AS run, ? AS variant, ?::BIGINT AS seed, * FROM {parquet.FILE}")
         values += [run.origin.run, run.plan.variant, run.plan.seed, parquet.exactly(path)]
     return duckdb.connect().sql(" UNION ALL ".join(parts), params=values)

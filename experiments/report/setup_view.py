@@ -15,7 +15,7 @@ from splitbrain.experiments.report.bands import Told
 from splitbrain.experiments.report.caveats import of_recoveries
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.words import at, duration, plain, recovery_text, table
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store import StoredRun, checksums
 from splitbrain.experiments.store.folder import EXPERIMENT
 
 FAULTS_SHOWN = 200
@@ -137,11 +137,9 @@ def _group(name: str, rows: list[tuple[str, str]]) -> Markup:
 
 
 def file_given(stored: StoredRun) -> Markup | None:
-    """The experiment file of a run, to be opened; None if there was none."""
-    try:
-        text = decoded((stored.path / EXPERIMENT).read_bytes()[:FILE_BYTES], "replace")
-    except OSError:
-        return None
+    """The experiment file of a run, to be opened; None if there was none. Raises StoreError."""
+    given = checksums.read(stored.path, EXPERIMENT, checksums.load(stored.path)) or b""
+    text = decoded(given[:FILE_BYTES], "replace")
     about = h("summary", "The experiment file, as it was given")
     return h("details", about, h("pre", text, tabindex="0")) if text else None
 

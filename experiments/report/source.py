@@ -160,7 +160,9 @@ def opened(stored: StoredRun) -> Iterator[Source]:
             if count > HELD:
                 recording = msgspec.structs.replace(recording, history=LongHistory(folder / tables.HISTORY, count))
         except (duckdb.Error, tables.UnreadableTable, msgspec.MsgspecError, LookupError, ValueError) as error:
-            raise StoreError(f"the record in {stored.path} can't be read by this splitbrain: {error}") from error
+            raise StoreError(
+                f"the record in {stored.path} is damaged, or can't be read by this splitbrain: {error}"
+            ) from error
         yield Source(stored, recording, connection)
 
 

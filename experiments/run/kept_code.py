@@ -14,8 +14,8 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoreError, find_run
+from splitbrain.experiments.store.description import PLAN
 from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.index import PLAN
 from splitbrain.experiments.store.own_code import CODE, OwnCode, kept_code
 
 

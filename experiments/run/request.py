@@ -20,9 +20,10 @@ from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
 from splitbrain.experiments.spec.document import read_tree, tree_of
 from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.models import MAX_REPEATS
-from splitbrain.experiments.store import StoreError, find_run
+from splitbrain.experiments.store import StoreError, checksums, find_run
+from splitbrain.experiments.store.description import PLAN, is_run_folder
+from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.index import PLAN
 from splitbrain.experiments.store.own_code import CODE, use_code
 
 __all__ = ["BadRequest", "Changes", "Wanted", "overrides", "plans_of", "plans_of_mapping"]
@@ -79,10 +80,14 @@ def _plan_file(target: str, store: Path) -> Path | None:
     path = Path(target)
     if path.suffix == ".json":
         return None if _is_experiment(path) else path
-    if os.path.exists(path) and not os.path.isfile(path / PLAN):
+    if os.path.exists(path) and not is_run_folder(path):
         return None
     try:
-        return find_run(store, target).path / PLAN
+        folder = find_run(store, target).path
+        checksums.verify(folder, EXPERIMENT)  # the new run gets a copy
+        return folder / PLAN
+    except DamagedRun:
+        raise
     except StoreError as error:
         if path.suffix and not target.startswith("@"):
             return None
@@ -114,7 +119,7 @@ def _from_experiment(path: Path, changes: Changes) -> Wanted:
         _use_code_beside(path)
     spec = load_spec(path, overrides(changes), chosen=changes.variant)
     unfolded = unfold(spec, fabric=changes.fabric or "sim")
-    warnings = spec.warnings
+    warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):
         warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM),)
     return Wanted(_of_variant(unfolded, changes, str(path)), path.read_bytes(), warnings)
@@ -169,7 +174,18 @@ def _from_plan(path: Path, changes: Changes) -> Wanted:
     repeated = [msgspec.structs.replace(plan, seed=seed + number, fabric=fabric) for number in range(repeat)]
     _check_runnable(repeated[0], path)
     experiment = path.with_name(EXPERIMENT)
-    return Wanted(repeated, experiment.read_bytes() if experiment.is_file() else None)
+    return Wanted(repeated, experiment.read_bytes() if experiment.is_file() else None, _edited(path))
+
+
+def _edited(path: Path) -> tuple[Problem, ...]:
+    """A warning if a file in a run's folder fails its checksum. It is no error: the user may have edited it."""
+    try:
+        if path.name in (PLAN, EXPERIMENT) and is_run_folder(path.parent):
+            checksums.verify(path.parent, path.name)
+    except StoreError as error:
+        changed = error.file if isinstance(error, DamagedRun) else path
+        return (Problem(str(changed), 0, "", "it was edited or damaged since its run, so this may be another run"),)
+    return ()
 
 
 def _use_code_beside(path: Path) -> None:

@@ -22,7 +22,8 @@ from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.load import MAX_RUNS, Spec
 from splitbrain.experiments.spec.points import MAX_POINTS
 from splitbrain.experiments.spec.problem import Problem, path_text
-from splitbrain.experiments.store import StoreError, Summary, runs
+from splitbrain.experiments.store import StoreError, Summary, open_run
+from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.tables import write_rows
 
 
@@ -168,10 +169,10 @@ def place_of(plan: Plan) -> dict[str, str]:
 
 
 def _finished_before(sweep: Sweep, store: Path) -> Iterator[tuple[int, Row]]:
-    """Rows whose runs are complete in the store."""
+    """Rows whose runs are complete in the store. Raises StoreError if a run of the sweep is damaged."""
     places = {encode(plan): place for place, plan in enumerate(sweep.plans)}
-    for run in runs(store):
-        if run.origin.group == sweep.name and run.state == "complete":
+    for entry in entries(store):
+        if entry.group == sweep.name and (run := open_run(store / entry.folder)).state == "complete":
             place = places.get(encode(run.plan))
             if place is not None:
                 yield place, Row(plan=run.plan, summary=run.summary)

@@ -17,6 +17,7 @@ from splitbrain.experiments.size.measured import groups_of
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.points import places
+from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.folder import StoredRun
 from splitbrain.experiments.store.own_code import CODE, OwnCode
 
@@ -77,6 +78,7 @@ def _changes(run: StoredRun, plan: Plan) -> Iterator[str]:
     for key in was | now:
         if key.partition(".")[0] not in _NEUTRAL and was.get(key) != now.get(key):
             yield f"{key} was {plain_text(was.get(key))} and is {plain_text(now.get(key))}"
+    checksums.verify(run.path, CODE)
     try:
         code = decode_json((run.path / CODE).read_bytes(), OwnCode)
     except FileNotFoundError:

@@ -26,10 +26,15 @@ def groups_of(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) 
         own: what the variants and the matrix of the file set. Groups with only other settings, of a command's `--set`
             or of a sweep, say nothing about the file's.
 
-    Raises: StoreError if the store can't be read.
+    Raises: StoreError if the store can't be read, or a run of the next group is damaged.
     """
-    ended = [entry for entry in entries(store) if entry.experiment == experiment and entry.ok is not None]
-    for group in dict.fromkeys(entry.group for entry in reversed(ended) if _without_seeds(entry.params) in own):
+    known = [entry for entry in entries(store) if entry.experiment == experiment]
+    fitting = (
+        entry
+        for entry in reversed(known)
+        if entry.state == "unreadable" or (entry.ok is not None and _without_seeds(entry.params) in own)
+    )
+    for group in dict.fromkeys(entry.group for entry in fitting):
         yield find_group(store, group)
 
 

@@ -6,7 +6,8 @@ runs/<when>-<name>-<short id>/
   code.json         the user's own files that the plan names, if there are any
   lock              held while it runs    journal/       while it runs: one file a host
   history.parquet   events.parquet        metrics.parquet   once it is over
-  verdicts.json     summary.json          the last to be written: a folder without it is running or cut off
+  verdicts.json     summary.json          a folder without it is running or cut off
+  checksums.sha256  of all files above but the lock; `description.py` and `verified.py` verify them
   marks.json        tags and a note, if it has any
 runs/.index         a cache of what `list` shows; rebuilt when it is old, broken or missing
 

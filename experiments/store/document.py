@@ -63,13 +63,58 @@ processes left behind; with `--older-than` and `--keep` complete runs too. It ke
 `list` reads `.index` in the store, which is checked against the folders at each use: delete it, break it or bring an
 old one, and it is made anew. Any number of processes may write to one store at once.
 
+## Damaged runs
+
+A command verifies each file of a run before it uses it. If a file has changed, is missing or comes from another run,
+the command prints one line and exits with 2; Python raises `StoreError`.
+
+    runs/20270104-091500-raft-5e1c0a77/history.parquet is damaged: its checksum is not the one in checksums.sha256; ...
+
+Copy the run again, or remove it with `rm` and repeat it. `sha256sum -c checksums.sha256` in a run's folder verifies all
+of its files at once. Checksums detect accidents; they don't prove who wrote a run.
+
+| command | with a damaged run |
+|---|---|
+| `check`, `report`, `trace`, `prometheus`, `compare`, `export RUN` | exit 2, also for one run of a group |
+| `show`, `why`, `replay`, `run RUN`, `sweep`, `claims`, `size` | exit 2; they use the plan and the summary |
+| `sql`, `export` without a run | answer for the others, name what is left out (`left_out` in JSON), and exit with 2 |
+| `list` | reads no tables; names a damaged plan or summary on standard error and in `left_out`, and exits with 0 |
+| `rm` | removes it |
+| `gc` | keeps it if its plan or summary is damaged, since its state is not known |
+| `run FOLDER/plan.json` | runs an edited plan, with a warning. Edit a copy, or the stored run counts as damaged |
+
+A damaged run keeps its names, so `@last` does not skip it.
+
+| file | how it is checked |
+|---|---|
+| plan, experiment file, code and its description | SHA-256, from the start of the run |
+| summary, verdicts, tables, flight records | SHA-256, once the run has ended, failed or was interrupted |
+| `checksums.sha256` | its last line is its own checksum; the plan records that the file must exist |
+| journals of a run that was cut off | CRC-32 of each write; one that is cut short looks like an earlier kill |
+| tables of a run that was cut off | as those of older runs, below |
+| a hunt's progress | CRC-32; `--resume` refuses a damaged file |
+| results that `tip` has saved | CRC-32 of each; a damaged one is computed again |
+| a counterexample | not checked, since it is meant to be edited; `replay` says if its digest differs |
+| tags and note, `report.html` | not checked |
+
+Runs of 0.9.5 and earlier have no checksums. They are checked as far as their files allow:
+
+- **Tables with gzip**, which splitbrain wrote itself: each page has a CRC-32, and the metadata are recomputed from the
+  pages. Any changed value is found.
+- **Tables with zstd**, which DuckDB wrote (all tables of the first releases, and some of long runs): pages that can't
+  be read, and integers beyond the file's statistics. Other changed values are not found.
+- **Counts** of operations and messages in the tables are compared with the summary and with `metrics.parquet`. This
+  finds most tables of other runs. `sql`, `compare` and exports of tables don't compare them.
+- **Plan and summary**: broken JSON, a changed key, a name, seed or parameter in which the two differ, and verdicts that
+  differ from `verdicts.json`. A changed digit of a metric or a setting is not found. Only `replay` tests the digest.
+- **Flight records** have a CRC-32 for each frame. **Journals** are only decoded.
+
 ## sql
 
 DuckDB answers. A question is one SELECT; it reads the store's own tables and nothing else, and writes nothing. Without
 a question `splitbrain sql` lists the tables. `--json` has all rows; `export --sql` writes them to a file.
 
-Files that are missing or can't be read are left out, and named on standard error. The copy of a run in the same store
-counts as a run of its own, called by its folder's name.
+The copy of a run in the same store counts as a run of its own, called by its folder's name.
 """
 
 _TAIL = """\

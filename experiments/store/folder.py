@@ -14,20 +14,23 @@ from typing import Literal
 import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments import plan as plans
-from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.stored import to_run
+from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store import origin as origins
+from splitbrain.experiments.store.checksums import CHECKSUMS, Checksums, Identity
+from splitbrain.experiments.store.description import PLAN, SUMMARY, VERDICTS, check_keys, decoded, read_description
 from splitbrain.experiments.store.errors import StoreError
-from splitbrain.experiments.store.index import LOCK, PLAN, SUMMARY, locked
+from splitbrain.experiments.store.index import LOCK, locked
+from splitbrain.experiments.store.marks import MARKS
 from splitbrain.experiments.store.origin import Origin
 from splitbrain.experiments.store.own_code import CLASSES, CODE, classes_of, code_of, to_read
-from splitbrain.experiments.store.summary import FORMAT, Summary
+from splitbrain.experiments.store.summary import Summary
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
 
-VERDICTS, EXPERIMENT = "verdicts.json", "experiment.yaml"
+EXPERIMENT, JOURNALS = "experiment.yaml", "journal"
+CHANGING = (LOCK, MARKS, CHECKSUMS, "report.html")  # these get no checksum
 NAME_LENGTH = 60  # of the experiment's part of a folder's name
 
 
@@ -40,15 +43,27 @@ class _PlanFile(msgspec.Struct, frozen=True):
 class OpenRun:
     """The folder of a run in progress. Its lock is held until the context exits or this process dies."""
 
-    def __init__(self, path: Path, origin: Origin, lock: int) -> None:
+    def __init__(self, path: Path, origin: Origin, lock: int, first: Checksums | None = None) -> None:
+        """Args:
+        first: the checksums of the files that the folder was made with.
+        """
         self.path = path
         self.origin = origin
         self._lock = lock
+        self._first = first
 
     def finish(self, summary: Summary) -> None:
-        """Write how the run ended, and `summary.json` last: from then on the run is over."""
+        """Write how the run ended, and the checksums of its files. Once `summary.json` is there, the run is over."""
+        from splitbrain.experiments.store.tables import written  # here: a reader of summaries needs no tables
+
         write_atomically(self.path / VERDICTS, _json(summary.verdicts))
-        write_atomically(self.path / SUMMARY, _json(summary))
+        first, data = self._first, _json(summary)
+        removed = (JOURNALS,) if written(self.path) else ()  # by `drop_journals`
+        later = checksums.of_files(self.path, without=(*CHANGING, *removed, *first.files)) if first else {}
+        write_atomically(self.path / SUMMARY, data)
+        if first:
+            files = first.files | later | {SUMMARY: checksums.sha256(data)}
+            write_atomically(self.path / CHECKSUMS, Checksums(first.identity, files).encoded())
 
     def __enter__(self) -> "OpenRun":
         return self
@@ -91,6 +106,7 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, 
         machine=origins.machine(),
         commit=origins.commit(),
         engine=origins.ENGINE,
+        checksums=True,
     )
     when = time.strftime("%Y%m%d-%H%M%S", time.gmtime(created_ns // 1_000_000_000))
     path = store.absolute() / f"{when}-{_slug(plan.experiment)}-{run}"
@@ -98,16 +114,16 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, 
     try:
         store.mkdir(parents=True, exist_ok=True)
         hidden.mkdir()
-        lock = _fill(hidden, plan, origin, source)
+        lock, first = _fill(hidden, plan, origin, source)
         hidden.rename(path)
     except OSError as error:
         shutil.rmtree(hidden, ignore_errors=True)
         raise StoreError(f"no run folder can be made in {store}: {error.strerror or error}") from error
-    return OpenRun(path, origin, lock)
+    return OpenRun(path, origin, lock, first)
 
 
-def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> int:
-    """Write the first files of a run folder. Returns the descriptor that holds its lock."""
+def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tuple[int, Checksums]:
+    """Write the first files of a run folder. Returns the descriptor that holds its lock, and their checksums."""
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
     if (classes := classes_of(plan)) is not None:
@@ -117,25 +133,26 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> int
         write_atomically(folder / CODE, code)
     if source is not None:
         write_atomically(folder / EXPERIMENT, source)
+    identity = Identity(origin.run, origin.group, origin.created_ns, plan.experiment)
+    first = Checksums(identity, checksums.of_files(folder))
+    write_atomically(folder / CHECKSUMS, first.encoded())
     lock = os.open(folder / LOCK, os.O_CREAT | os.O_RDWR, 0o644)
     fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    return lock
+    return lock, first
 
 
 def open_run(path: Path) -> StoredRun:
-    """Read a run's folder, as data alone. Raises StoreError if it is not one, or can't be read."""
+    """Read a run's folder, as data alone. Raises DamagedRun, or StoreError if it is not one or can't be read."""
     path = path.absolute()
     try:
-        data = (path / PLAN).read_bytes()
-        plan = plans.decode(data)
-        origin = msgspec.json.decode(data, type=_PlanFile).origin
-        state, summary = _state(path)
+        is_locked = locked(path / LOCK)  # first: a run that is not locked has written all that it will
+        plan, origin, summary = _described(path)
         plan = to_read(plan, path)
     except OSError as error:
         raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
-        raise StoreError(f"{path} is no run folder that this splitbrain can read: {error}") from error
-    return StoredRun(path=path, plan=plan, origin=origin, state=state, summary=summary)
+        raise StoreError(f"{path} is damaged, or no run folder that this splitbrain can read: {error}") from error
+    return StoredRun(path=path, plan=plan, origin=origin, state=_state(summary, is_locked=is_locked), summary=summary)
 
 
 def trusted(run: StoredRun) -> StoredRun:
@@ -173,28 +190,25 @@ def folders(store: Path) -> list[Path]:
         raise StoreError(f"the store {store} can't be read: {error.strerror or error}") from error
 
 
-def _state(path: Path) -> tuple[State, Summary | None]:
-    """A folder's state. The summary is read again after the lock check: the run may have ended in between."""
-    summary = _summary(path)
-    if summary is None and locked(path / LOCK):
-        return "running", None
-    summary = summary or _summary(path)
+def _described(path: Path) -> tuple[Plan, Origin, Summary | None]:
+    found = read_description(path)
+    plan, origin = decoded(path, PLAN, found.plan, Plan), decoded(path, PLAN, found.plan, _PlanFile).origin
+    if not found.has_checksums:
+        check_keys(path / PLAN, found.plan, msgspec.to_builtins(plan) | {"origin": msgspec.to_builtins(origin)})
+    if found.summary is None:
+        return plan, origin, None
+    summary = decoded(path, SUMMARY, found.summary, Summary)
+    if not found.has_checksums:
+        check_keys(path / SUMMARY, found.summary, msgspec.to_builtins(summary))
+    return plan, origin, msgspec.structs.replace(summary, dir=str(path))  # a folder may have been moved
+
+
+def _state(summary: Summary | None, *, is_locked: bool) -> State:
     if summary is None:
-        return "cut off", None
+        return "running" if is_locked else "cut off"
     if summary.failed is not None:
-        return "failed", summary
-    return ("interrupted" if summary.interrupted else "complete"), summary
-
-
-def _summary(path: Path) -> Summary | None:
-    try:
-        data = (path / SUMMARY).read_bytes()
-    except FileNotFoundError:
-        return None
-    summary = decode_json(data, Summary)
-    if summary.format > FORMAT:
-        raise msgspec.ValidationError(f"format {summary.format} is newer than this splitbrain's ({FORMAT})")
-    return msgspec.structs.replace(summary, dir=str(path))  # a folder may have been moved
+        return "failed"
+    return "interrupted" if summary.interrupted else "complete"
 
 
 def _slug(name: str) -> str:

@@ -7,24 +7,28 @@ may write it at once: each replaces the whole file, and the next reader rereads 
 
 import fcntl
 import os
+import re
 import time
 import zlib
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Literal, TypeAlias
 
 import msgspec
 
 from splitbrain.cluster.whole_files import draft_of
-from splitbrain.experiments.decoding import decode_json
+from splitbrain.experiments.store import checksums
+from splitbrain.experiments.store.checksums import SETTLED_NS, Identity
+from splitbrain.experiments.store.description import PLAN, SUMMARY, decoded, is_run_folder, read_description
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.marks import MARKS, Marks, read_marks
 
 INDEX = ".index"
-FORMAT = 1  # of the index, and of the files that it is read from
-SETTLED_NS = 100_000_000  # a folder changed this recently may change again with the same timestamp
-PLAN, LOCK, SUMMARY = "plan.json", "lock", "summary.json"
+FORMAT = 1  # of the index
+LOCK = "lock"
+FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
 
 State: TypeAlias = Literal["running", "complete", "cut off", "failed", "interrupted", "unreadable"]
 Stamp: TypeAlias = tuple[int, ...]
@@ -73,7 +77,6 @@ class _Plan(msgspec.Struct):
     seed: int
     duration_ns: int
     origin: _Origin
-    format: int = FORMAT
     variant: str | None = None
     fabric: str = "sim"
     matrix: dict[str, Any] = {}
@@ -88,7 +91,6 @@ class _Summary(msgspec.Struct):
     """What is read of `summary.json`."""
 
     ok: bool = False
-    format: int = FORMAT
     interrupted: bool = False
     failed: str | None = None
     too_small: bool = False
@@ -111,22 +113,25 @@ _index = msgspec.msgpack.Decoder(list[_Kept])
 
 
 def entries(store: Path) -> list[Entry]:
-    """All run folders of a store, oldest first. Unreadable ones come first, each with the reason.
+    """All run folders of a store, oldest first. Unreadable ones have the reason, and their names as far as known.
 
     Raises: StoreError if the store can't be read; one that isn't there is empty.
     """
     known = _load(store)
     kept: dict[str, _Kept] = {}
-    read = 0
+    broken, read = [], 0
     for folder in _folders(store):
         stamp = _stamp(folder)
         if stamp is None:  # not a run's folder, or removed meanwhile
             continue
         name = os.path.basename(folder)
         found = known.get(name)
-        if found is None or found.stamp != stamp:
+        if found is None or found.stamp != stamp or found.entry.problem:
+            found = _Kept(stamp, entry_of(folder))
+            if found.entry.state == "unreadable":  # it is not cached: a repair may change a file that has no stamp
+                broken.append(found.entry)
+                continue
             read += 1
-            found = _Kept(stamp, _read(folder, name))
         kept[name] = found
     if read or len(kept) != len(known):
         _save(store, kept.values())
@@ -134,7 +139,7 @@ def entries(store: Path) -> list[Entry]:
     for row in rows:
         if row.state in ("running", "cut off"):
             row.state = "running" if locked(store / row.folder / LOCK) else "cut off"
-    return sorted(rows, key=lambda row: (row.created_ns, row.folder))
+    return sorted(rows + broken, key=lambda row: (row.created_ns, row.folder))
 
 
 def _folders(store: Path) -> list[str]:
@@ -151,12 +156,12 @@ def _folders(store: Path) -> list[str]:
 def _stamp(folder: str) -> Stamp | None:
     """A stamp that changes with a run's files: from its folder, which atomic writes touch, its plan and its summary.
 
-    None if there is no plan. The summary has its own stamp, because an editor may change it in place.
+    None if it is no run's folder. The summary has its own stamp, because an editor may change it in place.
     """
     try:
         plan, place = os.stat(f"{folder}/{PLAN}"), os.stat(folder)
     except OSError:
-        return None
+        return () if is_run_folder(folder) else None
     stamp = (place.st_mtime_ns, plan.st_mtime_ns, plan.st_size, plan.st_ino)
     try:
         summary = os.stat(f"{folder}/{SUMMARY}")
@@ -165,19 +170,17 @@ def _stamp(folder: str) -> Stamp | None:
     return (*stamp, summary.st_mtime_ns, summary.st_size, summary.st_ino)
 
 
-def _read(folder: str, name: str) -> Entry:
-    """A run from its folder."""
+def entry_of(folder: str) -> Entry:
+    """A run from its folder. A run in progress is given as cut off."""
     try:
-        with open(f"{folder}/{PLAN}", "rb") as file:
-            plan = decode_json(file.read(), _Plan)
-        summary = _summary(folder)
+        found = read_description(folder)
+        plan = decoded(folder, PLAN, found.plan, _Plan)
+        summary = None if found.summary is None else decoded(folder, SUMMARY, found.summary, _Summary)
         marks = read_marks(Path(folder)) if os.path.exists(f"{folder}/{MARKS}") else Marks()
-        if plan.format > FORMAT or (summary and summary.format > FORMAT):
-            raise StoreError("it is of a newer format than this splitbrain's")
-    except (OSError, msgspec.DecodeError, UnicodeDecodeError, StoreError) as error:
-        return Entry(folder=name, problem=f"{folder} is no run folder that this splitbrain can read: {error}")
+    except StoreError as error:
+        return _unreadable(Path(folder), str(error))
     entry = Entry(
-        folder=name,
+        folder=os.path.basename(folder),
         run=plan.origin.run,
         group=plan.origin.group,
         created_ns=plan.origin.created_ns,
@@ -196,12 +199,27 @@ def _read(folder: str, name: str) -> Entry:
     return entry if summary is None else _ended(entry, summary)
 
 
-def _summary(folder: str) -> _Summary | None:
-    try:
-        with open(f"{folder}/{SUMMARY}", "rb") as file:
-            return decode_json(file.read(), _Summary)
-    except FileNotFoundError:
-        return None
+def _unreadable(folder: Path, problem: str) -> Entry:
+    """The entry of a run that can't be read. It keeps its names, so that none of them resolves to other runs."""
+    entry = Entry(folder=folder.name, problem=problem, **msgspec.structs.asdict(_identity(folder)))
+    with suppress(StoreError):
+        entry.tags = read_marks(folder).tags
+    return entry
+
+
+def _identity(folder: Path) -> Identity:
+    """From the checksums; else from the plan; else from the folder's name, as the last run of its second."""
+    with suppress(StoreError):
+        if listed := checksums.load(folder):
+            return listed.identity
+    with suppress(StoreError):
+        plan = decoded(folder, PLAN, checksums.read(folder, PLAN, None) or b"", _Plan)
+        return Identity(plan.origin.run, plan.origin.group, plan.origin.created_ns, plan.experiment)
+    with suppress(ValueError):
+        if named := FOLDER_NAME.fullmatch(folder.name):
+            began_s = int(datetime.strptime(named[1], "%Y%m%d-%H%M%S").replace(tzinfo=UTC).timestamp())
+            return Identity(named[2], "", (began_s + 1) * 1_000_000_000 - 1, "")
+    return Identity("", "", 0, "")
 
 
 def _ended(entry: Entry, summary: _Summary) -> Entry:

@@ -1,6 +1,5 @@
 """How a RUN and a GROUP are named: a folder, an id, a unique prefix, a tag, `@last`, `@last~1`, `@last-group`."""
 
-import os
 import re
 from collections.abc import Callable, Iterable, Sequence
 from difflib import get_close_matches
@@ -8,9 +7,10 @@ from os.path import isfile
 from pathlib import Path
 from typing import TypeVar
 
+from splitbrain.experiments.store.description import PLAN, is_run_folder
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.folder import StoredRun, open_run
-from splitbrain.experiments.store.index import PLAN, Entry, entries
+from splitbrain.experiments.store.index import LOCK, Entry, entries, entry_of, locked
 
 SHOWN = 5  # names in an error
 T = TypeVar("T")
@@ -21,16 +21,20 @@ def find_run(store: Path, name: str) -> StoredRun:
 
     Raises: StoreError if there is none or more than one, with similar names.
     """
+    return open_run(_folder(store, name))
+
+
+def _folder(store: Path, name: str) -> Path:
     given = Path(name)
     given = given.parent if given.name == PLAN else given
-    if os.path.isfile(given / PLAN):
-        return open_run(given)
+    if is_run_folder(given):
+        return given
     known = entries(store)
     if name.startswith("@"):
-        return _open(store, _last(store, known, name))
+        return store / _last(store, known, name).folder
     found = _named(known, name)
     if len(found) == 1:
-        return _open(store, found[0])
+        return store / found[0].folder
     if found:
         raise StoreError(f"{name!r} names {len(found)} runs: {some(entry.folder for entry in reversed(found))}")
     raise _unknown(name, [spelling for entry in known for spelling in (entry.folder, _id(entry), *entry.tags)], store)
@@ -41,7 +45,20 @@ def find_group(store: Path, name: str) -> list[StoredRun]:
 
     Raises: StoreError if the name stands for none of these, or for more than one.
     """
-    return [_open(store, entry) for entry in group_entries(store, name) or ()] or [find_run(store, name)]
+    return [_open(store, entry) for entry in group_entries(store, name)] or [find_run(store, name)]
+
+
+def find_entries(store: Path, name: str) -> dict[Path, Entry]:
+    """The folders that `find_group` opens, with their rows. They may be damaged. Raises StoreError as that does."""
+    if group := group_entries(store, name):
+        return {store.absolute() / entry.folder: entry for entry in group}
+    folder = _folder(store, name).absolute()
+    entry = entry_of(str(folder))
+    if entry.problem and not entry.run and not (folder / LOCK).exists():
+        raise StoreError(entry.problem)  # nothing shows that it is a run: other programs write a plan.json too
+    if entry.state == "cut off" and locked(folder / LOCK):
+        entry.state = "running"
+    return {folder: entry}
 
 
 def find_runs(store: Path, name: str) -> list[StoredRun]:
@@ -49,10 +66,10 @@ def find_runs(store: Path, name: str) -> list[StoredRun]:
 
     Raises: StoreError if the name stands for nothing, or for more than one run or group.
     """
-    if isfile(Path(name) / PLAN):
+    if is_run_folder(Path(name)):
         return find_group(store, name)
     known = entries(store)
-    groups = [entry.group for entry in known if entry.experiment == name and entry.state != "unreadable"]
+    groups = [entry.group for entry in known if entry.experiment == name and entry.group]
     if not groups or _is_called(known, name):
         return find_group(store, name)
     return [_open(store, entry) for entry in known if entry.group == groups[-1]]
@@ -68,10 +85,10 @@ def group_entries(store: Path, name: str) -> list[Entry]:
 
     Raises: StoreError if the name stands for more than one group.
     """
-    if os.path.isfile(Path(name) / PLAN):
+    if is_run_folder(Path(name)):
         return []
-    known = [entry for entry in entries(store) if entry.state != "unreadable"]
-    groups = list(dict.fromkeys(entry.group for entry in known))
+    known = entries(store)
+    groups = list(dict.fromkeys(entry.group for entry in known if entry.group))
     back = re.fullmatch(r"@last-group(?:~(\d{1,9}))?", name)
     if back:
         name = _back(groups, int(back[1] or 0), store=store, kind="group", describe=str)
@@ -110,8 +127,8 @@ def _last(store: Path, known: Sequence[Entry], name: str) -> Entry:
     back = re.fullmatch(r"@last(?:~(\d{1,9}))?", name)
     if back is None:
         raise StoreError(f"{name!r} names no run; write @last, @last~1, @last~2, ... or @last-group")
-    readable = [entry for entry in known if entry.state != "unreadable"]
-    return _back(readable, int(back[1] or 0), store=store, kind="run", describe=lambda entry: entry.folder)
+    dated = [entry for entry in known if entry.run]  # damaged runs too: else the name would stand for another run
+    return _back(dated, int(back[1] or 0), store=store, kind="run", describe=lambda entry: entry.folder)
 
 
 def _back(known: Sequence[T], steps: int, *, store: Path, kind: str, describe: Callable[[T], str]) -> T:

@@ -29,6 +29,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     machine: dict[str, str | int] = {}
     commit: str | None = None  # of the code; ends in "-dirty" if the tree was changed
     engine: int = 1  # the version of the engine that ran it: see ENGINE
+    checksums: bool = False  # whether the folder was made with them, so that their loss is noticed
 
     def environment(self) -> dict[str, str | int]:
         """The versions and the machine, by dotted path."""

@@ -9,6 +9,7 @@ from splitbrain.cluster.own_modules import imported_beside, keep_modules
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.own_classes import described, own_places
 from splitbrain.experiments.plan.stored import OwnClasses, with_classes
+from splitbrain.experiments.store import checksums
 
 CODE, CLASSES = "code.json", "classes.json"
 
@@ -48,27 +49,28 @@ def classes_of(plan: Plan) -> bytes | None:
 def to_read(plan: Plan, folder: Path) -> Plan:
     """The plan of the run in a folder, with stand-ins for the classes of the user's own.
 
-    Raises: OSError; ValueError, LookupError or TypeError if what the folder says of them can't be read.
+    Raises: StoreError, OSError; ValueError, LookupError or TypeError if what the folder says of them can't be read.
     """
     if not own_places(plan):
         return plan
-    try:
-        return with_classes(plan, msgspec.json.decode((folder / CLASSES).read_bytes(), type=OwnClasses))
-    except FileNotFoundError:
-        from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
+    if (classes := checksums.read(folder, CLASSES, checksums.load(folder))) is not None:
+        return with_classes(plan, msgspec.json.decode(classes, type=OwnClasses))
+    from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
 
-        return with_classes(plan, derived(folder, plan, kept_code(folder)))
+    return with_classes(plan, derived(folder, plan, kept_code(folder)))
 
 
 def kept_code(folder: Path) -> OwnCode | None:
     """A run's copies; None if it has no own files, or is of release 0.3.0 or before.
 
-    Raises: OSError, msgspec.DecodeError if there is such a file, and it can't be read.
+    Raises: DamagedRun; OSError, msgspec.DecodeError if there is such a file, and it can't be read.
     """
     try:
-        return msgspec.json.decode((folder / CODE).read_bytes(), type=OwnCode)
+        code = (folder / CODE).read_bytes()
     except FileNotFoundError:
         return None
+    checksums.verify(folder, CODE)
+    return msgspec.json.decode(code, type=OwnCode)
 
 
 def use_code(folder: Path) -> None:

@@ -36,6 +36,13 @@ class Field(NamedTuple):
     data: bytes
 
 
+class _Chunk(NamedTuple):
+    """A column of a row group, as the footer has it."""
+
+    about: Field
+    uncompressed_bytes: int  # with the headers of its pages
+
+
 YES = Field(1, b"")
 
 
@@ -47,7 +54,7 @@ class ParquetFile:
         columns: name -> type, a key of KINDS.
         """
         self._columns = columns
-        self._groups: list[tuple[int, int, dict[str, Field]]] = []  # of each: rows, bytes, columns
+        self._groups: list[tuple[int, dict[str, _Chunk]]] = []  # of each: rows, columns
         self._file = path.open("wb")
         self._file.write(MAGIC)
 
@@ -75,17 +82,13 @@ class ParquetFile:
 
     def add_group(self, count: int, columns: Mapping[str, Encoded]) -> None:
         """Write one row group, which readers load as a whole."""
-        size = sum(map(Encoded.size, columns.values()))
-        self._groups.append((count, size, {name: self._write(name, count, one) for name, one in columns.items()}))
+        self._groups.append((count, {name: self._write(name, count, one) for name, one in columns.items()}))
 
     def end(self, *, without: Sequence[str] = ()) -> None:
         """Write the footer, which locates the columns. Those in `without` are left out, and so hidden from readers."""
         names = [name for name in self._columns if name not in without]
-        groups = [
-            _struct({1: _list(chunks[name] for name in names), 2: _long(size), 3: _long(count)})
-            for count, size, chunks in self._groups
-        ]
-        rows = sum(count for count, _, _ in self._groups)
+        groups = [_group(count, [chunks[name] for name in names]) for count, chunks in self._groups]
+        rows = sum(count for count, _ in self._groups)
         schema = [_struct({4: _text("rows"), 5: _int(len(names))})]
         schema += [_column(name, self._columns[name]) for name in names]
         about = {1: _int(1), 2: _list(schema), 3: _long(rows), 4: _list(groups), 6: _text("splitbrain")}
@@ -94,23 +97,23 @@ class ParquetFile:
         self._file.write(footer + LENGTH.pack(len(footer)) + MAGIC)
         self._file.flush()
 
-    def _write(self, name: str, count: int, column: Encoded) -> Field:
-        """Write a column of a group. Returns: what the footer says of it."""
-        begins, encoding, dictionary_at = self._file.tell(), PLAIN, {}
+    def _write(self, name: str, count: int, column: Encoded) -> _Chunk:
+        """Write a column of a group."""
+        begins, encoding, dictionary_at, size = self._file.tell(), PLAIN, {}, 0
         if column.texts:
             about = _struct({1: _int(column.texts), 2: _int(PLAIN)})
-            self._write_page(DICTIONARY_PAGE, {7: about}, column.dictionary)
+            size += self._write_page(DICTIONARY_PAGE, {7: about}, column.dictionary)
             encoding, dictionary_at = RLE_DICTIONARY, {11: _long(begins)}
         data_at = self._file.tell()
         about = _struct({1: _int(count), 2: _int(encoding), 3: _int(RLE), 4: _int(RLE)})
-        self._write_page(DATA_PAGE, {5: about}, column.data)
+        size += self._write_page(DATA_PAGE, {5: about}, column.data)
         chunk = {
             1: _int(KINDS[self._columns[name]].number),
             2: _list([_int(PLAIN), _int(RLE), _int(encoding)]),
             3: _list([_text(name)]),
             4: _int(GZIP),
             5: _long(count),
-            6: _long(column.size()),
+            6: _long(size),
             7: _long(self._file.tell() - begins),
             9: _long(data_at),
             **dictionary_at,
@@ -123,12 +126,20 @@ class ParquetFile:
             usual = _struct({1: _struct({})})  # the one algorithm, hash and compression that there is
             chunk[14] = _long(self._file.tell())
             self._file.write(_struct({1: _int(len(column.bloom)), 2: usual, 3: usual, 4: usual}).data + column.bloom)
-        return _struct({2: _long(begins), 3: _struct(chunk)})
+        return _Chunk(_struct({2: _long(begins), 3: _struct(chunk)}), size)
 
-    def _write_page(self, kind: int, about: dict[int, Field], data: bytes) -> None:
+    def _write_page(self, kind: int, about: dict[int, Field], data: bytes) -> int:
+        """Write a page. Returns: its bytes before compression, with its header."""
         packed = zlib.compress(data, FAST, GZIP_HEADER)
-        header = {1: _int(kind), 2: _int(len(data)), 3: _int(len(packed)), **about}
-        self._file.write(_struct(header).data + packed)
+        header = _struct({1: _int(kind), 2: _int(len(data)), 3: _int(len(packed)), **about}).data
+        self._file.write(header + packed)
+        return len(header) + len(data)
+
+
+def _group(count: int, chunks: Sequence[_Chunk]) -> Field:
+    """A row group as the footer has it."""
+    size = sum(chunk.uncompressed_bytes for chunk in chunks)
+    return _struct({1: _list(chunk.about for chunk in chunks), 2: _long(size), 3: _long(count)})
 
 
 def _column(name: str, kind: str) -> Field:

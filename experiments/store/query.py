@@ -16,12 +16,12 @@ import duckdb
 import msgspec
 
 from splitbrain.cluster.whole_files import draft_of_output
-from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.stored_values import to_json
 from splitbrain.experiments.store import tables
+from splitbrain.experiments.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.store.errors import StoreError
-from splitbrain.experiments.store.index import SUMMARY, Entry, entries
+from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.store.record_files import RecordFiles, Warn, told_apart
 from splitbrain.experiments.store.views import EXAMPLES, METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
 
@@ -51,7 +51,7 @@ class Subject(NamedTuple):
     store: Path
     runs: Sequence[Entry]  # each with an id of its own
     files: RecordFiles
-    warn: Warn
+    warn: Warn  # called for each run or file that is left out
 
 
 def silently(_: str) -> None:
@@ -66,13 +66,16 @@ class Rows(NamedTuple):
     rows: list[tuple[Any, ...]]
 
 
-def query(store: Path, sql: str, *, runs: Sequence[Entry] | None = None, warn: Warn = silently) -> Rows:
+def query(
+    store: Path, sql: str, *, runs: Sequence[Entry] | None = None, warn: Warn = silently, left_out: Warn | None = None
+) -> Rows:
     """Ask a store.
 
     Args:
         sql: one SELECT.
         runs: those that it is about; None: all.
-        warn: called with what the answer leaves out, and why.
+        warn: called with what the answer leaves out, and why, and with other warnings.
+        left_out: called in place of `warn` for each run or file that is left out.
 
     Raises: QueryError for an invalid query, StoreError for a store that can't be read.
     """
@@ -82,7 +85,7 @@ def query(store: Path, sql: str, *, runs: Sequence[Entry] | None = None, warn: W
         described = found.description or []
         return Rows([one[0] for one in described], [str(one[1]) for one in described], found.fetchall())
 
-    return _answer(store, sql, runs, rows, warn=warn)
+    return _answer(store, sql, runs, rows, warn=warn, left_out=left_out or warn)
 
 
 FORMULA = r"'^[=+\-@\t\r]'"
@@ -112,6 +115,7 @@ def write(
     form: Literal["csv", "parquet"],
     runs: Sequence[Entry],
     warn: Warn = silently,
+    left_out: Warn | None = None,
 ) -> int:
     """Write the answer to a file, atomically. Returns the number of rows.
 
@@ -133,7 +137,7 @@ def write(
         return int(found[0]) if found else 0
 
     with draft_of_output(out) as draft:
-        return _answer(store, sql, runs, copied, warn=warn, may_write=draft)
+        return _answer(store, sql, runs, copied, warn=warn, left_out=left_out or warn, may_write=draft)
 
 
 def _answer(
@@ -143,17 +147,18 @@ def _answer(
     ask: Callable[[duckdb.DuckDBPyConnection], T],
     *,
     warn: Warn,
+    left_out: Warn,
     may_write: Path | None = None,
 ) -> T:
     """Call `ask` with a connection that has the query's tables. Files that can't be read are left out."""
     known = entries(store) if runs is None else runs
     for broken in (one for one in known if one.state == "unreadable"):
-        warn(broken.problem)
+        left_out(broken.problem)
     about = told_apart([one for one in known if one.state != "unreadable"], warn)
-    files = RecordFiles(store.resolve(), about, warn)
+    files = RecordFiles(store.resolve(), about, left_out)
     while True:
         try:
-            with _ready(sql, Subject(store, about, files, warn), may_write) as connection:
+            with _ready(sql, Subject(store, about, files, left_out), may_write) as connection:
                 return ask(connection)
         except QueryError as error:
             if isinstance(error.__cause__, OF_THE_QUERY) or not files.leave_out_broken():
@@ -285,13 +290,12 @@ class _Summary(msgspec.Struct):
 
 def _summaries(subject: Subject) -> Iterator[tuple[str, _Summary]]:
     for one in subject.runs:
-        path = subject.store / one.folder / SUMMARY
+        folder = subject.store / one.folder
         try:
-            yield one.run, decode_json(path.read_bytes(), _Summary)
-        except FileNotFoundError:
-            continue
-        except (OSError, msgspec.DecodeError) as error:
-            subject.warn(f"{path} can't be read, and is left out: {error}")
+            if (summary := read_description(folder).summary) is not None:
+                yield one.run, decoded(folder, SUMMARY, summary, _Summary)
+        except StoreError as error:
+            subject.warn(str(error))
 
 
 def _metrics(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
@@ -320,7 +324,7 @@ def _settings(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
         try:
             run = open_run(subject.store / one.folder)
         except StoreError as error:  # removed a moment ago, or changed
-            subject.warn(f"left out: {error}")
+            subject.warn(str(error))
             continue
         settings = {**parameters_of(run.plan), **run.origin.environment()}
         rows += [(one.run, path, tables.json_text(value)) for path, value in settings.items()]

@@ -9,8 +9,10 @@ import msgspec
 
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.databases import connection_for
+from splitbrain.experiments.store.errors import DamagedRun, StoreError
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.store.naming import some
+from splitbrain.experiments.store.verified import table
 
 Warn: TypeAlias = Callable[[str], object]  # called with what an answer leaves out, and why
 
@@ -25,14 +27,15 @@ class RecordFiles:
         self._read: dict[str, dict[str, str]] = {}  # file -> path -> run
 
     def paths(self, file: str) -> dict[str, str]:
-        """The path of this file of each run that has one, with the run's id."""
+        """The path of this file, verified, of each run that has one, with the run's id."""
         if file not in self._read:
-            found = {str(self._store / one.folder / file): one for one in self._runs}
-            self._read[file] = {path: one.run for path, one in found.items() if Path(path).is_file()}
-            ended = {path: one for path, one in found.items() if one.state in ("complete", "interrupted")}
-            lost = [one.folder for path, one in ended.items() if path not in self._read[file]]
-            if lost:
-                self._warn(f"{file} is missing, and left out, in {some(lost)}")
+            self._read[file] = {}
+            for one in self._runs:
+                try:
+                    if path := table(self._store / one.folder, file, one.state):
+                        self._read[file][str(path)] = one.run
+                except StoreError as error:
+                    self._warn(str(error))
         return self._read[file]
 
     def leave_out_broken(self) -> bool:
@@ -42,7 +45,7 @@ class RecordFiles:
             for path in list(paths):
                 if reason := why_unreadable(path):
                     del paths[path]
-                    self._warn(f"{path} can't be read, and is left out: {reason}")
+                    self._warn(str(DamagedRun(Path(path), reason)))
         return sum(map(len, self._read.values())) < before
 
 

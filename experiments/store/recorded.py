@@ -13,16 +13,16 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.journal import FABRIC_EVENTS, WITH_MESSAGES, Entry, Written
-from splitbrain.cluster.journal_reader import read_flushes, read_journal
+from splitbrain.cluster.journal_reader import DamagedJournal, read_flushes, read_journal
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import checkers_of, event_types, topology_of, with_plan
 from splitbrain.experiments.recording import Common, Recorder, Recording, Reread, record
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.store import tables
-from splitbrain.experiments.store.errors import StoreError
-from splitbrain.experiments.store.folder import StoredRun, open_run
+from splitbrain.experiments.store.errors import DamagedRun, StoreError
+from splitbrain.experiments.store.folder import JOURNALS, StoredRun, open_run
+from splitbrain.experiments.store.verified import verify_record
 
-JOURNALS = "journal"
 AT_ONCE = 4_096  # entries
 LOOKS_EVERY = 64  # batches of entries between checks of the journals' size
 GUESS_AT = 20_000  # entries, from whose pace the length of a run that goes on is guessed
@@ -42,7 +42,7 @@ def load_recording(folder: Path) -> Recording:
 def recording_of(stored: StoredRun) -> Recording:
     """`load_recording` of a run that is open."""
     plan, folder = stored.plan, stored.path
-    _nothing_lost(stored)
+    verify_record(stored)
     with _explained(folder):
         if tables.written(folder):
             kinds, until_ns = event_types(plan), tables.end_ns_of(folder)
@@ -63,30 +63,13 @@ def recording_of(stored: StoredRun) -> Recording:
     return msgspec.structs.replace(recording, copies_may_differ=True, looked=looked)
 
 
-def lacking(run: StoredRun, file: str) -> StoreError:
-    """The error of a run without one of its tables."""
-    if run.summary is None:
-        return StoreError(f"{run.path.name} has no {file} yet: it is {run.state}")
-    return StoreError(f"{run.path / file} is missing, which a run that is {run.state} has; was it copied in part?")
-
-
-def _nothing_lost(run: StoredRun) -> None:
-    """Refuse a run whose record is lost in whole or in part: it would look like a run without operations.
-
-    Raises: StoreError.
-    """
-    gone = [file for file in (tables.HISTORY, tables.EVENTS) if not (run.path / file).exists()]
-    if gone and (run.state in ("complete", "interrupted") or len(gone) == 1) and not (run.path / JOURNALS).exists():
-        raise lacking(run, gone[0])
-
-
 @contextmanager
 def tabled(stored: StoredRun) -> Iterator[StoredRun]:
     """A run with readable tables: the run itself, or a temporary copy if it is in progress or was cut off.
 
     Raises: StoreError if its journals can't be read.
     """
-    _nothing_lost(stored)
+    verify_record(stored)
     if tables.written(stored.path):
         yield stored
         return
@@ -208,8 +191,10 @@ def _explained(folder: Path) -> Iterator[None]:
     """Turn errors from reading a record into a StoreError that names its folder."""
     try:
         yield
+    except DamagedJournal as error:
+        raise DamagedRun(*error.args) from error
     except (msgspec.MsgspecError, tables.UnreadableTable, LookupError, TypeError, ValueError, RecursionError) as error:
-        raise StoreError(f"the record in {folder} can't be read by this splitbrain: {error}") from error
+        raise StoreError(f"the record in {folder} is damaged, or can't be read by this splitbrain: {error}") from error
 
 
 def _flushes(folder: Path, plan: Plan) -> Iterable[Sequence[Written]]:

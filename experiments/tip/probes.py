@@ -4,6 +4,7 @@ Results are cached in the store, so an interrupted search can continue, and anot
 what is new.
 """
 
+import zlib
 from collections.abc import Callable, Mapping
 from hashlib import blake2b
 from pathlib import Path
@@ -51,6 +52,11 @@ class _Line(msgspec.Struct, frozen=True, array_like=True):
 
     name: str
     answer: Answer
+    checksum: int  # of the two; a line of an earlier release lacks it, and is of other code anyway
+
+
+def _checksum(name: str, answer: Answer) -> int:
+    return zlib.crc32(msgspec.json.encode((name, answer)))
 
 
 class Probes:
@@ -90,7 +96,7 @@ class Probes:
         try:
             self.path.parent.mkdir(parents=True, exist_ok=True)
             with self.path.open("ab") as file:
-                file.write(msgspec.json.encode(_Line(name, answer)) + b"\n")
+                file.write(msgspec.json.encode(_Line(name, answer, _checksum(name, answer))) + b"\n")
         except OSError as error:
             raise StoreError(f"{self.path} can't be written: {error.strerror or error}") from error
 
@@ -121,7 +127,7 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
 
 
 def _recalled(path: Path) -> dict[str, Answer]:
-    """The cached results of earlier calls; a truncated line is skipped."""
+    """The cached results of earlier calls; a truncated or damaged line is skipped, so that its probe runs again."""
     known = {}
     try:
         lines = path.read_bytes().splitlines()
@@ -134,5 +140,6 @@ def _recalled(path: Path) -> dict[str, Answer]:
             one = decode_json(line, _Line)
         except msgspec.DecodeError:
             continue
-        known[one.name] = one.answer
+        if one.checksum == _checksum(one.name, one.answer):
+            known[one.name] = one.answer
     return known

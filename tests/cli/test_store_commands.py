@@ -116,7 +116,7 @@ class TestList:
         (next(store.glob("*00000003")) / "plan.json").write_text("{")
         said = splitbrain("list", "--json", store=store)
         assert 3 not in numbers(said)
-        assert "00000003 is no run folder" in said.err
+        assert "00000003/plan.json is damaged" in said.err
 
 
 class TestGroups:
@@ -206,7 +206,7 @@ class TestSql:
     @pytest.mark.parametrize("table", VIEWS)
     def test_every_table_has_the_columns_that_are_documented(self, real: Path, store: Path, table: str) -> None:
         for of in (real, store):
-            described = self.rows(of, f"DESCRIBE {table}")
+            described = splitbrain("sql", f"DESCRIBE {table}", "--json", store=of).document["rows"]
             told = {row["column_name"]: row["column_type"] for row in described}
             documented = {name: column.kind for name, column in VIEWS[table].columns.items()}
             assert {name: told[name] for name in documented} == documented

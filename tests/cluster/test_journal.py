@@ -1,5 +1,8 @@
 """Journals are read as far as they are whole, whoever wrote them."""
 
+from contextlib import suppress
+
+import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -34,3 +37,27 @@ def test_a_journal_is_read_whole_in_whatever_portions_it_grows(tmp_path_factory,
         read = list(read_flushes(folder / "growing", (), may_grow=may_grow))
     assert read == list(read_flushes(folder / "whole", ()))
     assert len(read) == 5
+
+
+def test_a_flipped_bit_is_an_error_or_changes_nothing_and_a_cut_is_no_error(tmp_path):
+    path = tmp_path / "h0-0.msgpack"
+    with Journal(path, host="h0", origin_ns=100, flush_at=2) as journal:
+        for time_ns in range(4):
+            journal.write(time_ns + 100, 1, NodeStarted(time_ns, "h0" * 30))
+    whole, data = list(read_journal(path, ())), path.read_bytes()
+    for at in range(len(data)):
+        path.write_bytes(data[:at])
+        assert list(read_journal(path, ())) in ([], whole[:2])
+        for bit in () if data[at] in b"h0" else range(8):
+            path.write_bytes(data[:at] + bytes([data[at] ^ 1 << bit]) + data[at + 1 :])
+            with suppress(msgspec.DecodeError):
+                assert list(read_journal(path, ())) == whole, (at, bit)
+
+
+def test_a_mirror_gets_the_bytes_of_the_file(tmp_path):
+    path = tmp_path / "h0-0.msgpack"
+    with Journal(path, host="h0", origin_ns=0, record="history") as journal:
+        copy = bytearray(path.read_bytes())
+        journal.mirror = copy.extend
+        journal.write(7, 1, NodeStarted(0, "h0"))
+    assert copy == path.read_bytes()

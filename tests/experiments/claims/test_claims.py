@@ -7,6 +7,7 @@ from itertools import count
 import pytest
 from msgspec import structs
 from support.command import splitbrain
+from support.stores.damage import without_checksums
 
 from splitbrain.experiments.claims.runs import run
 from splitbrain.experiments.claims.table import CLAIMS
@@ -41,7 +42,7 @@ def test_the_same_call_goes_on_where_it_stopped(tmp_path, monkeypatch):
     splitbrain("claims", "--only", "C03", store=tmp_path)
     runs = sorted(tmp_path.glob("2*"))
     for folder in runs[1:]:  # as if a checkout without changes had made them
-        plan = json.loads((folder / "plan.json").read_text())
+        plan = json.loads((without_checksums(folder) / "plan.json").read_text())
         plan["origin"]["commit"] = "0123456789"
         (folder / "plan.json").write_text(json.dumps(plan))
     monkeypatch.setattr(origin, "commit", lambda: "0123456789")

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from support.command import splitbrain, write
+from support.stores.damage import without_checksums
 from support.stores.made_runs import made_run
 
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -128,6 +129,7 @@ repeat: 2
 
 def rename(folder: Path) -> None:
     """Put a script's tags wherever a run's folder has a name."""
+    without_checksums(folder)
     for file in ("plan.json", "summary.json"):
         held = json.loads((folder / file).read_text())
         held |= {"experiment": EVIL, "variant": EVIL, "params": {EVIL: EVIL}}

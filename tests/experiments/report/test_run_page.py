@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.command import SMALL, splitbrain, write
+from support.stores.damage import without_checksums
 from support.stores.made_runs import made_run
 from support.waiting import until
 
@@ -299,6 +300,7 @@ def test_a_run_that_was_cut_off_is_shown_as_far_as_it_came(quiet, tmp_path, brow
 
 def cut_off(stored, recording):
     """Take a finished run's tables and summary, and put a journal in their place, as a kill would have left it."""
+    without_checksums(stored.path)
     for name in ("history.parquet", "events.parquet", "metrics.parquet", "summary.json", "verdicts.json"):
         (stored.path / name).unlink()
     (stored.path / "journal").mkdir()

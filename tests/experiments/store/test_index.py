@@ -50,8 +50,8 @@ def fresh(store: Path) -> dict[str, Entry]:
 def reads(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     """The folders that are read from here on."""
     read: list[str] = []
-    real = index._read
-    monkeypatch.setattr(index, "_read", lambda folder, name: (read.append(name), real(folder, name))[1])
+    real = index.entry_of
+    monkeypatch.setattr(index, "entry_of", lambda folder: (read.append(Path(folder).name), real(folder))[1])
     return read
 
 
@@ -202,13 +202,13 @@ def test_a_store_brought_from_another_machine_works(store: Path, tmp_path: Path)
 
 def test_listing_reads_a_new_folder_once_and_no_other(store: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """This is why listing is fast; `splitbrain bench store` has the times of 10,000 runs."""
-    read, opened = index._read, list[str]()
+    read, opened = index.entry_of, list[str]()
 
-    def counted(folder: str, name: str) -> Entry:
-        opened.append(name)
-        return read(folder, name)
+    def counted(folder: str) -> Entry:
+        opened.append(Path(folder).name)
+        return read(folder)
 
-    monkeypatch.setattr(index, "_read", counted)
+    monkeypatch.setattr(index, "entry_of", counted)
     assert (len(entries(store)), opened) == (3, [])
     settle(make_run(store, 3))
     entries(store)

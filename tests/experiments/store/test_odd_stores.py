@@ -81,15 +81,16 @@ def test_a_run_whose_record_is_lost_is_not_one_without_operations(store: Path, f
     for command in ("check", "report"):
         said = splitbrain(command, path.parent, store=store)
         assert (said.code, said.out) == (2, "")
-        assert f"{path} is missing, which a run that is complete has" in said.err
+        assert f"{path} is damaged: it is missing" in said.err
 
 
 class TestWhatCannotBeRead:
-    """One bad run among many: `sql` answers for the others and says what it leaves out."""
+    """One bad run among many: `sql` answers for the others, says what it leaves out, and exits with 2."""
 
     def seeds(self, store: Path, table: str, says: str) -> list[int]:
         select = f"SELECT DISTINCT seed FROM {table} JOIN runs USING (run) ORDER BY seed"
-        said = answered(splitbrain("sql", select, "--json", store=store))
+        said = splitbrain("sql", select, "--json", store=store)
+        assert (said.code, len(said.document["left_out"])) == (2, 1)
         assert says in said.err
         assert said.err.count("\n") == 1
         return [row["seed"] for row in said.document["rows"]]
@@ -97,7 +98,7 @@ class TestWhatCannotBeRead:
     def test_a_file_that_was_cut(self, store: Path) -> None:
         path = folders(store)[0] / HISTORY
         path.write_bytes(path.read_bytes()[:1000])
-        assert self.seeds(store, "history", f"{path} can't be read, and is left out") == [2, 3]
+        assert self.seeds(store, "history", f"left out: {path} is damaged") == [2, 3]
 
     def test_a_file_with_spoiled_values(self, store: Path) -> None:
         """Its end is whole, so that this shows only when rows are read."""
@@ -106,16 +107,14 @@ class TestWhatCannotBeRead:
         data[4:1000] = b"\xff" * 996
         path.write_bytes(data)
         select = "SELECT run, max(time_ns) FROM events GROUP BY run"
-        said = answered(splitbrain("sql", select, "--json", store=store))
-        assert len(said.document["rows"]) == 2
-        assert f"{path} can't be read, and is left out" in said.err
+        said = splitbrain("sql", select, "--json", store=store)
+        assert (said.code, len(said.document["rows"])) == (2, 2)
+        assert f"left out: {path} is damaged" in said.err
 
     def test_a_file_that_is_gone(self, store: Path) -> None:
-        (folders(store)[0] / HISTORY).unlink()
-        assert self.seeds(store, "history", f"{HISTORY} is missing, and left out, in {folders(store)[0].name}") == [
-            2,
-            3,
-        ]
+        path = folders(store)[0] / HISTORY
+        path.unlink()
+        assert self.seeds(store, "history", f"left out: {path} is damaged: it is missing") == [2, 3]
 
     def test_a_summary_that_is_none(self, store: Path) -> None:
         path = folders(store)[0] / "summary.json"

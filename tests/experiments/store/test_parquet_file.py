@@ -1,6 +1,7 @@
 """What is written as Parquet without DuckDB is what DuckDB reads."""
 
 import tempfile
+import zlib
 from pathlib import Path
 
 import duckdb
@@ -9,6 +10,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from splitbrain.experiments.store import parquet_columns, parquet_file
+from splitbrain.experiments.store.parquet_check import damage_of
 from splitbrain.experiments.store.parquet_file import ParquetFile
 from splitbrain.experiments.store.seconds import EACH_SECOND, SECOND_COLUMNS, SOURCE, each_second
 from splitbrain.experiments.store.tables import HISTORY_COLUMNS, write_rows
@@ -44,6 +46,7 @@ def test_duckdb_reads_what_was_written(parts):
         path = Path(name, "x.parquet")
         write(path, parts)
         assert duckdb.sql(f"SELECT * FROM '{path}'").fetchall() == [row for part in parts for row in part]
+        assert not damage_of(path, {kind: kind for kind in VALUES})
         kinds = duckdb.sql(f"DESCRIBE SELECT * FROM '{path}'").fetchall()
         assert [column[:2] for column in kinds] == [(kind, kind) for kind in VALUES]
 
@@ -114,3 +117,18 @@ def test_the_seconds_of_a_run_are_those_that_duckdb_finds(rows):
         found = duckdb.sql(f"WITH source AS (FROM '{path}') {EACH_SECOND}")
         kinds = {column: str(kind) for column, kind in zip(found.columns, found.types, strict=True)}
         assert (found.fetchall(), kinds) == (list(zip(*each_second(given).values(), strict=True)), SECOND_COLUMNS)
+
+
+def test_the_uncompressed_sizes_include_the_headers_of_the_pages(tmp_path):
+    """parquet.thrift, ColumnMetaData: a column's two sizes differ by what gzip saved, and a group's is their sum."""
+    path = tmp_path / "x.parquet"
+    write(path, [[(True, 1, 2, 3.0, "four")] * 100])
+    sizes = "coalesce(dictionary_page_offset, data_page_offset), total_compressed_size, total_uncompressed_size"
+    chunks = duckdb.sql(f"SELECT {sizes}, row_group_bytes FROM parquet_metadata('{path}')").fetchall()
+    for begin, compressed, uncompressed, of_group in chunks:
+        rest, expected = path.read_bytes()[begin : begin + compressed], 0
+        while rest:
+            header_bytes, gzip = rest.index(b"\x1f\x8b\x08"), zlib.decompressobj(31)
+            expected += header_bytes + len(gzip.decompress(rest[header_bytes:]))
+            rest = gzip.unused_data
+        assert (uncompressed, of_group) == (expected, sum(chunk[2] for chunk in chunks))

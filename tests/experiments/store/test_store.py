@@ -11,6 +11,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from support.stores.damage import without_checksums
 
 from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.journal import Journal
@@ -145,7 +146,7 @@ def test_a_folder_that_is_not_complete_yet_is_in_no_list(tmp_path, monkeypatch):
     rename = Path.rename
     monkeypatch.setattr(Path, "rename", lambda self, to: (seen.append(runs(tmp_path)), rename(self, to))[1])
     create(tmp_path, PLAN, group="g1").__exit__(None, None, None)
-    assert len(seen) == 2  # of plan.json, and of the folder
+    assert len(seen) == 3  # of plan.json, of its checksum, and of the folder
     assert not any(seen)
 
 
@@ -167,7 +168,7 @@ def test_only_a_run_that_names_no_engine_may_have_answered_copies_differently(tm
     with create(tmp_path, PLAN, group="g1") as run:
         journal(run.path).close()
     assert not load_recording(run.path).copies_may_differ
-    stored = json.loads((run.path / "plan.json").read_text())
+    stored = json.loads((without_checksums(run.path) / "plan.json").read_text())
     del stored["origin"]["engine"]
     (run.path / "plan.json").write_text(json.dumps(stored))
     assert load_recording(run.path).copies_may_differ

@@ -1,0 +1,143 @@
+"""Reads the files that describe a run, `plan.json` and `summary.json`, and refuses them if they are damaged.
+
+Runs of earlier releases have no checksums. But their summary repeats parts of the plan, and `verdicts.json` repeats a
+part of the summary, so these are compared.
+"""
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, NamedTuple, TypeVar
+
+import msgspec
+
+from splitbrain.experiments.decoding import decode_json
+from splitbrain.experiments.store import checksums
+from splitbrain.experiments.store.checksums import CHECKSUMS, MISSING
+from splitbrain.experiments.store.errors import DamagedRun, StoreError
+
+FORMAT = 1
+PLAN, SUMMARY, VERDICTS = "plan.json", "summary.json", "verdicts.json"
+T = TypeVar("T")
+
+
+class Description(NamedTuple):
+    """The content of these files."""
+
+    plan: bytes
+    summary: bytes | None  # None: the run is in progress, or was cut off
+    has_checksums: bool
+
+
+class _Origin(msgspec.Struct):
+    run: str
+    checksums: bool = False
+
+
+class _Repeated(msgspec.Struct, kw_only=True):
+    """What a plan and a summary both hold."""
+
+    experiment: str
+    seed: int
+    variant: str | None = None
+    fabric: str = "sim"
+    params: dict[str, Any] = {}
+
+
+class _Plan(_Repeated, kw_only=True):
+    origin: _Origin
+
+
+class _Summary(_Repeated, kw_only=True):
+    run: str
+    verdicts: dict[str, Any] = {}
+
+
+class _Format(msgspec.Struct):
+    format: int = FORMAT
+
+
+def is_run_folder(folder: Path | str) -> bool:
+    """Whether a folder is that of a run, which may have lost its plan."""
+    return os.path.isfile(f"{folder}/{PLAN}") or (
+        os.path.isfile(f"{folder}/{SUMMARY}") and os.path.isfile(f"{folder}/{VERDICTS}")
+    )
+
+
+def read_description(folder: Path | str) -> Description:
+    """A run's plan and summary. Raises DamagedRun, or StoreError if it is no run's folder or can't be read."""
+    listed = checksums.load(folder)  # first: all that it lists was written before it
+    plan, summary = checksums.read(folder, PLAN, listed), checksums.read(folder, SUMMARY, listed)
+    if plan is None:
+        if summary is None:
+            raise StoreError(f"{folder} is no run folder: it has no {PLAN}")
+        raise DamagedRun(Path(folder, PLAN), MISSING)
+    _check_format(folder, PLAN, plan)
+    if summary is not None:
+        _check_format(folder, SUMMARY, summary)
+    verdicts = None if summary is None else checksums.read(folder, VERDICTS, listed)
+    if listed is None:
+        _compare(folder, plan, summary, verdicts)
+    return Description(plan, summary, listed is not None)
+
+
+def _check_format(folder: Path | str, name: str, data: bytes) -> None:
+    try:
+        found = decode_json(data, _Format).format
+    except msgspec.DecodeError as error:
+        raise DamagedRun(Path(folder, name), f"this splitbrain can't read it ({error})") from error
+    if found > FORMAT:
+        raise StoreError(
+            f"{folder} is no run folder that this splitbrain can read: format {found} is newer than this splitbrain's "
+            f"({FORMAT}), or {name} is damaged; upgrade splitbrain, or copy the run again"
+        )
+
+
+def decoded(folder: Path | str, name: str, data: bytes, kind: type[T]) -> T:
+    """A file of a run's description as a type. Raises DamagedRun."""
+    try:
+        return msgspec.json.decode(data, type=kind)
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        raise DamagedRun(Path(folder, name), f"this splitbrain can't read it ({error})") from error
+
+
+def _compare(folder: Path | str, plan: bytes, summary: bytes | None, verdicts: bytes | None) -> None:
+    """Compare the files of a run without checksums with each other."""
+    planned = decoded(folder, PLAN, plan, _Plan)
+    if planned.origin.checksums:
+        raise DamagedRun(Path(folder, CHECKSUMS), MISSING)
+    if summary is None:
+        return
+    ended = decoded(folder, SUMMARY, summary, _Summary)
+    pairs = {name: (getattr(planned, name), getattr(ended, name)) for name in _Repeated.__struct_fields__}
+    for name, (one, other) in (pairs | {"run": (planned.origin.run, ended.run)}).items():
+        if one != other:
+            raise DamagedRun(Path(folder), f"{PLAN} has {name} {one!r}, and {SUMMARY} has {other!r}")
+    if verdicts is not None and decoded(folder, VERDICTS, verdicts, dict) != ended.verdicts:
+        raise DamagedRun(Path(folder), f"{SUMMARY} and {VERDICTS} have different verdicts")
+
+
+def check_keys(file: Path, data: bytes, value: object) -> None:
+    """Refuse a file without a checksum in which a key has changed: its value would be replaced by the default.
+
+    Args:
+        value: what the file was decoded to, as JSON's types.
+
+    Raises: DamagedRun.
+    """
+    for found, meant in _changed_keys(decoded(file.parent, file.name, data, object), value):
+        raise DamagedRun(file, f"it has the key {found!r} in place of {meant!r}")
+
+
+def _changed_keys(stored: object, value: object) -> Iterator[tuple[str, str]]:
+    """Each key that decoding has ignored, with a missing key from which it differs in one character."""
+    if isinstance(stored, dict) and isinstance(value, dict):
+        for found in sorted(stored.keys() - value.keys()):
+            for meant in map(str, value):
+                if meant not in stored and len(meant) == len(found) and sum(map(str.__ne__, found, meant)) == 1:
+                    yield found, meant
+        for key in filter(stored.__contains__, value):
+            yield from _changed_keys(stored[key], value[key])
+    elif isinstance(stored, list) and isinstance(value, list | tuple):
+        for one, other in zip(stored, value, strict=False):
+            yield from _changed_keys(one, other)

@@ -1,0 +1,107 @@
+"""The one way to a run's Parquet files: each is verified before it is read, once in a process.
+
+A table that has no checksum, because an earlier release wrote it or its run was cut off, is checked by its content.
+"""
+
+from pathlib import Path
+
+from splitbrain.experiments.recording import parquet
+from splitbrain.experiments.recording.databases import connection_for
+from splitbrain.experiments.store import checksums
+from splitbrain.experiments.store.description import SUMMARY
+from splitbrain.experiments.store.errors import DamagedRun, StoreError
+from splitbrain.experiments.store.event_rows import EVENT_COLUMNS
+from splitbrain.experiments.store.folder import JOURNALS, StoredRun
+from splitbrain.experiments.store.parquet_check import damage_of
+from splitbrain.experiments.store.seconds import SECOND_COLUMNS
+from splitbrain.experiments.store.tables import EVENTS, HISTORY, HISTORY_COLUMNS, METRICS
+
+COLUMNS = {HISTORY: HISTORY_COLUMNS, EVENTS: EVENT_COLUMNS, METRICS: SECOND_COLUMNS}
+
+_SECONDS_DIFFER = f"""
+    SELECT count(*) FROM (
+        SELECT intended_ns // 1000000000 AS second, region, function, count(*) FILTER (outcome = 'ok') AS ok,
+               count(*) FILTER (outcome = 'fail') AS failed, count(*) FILTER (outcome = 'info') AS unknown
+        FROM {parquet.FILE} GROUP BY ALL
+    ) history ANTI JOIN {parquet.FILE} USING (second, region, function, ok, failed, unknown)
+"""
+
+
+def table(folder: Path, name: str, state: str) -> Path | None:
+    """The path of a verified table; None if the run has none, and need not have one in this state.
+
+    Raises: DamagedRun, or StoreError if it can't be read.
+    """
+    path = folder / name
+    if checksums.verify(folder, name):
+        return path
+    if not path.exists():
+        if state in ("complete", "interrupted") and not (folder / JOURNALS).exists():
+            raise DamagedRun(path, checksums.MISSING)
+        return None
+    if damage := _damage_of(path):
+        raise DamagedRun(path, damage)
+    return path
+
+
+@checksums.once_for_each_version
+def _damage_of(path: Path) -> str:
+    return damage_of(path, COLUMNS[path.name])
+
+
+def required_table(run: StoredRun, name: str) -> Path:
+    """The path of a verified table. Raises as `table` does, and StoreError if the run has none."""
+    path = table(run.path, name, run.state)
+    if path is None:
+        raise lacking(run, name)
+    return path
+
+
+def lacking(run: StoredRun, file: str) -> StoreError:
+    """The error of a run that has not written one of its tables."""
+    return StoreError(f"{run.path.name} has no {file}{' yet' if run.summary is None else ''}: it is {run.state}")
+
+
+def verify_record(run: StoredRun) -> None:
+    """Verify a run's tables, or the journals that stand in for them. A lost record would look like an empty one.
+
+    Raises: DamagedRun, or StoreError if a file can't be read.
+    """
+    gone = [name for name in (HISTORY, EVENTS) if table(run.path, name, run.state) is None]
+    if gone:
+        checksums.verify_folder(run.path, JOURNALS)
+    if len(gone) == 1 and not (run.path / JOURNALS).exists():
+        raise DamagedRun(run.path / gone[0], checksums.MISSING)
+    has_seconds = (run.path / METRICS).exists() and table(run.path, METRICS, run.state) is not None
+    if not gone and not run.origin.checksums:
+        _compare_counts(run, has_seconds=has_seconds)
+
+
+def _compare_counts(run: StoredRun, *, has_seconds: bool) -> None:
+    """Compare the tables of a run without checksums with the counts in its other files."""
+    history, events, seconds = (run.path / name for name in (HISTORY, EVENTS, METRICS))
+    if has_seconds and _count(_SECONDS_DIFFER, history, seconds):
+        raise DamagedRun(run.path, f"{HISTORY} and {METRICS} count different operations")
+    counted = f"FROM {parquet.FILE} WHERE intended_ns >= {run.plan.warm_up_ns}"
+    sent = "sum(TRY_CAST((fields->>'sent') AS BIGINT))"
+    for metric, path, query in (
+        ("operations", history, f"SELECT count(*) {counted}"),
+        ("ok", history, f"SELECT count(*) {counted} AND outcome = 'ok'"),
+        ("messages_sent", events, f"SELECT {sent} FROM {parquet.FILE} WHERE kind = 'Traffic'"),
+    ):
+        stored = run.summary.metrics.get(metric) if run.summary else None
+        if stored is not None and stored != (found := _count(query, path)):
+            raise DamagedRun(run.path, f"{metric} is {stored:.0f} in {SUMMARY}, and {found} by {path.name}")
+
+
+def _count(query: str, *paths: Path) -> int:
+    import duckdb  # here: a short run needs none of it
+
+    try:
+        with connection_for(paths[0]) as connection:
+            ((count,),) = connection.execute(query, list(map(parquet.exactly, paths))).fetchall()
+    except duckdb.OutOfMemoryException:
+        raise
+    except duckdb.Error as error:
+        raise DamagedRun(paths[0], f"DuckDB can't read it ({str(error).splitlines()[0]})") from error
+    return int(count or 0)
