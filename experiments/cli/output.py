@@ -147,6 +147,8 @@ def _answer(command: Command, options: dict[str, Any]) -> Answer:
     except KeyboardInterrupt:
         return refusal(["interrupted"], code=INTERRUPTED)
     except Exception as error:
+        if isinstance(error, RuntimeError) and str(error) == "Query interrupted":  # as DuckDB reports Ctrl-C
+            return refusal(["interrupted"], code=INTERRUPTED)
         if (fault := fault_of_the_machine(error)) is None:
             raise
         return refusal([fault])

@@ -8,6 +8,7 @@ import errno
 import os
 import re
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Literal, NamedTuple, TypeVar
@@ -37,6 +38,7 @@ OF_THE_QUERY = (
 )
 """Errors that come from the query, not from a broken file."""
 NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
+POLL_S = 0.05
 T = TypeVar("T")
 LOOKS_AROUND = re.compile(r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE)  # asks which tables there are
 
@@ -159,10 +161,24 @@ def _answer(
     while True:
         try:
             with _ready(sql, Subject(store, about, files, left_out), may_write) as connection:
-                return ask(connection)
+                return _interruptibly(ask, connection)
         except QueryError as error:
             if isinstance(error.__cause__, OF_THE_QUERY) or not files.leave_out_broken():
                 raise
+
+
+def _interruptibly(ask: Callable[[duckdb.DuckDBPyConnection], T], connection: duckdb.DuckDBPyConnection) -> T:
+    """Run a query in another thread: a thread that executes one may not notice Ctrl-C until the query ends."""
+    with ThreadPoolExecutor(1) as pool:
+        running = pool.submit(ask, connection)
+        try:
+            while not wait([running], POLL_S).done:
+                pass  # a signal that another thread received is handled only between waits
+            return running.result()
+        finally:
+            while not running.done():  # again and again, since a statement that begins clears the interrupt
+                connection.interrupt()
+                wait([running], POLL_S)
 
 
 @contextmanager

@@ -35,3 +35,12 @@ def test_no_command_calls_an_interrupted_run_not_ok(command: str, file: Path, tm
         out = splitbrain(*looking.split(), store=tmp_path).out
         assert ("interrupted" in out, "not ok" in out.lower()) == (True, False), looking
     assert "0 of 1 runs ok, 1 interrupted" in splitbrain("show", "@last-group", store=tmp_path).out
+
+
+def test_ctrl_c_inside_a_query_is_an_interrupt(monkeypatch: pytest.MonkeyPatch) -> None:
+    def interrupted(*_: object) -> None:
+        raise RuntimeError("Query interrupted")  # DuckDB raises this in place of KeyboardInterrupt
+
+    monkeypatch.setattr("splitbrain.experiments.cli.report.find_runs", interrupted)
+    said = splitbrain("report", "@last", "--json")
+    assert (said.code, said.document["error"]) == (130, "interrupted")

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+from concurrent.futures import wait
 from pathlib import Path
 from typing import Any
 
@@ -83,6 +84,19 @@ def test_two_exports_to_one_file_both_succeed(store: Path, folder: Path, monkeyp
     monkeypatch.setattr(query, "_answer", with_another_export)
     assert query.write(store, "SELECT 1 AS n", folder / "out.yaml", form="csv", runs=[]) == 1
     assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.yaml": "n\n1\n"}
+
+
+def test_ctrl_c_ends_a_long_query_and_leaves_the_old_file(
+    store: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def ctrl_c(*_: object) -> None:
+        monkeypatch.setattr(query, "wait", wait)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(query, "wait", ctrl_c)
+    endless = "SELECT sum(hash(range)) FROM range(1_000_000_000_000)"
+    assert splitbrain("export", "--to", "csv", "--sql", endless, "--out", "out.yaml", store=store).code == 130
+    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.yaml": "old"}
 
 
 def test_a_link_that_came_with_a_run_directs_no_page_elsewhere(store: Path, folder: Path) -> None:
