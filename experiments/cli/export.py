@@ -10,11 +10,13 @@ from rich.console import Console
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, incomplete, store_option, warn
+from splitbrain.experiments.cli.omissions import Omissions
+from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, incomplete, store_option
 from splitbrain.experiments.exporters.files import write_lines, writing
 from splitbrain.experiments.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.store import find_run, find_runs, load_recording
-from splitbrain.experiments.store.index import entries
+from splitbrain.experiments.store.index import Entry, entries
+from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.store.query import QueryError, write
 from splitbrain.experiments.store.views import VIEWS
 
@@ -60,9 +62,15 @@ def export(
 
 def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
     """One run's history, line by line."""
-    history = load_recording(find_run(store, run).path).history
+    stored = find_run(store, run)
+    recording = load_recording(stored.path)
+    history, omissions = recording.history, Omissions(lost_runs([stored], run))
+    omissions.count("unsent_operations", len(recording.abandoned), "operations left out, since no client was free")
+    if len(workloads := stored.plan.workloads) > 1:
+        only = "--to csv and parquet keep the workload of each operation"
+        omissions.warn(f"the operations of {len(workloads)} workloads are mixed, and so are their keys; {only}")
     lines = WRITERS[to](history)
-    document: dict[str, Any] = {"run": run, "format": to, "operations": len(history)}
+    document: dict[str, Any] = {"run": run, "format": to, "operations": len(history), **omissions.document()}
     if out is None:
         return Answer(document | {"lines": list(lines)} if asked_for_json() else document, lambda _: _print(lines))
     write_lines(out, (f"{line}\n" for line in lines))
@@ -86,33 +94,39 @@ def _table(
     store: Path, names: Sequence[str], form: Literal["csv", "parquet"], *, select: str, out: Path | None
 ) -> Answer:
     """A table of the runs that are named, none of which may be damaged; or of all that can be read."""
-    known = entries(store)
-    if names:
-        wanted = {run.origin.run for name in names for run in find_runs(store, name)}
-        known = [entry for entry in known if entry.run in wanted]
+    omissions = Omissions()
+    known = _named(store, names, omissions) if names else entries(store)
     if out is None:
         raise BadRequest(f"--to {form} needs a file: --out FILE")
     left_out: list[str] = []
     try:
         with writing(out):
-            count = write(
-                store, select, out, form=form, runs=known, warn=warn, left_out=_refuse if names else left_out.append
-            )
+            refuse = _refuse if names else left_out.append
+            count = write(store, select, out, form=form, runs=known, warn=omissions.warn, left_out=refuse)
     except QueryError as error:
         raise BadRequest(str(error)) from error
 
-    tableless = [f"{entry.run} is {entry.state}" for entry in known if names and entry.state in ("running", "cut off")]
-
     def view(console: Console) -> None:
         console.print(f"{count:,} rows in {out}", soft_wrap=True)
-        if tableless:
-            note = (
-                f"{', '.join(tableless)}: history and events have no tables yet; --to edn and jsonl read the journals"
-            )
-            console.print(note, soft_wrap=True)
 
     runs = [entry.run for entry in known if entry.state != "unreadable"]
-    return incomplete(Answer({"runs": runs, "format": form, "rows": count, "file": str(out)}, view), left_out)
+    document = {"runs": runs, "format": form, "rows": count, "file": str(out), **omissions.document()}
+    return incomplete(Answer(document, view), left_out)
+
+
+def _named(store: Path, names: Sequence[str], omissions: Omissions) -> list[Entry]:
+    """The store's rows of the runs with these names. Raises BadRequest for a run in another store."""
+    known, wanted = entries(store), set()
+    present = {entry.run for entry in known}
+    for name in names:
+        runs = find_runs(store, name)
+        for run in runs:
+            if run.origin.run not in present:
+                raise BadRequest(f"{name} is not in the store {store}; add --store {run.path.parent}")
+            wanted.add(run.origin.run)
+        for line in lost_runs(runs, name):
+            omissions.warn(line)
+    return [entry for entry in known if entry.run in wanted]
 
 
 def _refuse(problem: str) -> None:

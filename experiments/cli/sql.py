@@ -2,6 +2,7 @@
 
 import datetime
 import decimal
+import math
 from pathlib import Path
 from typing import Any
 
@@ -9,7 +10,8 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, incomplete, plain_table, store_option, warn
+from splitbrain.experiments.cli.omissions import Omissions
+from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, incomplete, plain_table, store_option
 from splitbrain.experiments.store.query import QueryError, Rows, query
 from splitbrain.experiments.store.views import EXAMPLES, VIEWS
 
@@ -39,9 +41,10 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
     if select is None:
         return _tables()
     left_out: list[str] = []
+    omissions = Omissions()
     try:
         select.encode()
-        rows = query(store, select, warn=warn, left_out=left_out.append)
+        rows = query(store, select, warn=omissions.warn, left_out=left_out.append)
     except (QueryError, UnicodeEncodeError) as error:
         raise BadRequest(str(error)) from error
 
@@ -51,27 +54,46 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
     columns = [{"name": name, "type": kind} for name, kind in zip(rows.columns, rows.kinds, strict=True)]
     try:
         document = {"columns": columns, "rows": [_row(rows.columns, row) for row in rows.rows]}
+        _count_changed(rows, omissions)
     except RecursionError as error:
         raise BadRequest("the answer is nested too deeply to be shown; cast it to VARCHAR") from error
-    return incomplete(Answer(document, view), left_out)
+    return incomplete(Answer(document | omissions.document(), view), left_out)
+
+
+def _count_changed(rows: Rows, omissions: Omissions) -> None:
+    """Report the values that the answer can't give exactly."""
+    for name, kind in zip(rows.columns, rows.kinds, strict=True):
+        if "_NS" in kind:
+            omissions.warn(f"column {name} is cut to microseconds; cast it to VARCHAR to keep nanoseconds")
+    if asked_for_json():
+        omissions.count("non_finite", _non_finite(rows.rows), "values that are NaN or infinite, and null in JSON")
+
+
+def _non_finite(value: Any) -> int:
+    if isinstance(value, dict | list | tuple):
+        return sum(map(_non_finite, value.values() if isinstance(value, dict) else value))
+    return isinstance(value, float) and not math.isfinite(value)
 
 
 def _row(columns: list[str], row: tuple[Any, ...]) -> dict[str, Any]:
     """A row as a mapping; a repeated column name gets the column's number appended."""
     found: dict[str, Any] = {}
     for place, (name, value) in enumerate(zip(columns, row, strict=True)):
-        found[name if name not in found else f"{name}_{place + 1}"] = plain(value)
+        key = name
+        while key in found:
+            key = f"{key}_{place + 1}"
+        found[key] = plain(value)
     return found
 
 
 def plain(value: Any) -> Any:
-    """Convert a DuckDB value to a JSON value."""
+    """Convert a DuckDB value to a JSON value. A decimal that a float would round, and a huge integer, become text."""
     if isinstance(value, dict):
         return {str(key): plain(inner) for key, inner in value.items()}
     if isinstance(value, list | tuple):
         return [plain(inner) for inner in value]
     if isinstance(value, decimal.Decimal):
-        return float(value)
+        return float(value) if decimal.Decimal(repr(float(value))) == value else str(value)
     if isinstance(value, int) and not isinstance(value, bool) and abs(value) >= 1 << 63:
         return str(value)
     if isinstance(value, datetime.date | datetime.time):

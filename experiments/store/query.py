@@ -23,6 +23,7 @@ from splitbrain.experiments.store import tables
 from splitbrain.experiments.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import Entry, entries
+from splitbrain.experiments.store.naming import some
 from splitbrain.experiments.store.record_files import RecordFiles, Warn, told_apart
 from splitbrain.experiments.store.views import EXAMPLES, METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
 
@@ -94,19 +95,31 @@ FORMULA = r"'^[=+\-@\t\r]'"
 STEERING = r"'[\x00-\x08\x0b-\x1f]'"
 
 
-def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str) -> str:
+def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> str:
     """The same answer with an apostrophe before each text that a spreadsheet would take for a formula.
 
-    Strings with terminal control characters are written as JSON.
+    Strings with terminal control characters are written as JSON. A warning counts both.
     """
-    shown = []
+    shown, changed = [], []
     for number, (name, kind, *_) in enumerate(connection.execute(f"DESCRIBE {sql}").fetchall(), 1):
         is_formula = f"regexp_matches(#{number}, {FORMULA}) AND TRY_CAST(#{number} AS DOUBLE) IS NULL"
         steers = f"regexp_matches(#{number}::VARCHAR, {STEERING})"
         plain = f"if({is_formula}, chr(39) || #{number}, #{number})" if kind == "VARCHAR" else f"#{number}::VARCHAR"
         guarded = f"if({steers}, to_json(#{number})::VARCHAR, {plain})"
         shown.append(f"{guarded if 'VARCHAR' in kind else f'#{number}'} AS {_name(name)}")
+        if "VARCHAR" in kind:
+            changed.append(f"count(*) FILTER ({guarded} != #{number}::VARCHAR)")
+    counts = connection.execute(f"SELECT {', '.join(changed)} FROM ({sql}\n)").fetchone() if changed else None
+    if count := sum(counts or ()):
+        warn(f"texts changed since they look like formulas or have control characters (Parquet keeps them): {count:,}")
     return f"SELECT {', '.join(shown)} FROM ({sql}\n)"
+
+
+def _warn_of_doubles(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> None:
+    """Parquet has no integers of 128 bits, which is the type of a sum of integers."""
+    for name, kind, *_ in connection.execute(f"DESCRIBE {sql}").fetchall():
+        if "HUGEINT" in kind:
+            warn(f"column {name} is written as DOUBLE, which rounds beyond 2^53; cast it to BIGINT or DECIMAL(38, 0)")
 
 
 def write(
@@ -127,7 +140,9 @@ def write(
     inner = sql.strip().rstrip(";")
 
     def copied(connection: duckdb.DuckDBPyConnection) -> int:
-        rows = _without_formulas(connection, inner) if form == "csv" else inner
+        if form == "parquet":
+            _warn_of_doubles(connection, inner, warn)
+        rows = _without_formulas(connection, inner, warn) if form == "csv" else inner
         target = parquet.quoted(str(draft.resolve()))
         try:
             found = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
@@ -161,10 +176,15 @@ def _answer(
     while True:
         try:
             with _ready(sql, Subject(store, about, files, left_out), may_write) as connection:
-                return _interruptibly(ask, connection)
+                answer = _interruptibly(ask, connection)
+                break
         except QueryError as error:
             if isinstance(error.__cause__, OF_THE_QUERY) or not files.leave_out_broken():
                 raise
+    for file, lacking in files.lacking.items():
+        remedy = "export --to edn and jsonl read the journals"
+        warn(f"{len(lacking):,} run(s) have no {file} yet, and so no rows: {some(lacking)}; {remedy}")
+    return answer
 
 
 def _interruptibly(ask: Callable[[duckdb.DuckDBPyConnection], T], connection: duckdb.DuckDBPyConnection) -> T:

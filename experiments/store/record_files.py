@@ -25,6 +25,7 @@ class RecordFiles:
         self._runs = runs
         self._warn = warn
         self._read: dict[str, dict[str, str]] = {}  # file -> path -> run
+        self.lacking: dict[str, list[str]] = {}  # file -> the runs that have none, and need not in their state
 
     def paths(self, file: str) -> dict[str, str]:
         """The path of this file, verified, of each run that has one, with the run's id."""
@@ -34,6 +35,8 @@ class RecordFiles:
                 try:
                     if path := table(self._store / one.folder, file, one.state):
                         self._read[file][str(path)] = one.run
+                    else:
+                        self.lacking.setdefault(file, []).append(f"{one.run} is {one.state}")
                 except StoreError as error:
                     self._warn(str(error))
         return self._read[file]

@@ -8,6 +8,7 @@ from support.command import splitbrain, write
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.formats.writing import edn, edn_lines
+from splitbrain.experiments.store import create, find_run
 
 
 @pytest.fixture(scope="module")
@@ -36,6 +37,45 @@ def test_a_text_stays_one_in_a_spreadsheet(store: Path, tmp_path: Path) -> None:
     with out.open(newline="") as file:
         _, row = csv.reader(file)
     assert row == ["'=HYPERLINK(1)", "-5", "'@x", "'-x", "plain", "1"]
+    assert said.err.endswith("(Parquet keeps them): 3 (warning)\n")
+
+
+def test_sql_gives_each_value_exactly_or_warns(store: Path) -> None:
+    long = "1.234567890123456789012"
+    select = f"SELECT 1 a_3, 2 a, 3 a, {2**53 + 1} b, {long} c, 0.1 d, ['nan'::DOUBLE, 'inf'] e"
+    select += ", TIMESTAMP_NS '2020-01-01' f"
+    said = splitbrain("sql", select, "--json", store=store)
+    assert list(said.document["rows"][0].values())[:-1] == [1, 2, 3, 2**53 + 1, long, 0.1, [None, None]]
+    assert said.document["omitted"] == {"non_finite": 2}
+    assert ("column f is cut" in said.err, len(said.document["warnings"])) == (True, 2)
+
+
+def test_parquet_warns_of_integers_that_it_may_round(store: Path, tmp_path: Path) -> None:
+    select = "SELECT sum(seed) AS total, sum(seed)::BIGINT AS exact FROM runs"
+    said = splitbrain("export", "--to", "parquet", "--sql", select, "--out", tmp_path / "x", "--json", store=store)
+    assert [message.split()[1] for message in said.document["warnings"]] == ["total"]
+
+
+def test_a_run_in_another_store_is_refused_instead_of_giving_no_rows(store: Path, tmp_path: Path) -> None:
+    run = find_run(store, "@last").path
+    said = splitbrain("export", run, "--to", "csv", "--out", tmp_path / "x.csv", store=tmp_path)
+    assert (said.code, f"add --store {store}" in said.err) == (2, True)
+
+
+def test_a_run_without_tables_is_named(store: Path, tmp_path: Path) -> None:
+    with create(tmp_path / "runs", find_run(store, "@last").plan, group="killed"):
+        pass
+    for command in (("sql", "FROM history"), ("export", "--to", "csv", "--out", tmp_path / "x.csv")):
+        said = splitbrain(*command, "--json", store=tmp_path / "runs")
+        (message,) = said.document["warnings"]
+        assert (said.code, "is cut off" in message, message in said.err) == (0, True, True)
+
+
+def test_a_history_of_several_workloads_says_that_it_mixes_them(tmp_path: Path) -> None:
+    file = """{name: two, system: database, cluster: {nodes: 1}, duration: 50ms,
+        workload: [{name: x, register: {clients: 1}}, {name: y, register: {clients: 1}}]}"""
+    splitbrain("run", write(tmp_path, file), store=tmp_path / "runs")
+    assert "2 workloads are mixed" in splitbrain("export", "@last", "--to", "edn", store=tmp_path / "runs").err
 
 
 def test_jepsens_tools_find_keys_in_the_values() -> None:

@@ -268,7 +268,7 @@ class TestSql:
 class TestExport:
     def test_a_run_without_tables_is_told_not_left_out_silently(self, store: Path, tmp_path: Path) -> None:
         said = splitbrain("export", "@last", "--to", "csv", "--out", tmp_path / "x.csv", store=store)
-        assert "is cut off" in said.out
+        assert "is cut off" in said.err
         assert "0 rows" in said.out
 
     @pytest.mark.parametrize("table", VIEWS)
