@@ -15,6 +15,7 @@ from typing import TypeVar
 
 import msgspec
 
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.store.errors import DamagedRun, StoreError
 
 CHECKSUMS = "checksums.sha256"
@@ -83,7 +84,7 @@ def load(folder: Path | str) -> Checksums | None:
         raise DamagedRun(Path(folder, CHECKSUMS), "its last line is not the checksum of the others")
     first, _, lines = body.partition(b"\n")
     try:
-        identity = msgspec.json.decode(first[2:], type=Identity)
+        identity = decode_json(first[2:], Identity)
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise DamagedRun(Path(folder, CHECKSUMS), "its first line names no run") from error
     pairs = (line.partition("  ") for line in os.fsdecode(lines).splitlines())

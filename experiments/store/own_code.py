@@ -6,6 +6,7 @@ import msgspec
 
 from splitbrain.cluster.own_class import Source, is_current, keep_copy, load_subclass, loaded_sources
 from splitbrain.cluster.own_modules import imported_beside, keep_modules
+from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.own_classes import described, own_places
 from splitbrain.experiments.plan.stored import OwnClasses, with_classes
@@ -54,7 +55,7 @@ def to_read(plan: Plan, folder: Path) -> Plan:
     if not own_places(plan):
         return plan
     if (classes := checksums.read(folder, CLASSES, checksums.load(folder))) is not None:
-        return with_classes(plan, msgspec.json.decode(classes, type=OwnClasses))
+        return with_classes(plan, decode_json(classes, OwnClasses))
     from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
 
     return with_classes(plan, derived(folder, plan, kept_code(folder)))
@@ -70,7 +71,7 @@ def kept_code(folder: Path) -> OwnCode | None:
     except FileNotFoundError:
         return None
     checksums.verify(folder, CODE)
-    return msgspec.json.decode(code, type=OwnCode)
+    return decode_json(code, OwnCode)
 
 
 def use_code(folder: Path) -> None:

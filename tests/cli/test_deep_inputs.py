@@ -11,6 +11,7 @@ import pytest
 from support.command import Said, refused, splitbrain, write
 
 from splitbrain.experiments.decoding import is_deeper
+from splitbrain.experiments.store.checksums import CHECKSUMS
 
 EVENT = '{"type": "invoke", "process": 0, "f": "write", "value": 1}\n'
 HISTORIES = {
@@ -68,6 +69,8 @@ def test_a_cell_that_only_python_would_read_is_a_text(cell: str, tmp_path: Path)
 )
 def test_a_deep_value_in_a_stored_run(file: str, commands: str, store: Path, tmp_path: Path) -> None:
     run = shutil.copytree(next(store.glob("2*")), tmp_path / "run")
+    if file != "marks.json":  # else the checksum refuses the file before it is decoded
+        (run / CHECKSUMS).unlink()
     for depth in (200, 100_000):
         write(run, f'{{"params": {{"x": {nested(depth)}}}}}', file)
         for command in commands.split():
