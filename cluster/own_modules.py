@@ -10,7 +10,7 @@ from importlib.util import spec_from_loader
 from pathlib import Path
 from types import CodeType, ModuleType
 
-from splitbrain.cluster.own_class import Source, loaded_sources, text_in, with_texts
+from splitbrain.cluster.own_class import Source, loaded_sources, with_texts
 
 PACKAGE = "__init__.py"
 
@@ -71,14 +71,13 @@ def take_in_modules(sources: dict[str, Source]) -> None:
 def in_place_of_files(files: Sequence[Source], modules: dict[str, Source]) -> Iterator[None]:
     """Inside this, classes are loaded and modules are imported from these texts, whatever is at their paths.
 
-    If a module differs from its file, what this process has loaded of them is set aside meanwhile.
+    If there are any modules, what this process has loaded of them and of the files is set aside meanwhile.
     """
     paths, finder = {source.path for source in files}, SentModules()
-    if any(text_in(source.path) != source.text for source in modules.values()):
-        finder.sources.update(modules)
+    finder.sources.update(modules)
 
     def unload() -> dict[str, ModuleType]:
-        loaded = list(sys.modules.items()) if finder.sources else []
+        loaded = list(sys.modules.items()) if modules else []
         names = [name for name, one in loaded if name in modules or _path_of(one) in paths]
         return {name: sys.modules.pop(name) for name in names}
 

@@ -262,11 +262,13 @@ def hunt(
     from splitbrain.experiments.hunt.hunting import hunt as search
     from splitbrain.experiments.hunt.hunting import quarry_of
     from splitbrain.experiments.hunt.search import Effort
+    from splitbrain.experiments.run.kept_code import folder_of, running_code_of
     from splitbrain.experiments.spec.catalogue import experiment_file
 
-    quarry = quarry_of(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
     effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
-    outcome = search(quarry, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
+    with running_code_of(folder_of(experiment, Path(store))):
+        quarry = quarry_of(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
+        outcome = search(quarry, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
     if outcome.interrupted:
         raise KeyboardInterrupt
     return outcome

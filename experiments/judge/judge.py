@@ -56,7 +56,7 @@ def judge_run(
     named = named_checkers(plan)
     names = dict.fromkeys((*plan.check, *named))
     views = by_service(recording)
-    stored = {name: stored_verdict(name, recording) for name in names if needs_own_model(name, recording)}
+    stored = {name: stored_verdict(name, recording) for name in names if needs_own_model(name, recording, views)}
     known = {**stored, **known}
     found = verdicts_of([name for name in names if name not in known], recording, views)
     verdicts = {name: known[name] if name in known else found[name] for name in names}

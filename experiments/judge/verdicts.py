@@ -52,13 +52,10 @@ def verdicts_of(
     return found
 
 
-def needs_own_model(name: str, run: Recording) -> bool:
+def needs_own_model(name: str, run: Recording, views: Mapping[str, Recording]) -> bool:
     """Whether a checker would load a model of the user's own for a stored run that is not trusted."""
     checker, service = parted(name)
-    if checker != "linearizable" or run.stored_verdicts is None:
-        return False
-    known = run.known_of.get(service or "")
-    return any(":" in str(model) for model in ([known.model] if known and known.model else run.models.values()))
+    return checker == "linearizable" and bool(views.get(service or "", run).untrusted_models)
 
 
 def stored_verdict(name: str, run: Recording) -> Verdict:

@@ -127,7 +127,7 @@ class Declarations:
         if isinstance(value, type):
             return self.name_of(value)
         if isinstance(value, enum.Enum):
-            return f"{self.name_of(type(value))}.{value.name}"
+            return f"{self.name_of(type(value))}.{value.name}" if value.name in type(value).__members__ else "None"
         if isinstance(value, msgspec.Struct):
             fields = (f"{name}={self._value(one)}" for name, one in msgspec.structs.asdict(value).items())
             return f"{self.name_of(type(value))}({', '.join(fields)})"

@@ -35,7 +35,7 @@ MAX_PARTS = 10_000  # of one value or type
 MAX_NUMBER = 1 << 128
 
 CONTAINERS = (tuple, list, set, frozenset, dict)
-BUILTINS = {kind.__name__: kind for kind in (int, float, str, bool, bytes, object, range, *CONTAINERS)}
+BUILTINS: dict[str, Any] = {kind.__name__: kind for kind in (int, float, str, bool, bytes, object, range, *CONTAINERS)}
 ENUMS = (enum.IntFlag, enum.Flag, enum.IntEnum, enum.StrEnum, enum.Enum)
 _TYPING = ("Annotated", "Any", "ClassVar", "Final", "Literal", "NamedTuple", "Optional", "Union", "get_args")
 STANDARD: dict[str, Any] = {

@@ -239,7 +239,8 @@ class _ClassReader:
         fields = [(name, kind, self._default(name)) for name, kind in self._fields()]
         for name, *_ in fields:
             self._assigned.pop(name, None)
-        given: Any = {"frozen": True} if is_data else options
+        given: Any = {"frozen": True, "kw_only": True} if is_data else options
+        bases += () if any(_is_a(base, msgspec.Struct) for base in bases) else (msgspec.Struct,)
         members = self._members(bases, only=("model",))
         return msgspec.defstruct(self._node.name, fields, bases=bases, module=__name__, namespace=members, **given)
 

@@ -123,6 +123,12 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         """When clients stopped asking: as planned, or earlier with the run."""
         return min(self.duration_ns, self.end_ns)
 
+    @property
+    def untrusted_models(self) -> list[str]:
+        """The models of the user's own that it names, unless they may be loaded."""
+        models = () if self.stored_verdicts is None else self.models.values()
+        return sorted({str(model) for model in models if ":" in str(model)})
+
     def fault_end_ns(self, fault: FaultRecord) -> int:
         """When a fault was healed; the end of the recording if it never was."""
         return self.end_ns if fault.healed_ns is None else fault.healed_ns

@@ -138,6 +138,8 @@ def _group(name: str, rows: list[tuple[str, str]]) -> Markup:
 
 def file_given(stored: StoredRun) -> Markup | None:
     """The experiment file of a run, to be opened; None if there was none. Raises StoreError."""
+    if (stored.path / EXPERIMENT).is_symlink():  # in a folder from elsewhere it may lead to any file of the reader
+        return None
     given = checksums.read(stored.path, EXPERIMENT, checksums.load(stored.path)) or b""
     text = decoded(given[:FILE_BYTES], "replace")
     about = h("summary", "The experiment file, as it was given")

@@ -65,7 +65,8 @@ def running_code_of(
         now = text_in(source.path) if current else None
         return source if now is None else Source(source.path, now)
 
-    modules = {name: chosen(source) for name, source in code.modules.items()}
+    is_changed = any(text_in(source.path) != source.text for source in code.modules.values())  # else they are imported
+    modules = {name: chosen(source) for name, source in code.modules.items() if is_changed}
     with announcing(announce), in_place_of_files([chosen(source) for source in code.files], modules):
         yield
 

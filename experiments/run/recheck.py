@@ -7,7 +7,7 @@ import msgspec
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.judge.judge import with_stored
-from splitbrain.experiments.judge.verdicts import needs_own_model, stored_verdict
+from splitbrain.experiments.judge.verdicts import stored_verdict
 from splitbrain.experiments.plan.stored import StoredPlan
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.crash_points import NAME, with_crash_points
@@ -27,7 +27,8 @@ def recheck(stored: StoredRun, recording: Recording) -> Judged:
         judged = with_stored(judged, disputed, INEXACT, recording)
     if not plan.crash_points or plan.fabric != "sim" or stored.state != "complete":
         return judged
-    if not isinstance(plan, StoredPlan) and not any(needs_own_model(name, recording) for name in judged.verdicts):
+    models = (options.get("model") for options in plan.check_options.values())
+    if stored.is_trusted or not (isinstance(plan, StoredPlan) or any(":" in str(model) for model in models)):
         return with_crash_points(plan, judged)
     verdict = stored_verdict(NAME, recording)
     ok = judged.ok and verdict.valid is True

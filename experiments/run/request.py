@@ -174,7 +174,8 @@ def _from_plan(path: Path, changes: Changes) -> Wanted:
     repeated = [msgspec.structs.replace(plan, seed=seed + number, fabric=fabric) for number in range(repeat)]
     _check_runnable(repeated[0], path)
     experiment = path.with_name(EXPERIMENT)
-    return Wanted(repeated, experiment.read_bytes() if experiment.is_file() else None, _edited(path))
+    is_own_file = experiment.is_file() and not experiment.is_symlink()  # a link may lead to any file of the reader
+    return Wanted(repeated, experiment.read_bytes() if is_own_file else None, _edited(path))
 
 
 def _edited(path: Path) -> tuple[Problem, ...]:

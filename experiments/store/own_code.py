@@ -42,8 +42,11 @@ def classes_of(plan: Plan) -> bytes | None:
     if not own_places(plan):
         return None
     try:
-        return msgspec.json.format(msgspec.json.encode(described(plan, load_subclass)), indent=2) + b"\n"
-    except Exception:  # of the user's code: the run meets it too, and reports it with its line
+        classes = described(plan, load_subclass)
+        for place, base in own_places(plan).items():
+            classes.stand_in(place, base)
+        return msgspec.json.format(msgspec.json.encode(classes), indent=2) + b"\n"
+    except Exception:  # the run reports an error of the user's code with its line, and readers parse `code.json`
         return None
 
 

@@ -110,14 +110,8 @@ def _together(verdicts: Mapping[str, Verdict]) -> Verdict:
     )
 
 
-def untrusted_models(run: Recording) -> list[str]:
-    """The models of the user's own that a stored run names, unless they may be loaded."""
-    models = () if run.stored_verdicts is None else run.models.values()
-    return sorted({str(model) for model in models if ":" in str(model)})
-
-
 def _of_run(run: Recording) -> Verdict:
-    if models := untrusted_models(run):
+    if models := run.untrusted_models:
         reason = f"reading a run does not execute {', '.join(models)}; `splitbrain check --trust` does"
         return Verdict(valid="unknown", checked=0, reason=reason)
     return linearizable_run(run.history, clock_bound_ns=run.clock_bound_ns, name=run.topology.name, models=run.models)

@@ -117,16 +117,24 @@ def gone(tmp_path_factory):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("words", ["replay plan.json", "why plan.json", "run experiment.yaml", "check ."])
-def test_a_command_uses_the_copies_in_a_runs_folder(gone, words, tmp_path):
-    name, file = words.split()
-    command(name, gone / file, store=tmp_path)
+@pytest.mark.parametrize("words", ["replay plan.json", "why plan.json", "run experiment.yaml", "check . --trust"])
+def test_a_command_names_and_uses_the_copies_in_a_runs_folder(gone, words, tmp_path):
+    name, file, *options = words.split()
+    said = called(name, gone / file, *options, "--json", store=tmp_path)
+    assert (said.code, "stored_verdicts" in said.document) == (0, False)
+    assert [line.split(": ")[0].rpartition("/")[2] for line in sorted(said.err.splitlines()[:3])] == [
+        "cell.py",
+        "mine.py",
+        "share_of_writes.py",
+    ]
 
 
 @pytest.mark.slow
 def test_a_repetition_from_copies_is_the_same_run_and_keeps_copies_too(gone, tmp_path):
+    digest = splitbrain.load_run(gone).stored.summary.digest
     command("run", gone / "plan.json", "--twice", store=tmp_path)
-    assert command("replay", "@last", store=tmp_path)["digest"] == splitbrain.load_run(gone).stored.summary.digest
+    assert splitbrain.load_run("@last", store=tmp_path).stored.summary.digest == digest
+    assert called("replay", "@last", "--json", store=tmp_path).document["digest"] == digest
 
 
 def test_copies_that_cannot_be_read_are_named(gone, tmp_path):
