@@ -29,22 +29,25 @@ def causal(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """
     accessed = accesses(history, initial=initial)
     order = Order(accessed)
-    seen = {number: order.items.get(number) or [write] for number, write in order.reads() if write is not None}
-    clocks = order.clocks(seen)
-    found: dict[str, list[Any]] = {kind: [] for kind in ("never-written", "cyclic", "stale", "out-of-order")}
-    found["never-written"] = unwritten(accessed, history)
-    if is_cycle(clocks):
-        found["cyclic"] = [_cycle(order, clocks, history)]
-    else:
-        found["stale"] = list(_overwritten(order, clocks, history))  # type: ignore[arg-type]
-        if not found["stale"]:
-            sessions = dict.fromkeys(order.nodes[number].session for number, _ in order.reads())
-            cycles = (contradiction(order, session, seen) for session in sessions)
-            found["out-of-order"] = [case_of(order, cycle[:8], history) for cycle in cycles if cycle is not None]
+    patterns = {} if order.has_one_view() else _patterns(order, history)
+    found = {"never-written": unwritten(accessed, history), **patterns}
     keys = len({step.version[0] for step in accessed.steps})
     unknown = why_unknown(accessed, any(not step.writes for step in accessed.steps), "nobody read anything")
     method = "bad patterns of causal memory (Bouajjani et al. 2017)"
     return verdict_of(found, checked=len(accessed.steps), method=method, unknown=unknown, keys=keys)
+
+
+def _patterns(order: Order, history: Sequence[Operation]) -> dict[str, list[Any]]:
+    """The cases of the first kind of bad pattern that the history has."""
+    seen = {number: order.items.get(number) or [write] for number, write in order.reads() if write is not None}
+    clocks = order.clocks(seen)
+    if is_cycle(clocks):
+        return {"cyclic": [_cycle(order, clocks, history)]}
+    if stale := list(_overwritten(order, clocks, history)):  # type: ignore[arg-type]
+        return {"stale": stale}
+    sessions = dict.fromkeys(order.nodes[number].session for number, _ in order.reads())
+    cycles = (contradiction(order, session, seen) for session in sessions)
+    return {"out-of-order": [case_of(order, cycle[:8], history) for cycle in cycles if cycle is not None]}
 
 
 def _overwritten(order: Order, clocks: list[dict[int, int]], history: Sequence[Operation]) -> Iterable[dict[str, Any]]:

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named
+from splitbrain.experiments.checkers.components import in_order
 from splitbrain.experiments.checkers.versions import Accesses, Step, by_session, forked, never_written, new_items
 
 
@@ -65,6 +66,36 @@ class Order:
             if not node.step.writes:
                 yield number, self.writer.get(node.step.version)
 
+    def has_one_view(self) -> bool:
+        """Whether one order of all steps explains every session, so that no session needs a view of its own.
+
+        Only one order of each key's versions is tried: by causal order, else by the start of their zones, as in a
+        linearizable history (Gibbons and Korach, 1997). So False proves nothing. Lists are not tried. O(n log n).
+        """
+        if self.items:
+            return False
+        steps_of: dict[Any, list[Step]] = defaultdict(list)
+        for node in self.nodes:
+            steps_of[node.step.version].append(node.step)
+        starts_ns = {version: _zone_start_ns(steps) for version, steps in steps_of.items()}
+        earliest_ns = min(starts_ns.values(), default=0) - 1
+        priority = [starts_ns[step.version] if step.writes else earliest_ns for step, _, _ in self.nodes]
+        pairs = [(earlier, number) for number, before in enumerate(self.before) for earlier in before]
+        pairs += [(write, read) for read, write in self.reads() if write is not None]
+        order = in_order(pairs, priority)
+        return order is not None and in_order([*pairs, *self._overwrites(order)], priority) is not None
+
+    def _overwrites(self, order: Iterable[int]) -> Iterable[tuple[int, int]]:
+        """(write or read of a version, the write that replaces it), if writes take effect in this order."""
+        following: dict[Any, int] = {}
+        last: dict[str, Any] = {}
+        for number in order:
+            if (step := self.nodes[number].step).writes:
+                key = step.version[0]
+                following[last.get(key, (key, None))], last[key] = number, step.version
+        replaced = ((number, following.get(node.step.version)) for number, node in enumerate(self.nodes))
+        return ((number, write) for number, write in replaced if write is not None)
+
     def clocks(self, more: dict[int, list[int]]) -> list[dict[int, int]] | list[int]:
         """The vector clock of each node: how many steps of each session precede it or are it. Or the nodes of a cycle.
 
@@ -120,6 +151,12 @@ class Order:
                 upto -= 1
             if upto:
                 yield writes[upto - 1]
+
+
+def _zone_start_ns(steps: Sequence[Step]) -> int:
+    """The first return or the last invoke of a version's write and reads, whichever is earlier."""
+    returns_ns = (step.return_ns for step in steps if step.return_ns is not None)
+    return min([max(step.invoke_ns for step in steps), *returns_ns])
 
 
 def contradiction(order: Order, session: int, base: Mapping[int, list[int]]) -> list[int] | None:

@@ -28,7 +28,7 @@ def pram(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     order = Order(accessed)
     found: dict[str, list[Any]] = {"never-written": unwritten(accessed, history), "out-of-order": []}
     readers = dict.fromkeys(order.nodes[number].session for number, _ in order.reads())
-    for session in readers:
+    for session in () if order.has_one_view() else readers:
         cycle = contradiction(order, session, {})
         if cycle is not None:
             found["out-of-order"].append(case_of(order, cycle[:8], history))

@@ -20,13 +20,12 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.causal_order import unwritten as unwritten_reads
 from splitbrain.experiments.checkers.checker import VALUES, Checker
-from splitbrain.experiments.checkers.components import components
+from splitbrain.experiments.checkers.components import components, has_cycle_with
 from splitbrain.experiments.checkers.session_causes import Causes
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.versions import Accesses, Step, Version, accesses, by_session
 
 METHOD = "cycles in what each process met of a key"
-LAST = 1 << 62  # the place of a version that has none in the order of writes
 
 
 class Edge(NamedTuple):
@@ -218,11 +217,15 @@ def violations_of(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[St
             if edge.older != edge.newer and edge.older[1] is not None:
                 by_key[edge.older[0]].append(edge)
         for key, edges in by_key.items():
-            # Edges that all go forward in one order of the writes are on no cycle.
-            if any(edge.lacks or place.get(edge.older, LAST) >= place.get(edge.newer, -1) for edge in edges):
-                cycle = _cycle(edges, base[key], wanted)
-                if cycle is not None:
-                    yield cycle
+            if _may_conflict(edges, base[key], place) and (cycle := _cycle(edges, base[key], wanted)) is not None:
+                yield cycle
+
+
+def _may_conflict(edges: Sequence[Edge], base: Graph, place: dict[Version, int]) -> bool:
+    """False if a session's edges fit the order of a key's versions; `_cycle` would take a pass over all versions."""
+    if any(edge.lacks or edge.older not in place or edge.newer not in place for edge in edges):
+        return True
+    return has_cycle_with(base, [(edge.older, edge.newer) for edge in edges], place)
 
 
 def _base(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) -> dict[str, Graph]:

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from heapq import heapify, heappop, heappush
 from itertools import pairwise
 from typing import NamedTuple
 
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import OK
-from splitbrain.experiments.checkers.components import components
+from splitbrain.experiments.checkers.components import components, in_order
 from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.gaps import readers_of
 from splitbrain.experiments.checkers.transactions.lists import Lists
@@ -98,26 +97,6 @@ def of_registers(registers: Registers, clock_bound_ns: int, *, gaps: bool) -> Ob
     for key, nodes in readers_of(registers.gaps, registers.writes, 0, count).items() if gaps else ():
         found += (Observation(node, key, AT_FIRST, (), lacked=True) for node in nodes)
     return Observed(registers.acts, found, writes, following, clock_bound_ns)
-
-
-def in_order(pairs: Iterable[Pair], priority: Sequence[int]) -> list[int] | None:
-    """A topological order of the nodes 0 to len(priority), low priorities first; None if the edges have a cycle."""
-    following: list[list[int]] = [[] for _ in priority]
-    waits = [0] * len(priority)
-    for one, other in pairs:
-        following[one].append(other)
-        waits[other] += 1
-    ready = [(priority[node], node) for node, count in enumerate(waits) if not count]
-    heapify(ready)
-    order = []
-    while ready:
-        _, node = heappop(ready)
-        order.append(node)
-        for other in following[node]:
-            waits[other] -= 1
-            if not waits[other]:
-                heappush(ready, (priority[other], other))
-    return order if len(order) == len(priority) else None
 
 
 def without_order(

@@ -10,11 +10,13 @@ from hypothesis import given as hypothesis_given
 from hypothesis import settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
+from support.histories.atomic_registers import register_history
 from support.histories.small import operation
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.all_sessions import ALL, all_sessions
 from splitbrain.experiments.checkers.causal import causal
+from splitbrain.experiments.checkers.causal_order import Order
 from splitbrain.experiments.checkers.pram import pram
 from splitbrain.experiments.checkers.sessions import (
     Edge,
@@ -213,6 +215,11 @@ def test_a_history_is_consistent_iff_some_order_explains_it(
 
     agrees()
     assert min(seen.values()) > EXAMPLES / 12, seen
+
+
+def test_a_linearizable_history_has_one_view_for_all_its_sessions() -> None:
+    for seed in range(5):
+        assert Order(accesses(register_history(200, keys=3, clients=8, unknown=0.1, seed=seed))).has_one_view()
 
 
 def test_causal_histories_are_pram_and_give_the_session_guarantees() -> None:
