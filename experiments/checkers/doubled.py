@@ -10,20 +10,22 @@ from msgspec.structs import replace
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.intervals import Intervals
 
 
 def with_doubts(run: Recording, may_be_taken: Callable[[Operation], bool]) -> Recording:
     """A run in which the refusals during the fault `duplicate` have an unknown outcome, if `may_be_taken` says so."""
     if not run.copies_may_differ:
         return run
-    spans = [(one.earliest_ns, run.fault_end_ns(one)) for one in run.faults if one.fault == "duplicate"]
+    faults = (one for one in run.faults if one.fault == "duplicate")
+    duplicating = Intervals(faults, lambda one: (one.earliest_ns, run.fault_end_ns(one)))
 
     def is_in_doubt(one: Operation) -> bool:
         if one.outcome != "fail" or not may_be_taken(one):
             return False
-        return any(begin_ns <= (one.return_ns or 0) and one.invoke_ns <= end_ns for begin_ns, end_ns in spans)
+        return duplicating.overlap(one.invoke_ns, one.return_ns or 0)
 
-    if not spans or not any(map(is_in_doubt, run.history)):
+    if not duplicating.items or not any(map(is_in_doubt, run.history)):
         return run
     history = [replace(one, outcome="info", return_ns=None) if is_in_doubt(one) else one for one in run.history]
     return replace(run, history=history)

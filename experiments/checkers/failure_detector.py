@@ -5,9 +5,12 @@
 Source of the two properties: Chandra and Toueg, "Unreliable failure detectors for reliable distributed systems", 1996.
 """
 
-from collections import defaultdict
+from bisect import bisect_right
+from collections import defaultdict, deque
 from collections.abc import Iterator
+from dataclasses import dataclass, field
 from itertools import product
+from operator import attrgetter
 from typing import NamedTuple
 
 from splitbrain.actors.events.members import HealthChanged
@@ -18,6 +21,7 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.membership import WITHIN_NS
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.recording.intervals import Intervals
 
 CRASHES = ("crash", "restart", "wipe")
 """Faults that keep the servers that they hit down from their injection to their heal."""
@@ -65,7 +69,7 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     faults = sorted([*recording.faults, *_downtimes(recording)], key=lambda fault: fault.earliest_ns)
     episodes = _episodes(faults, recording, within_ns)
     doubts = sorted(belief for own in beliefs.values() for belief in own if belief.health != "alive")
-    objections = [_objection(doubt, _episode_at(doubt.time_ns, episodes), topology) for doubt in doubts]
+    objections = [_objection(doubt, causes, topology) for doubt, causes in _with_causes(doubts, episodes, topology)]
     unfounded = [objection for objection in objections if objection]
     duties = [*_duties(recording, episodes, within_ns)]
     missed = [
@@ -136,34 +140,56 @@ def _episodes(faults: list[FaultRecord], recording: Recording, within_ns: int) -
     return found
 
 
-def _episode_at(time_ns: int, episodes: list[Episode]) -> Episode:
-    """The episode under way, with the faults that have begun by this time; it has none between two episodes."""
-    episode = next((episode for episode in episodes if time_ns <= episode.end_ns), Episode(0, []))
-    return episode._replace(faults=[fault for fault in episode.faults if fault.earliest_ns <= time_ns])
+@dataclass
+class _Causes:
+    """The faults of an episode that have begun."""
+
+    end_ns: int = 0  # of the episode
+    only_outages: bool = True
+    nodes: set[NodeId] = field(default_factory=set)
+    links: set[frozenset[NodeId] | None] = field(default_factory=set)  # see `_cut_link`
+
+    def add(self, fault: FaultRecord, topology: Topology) -> None:
+        self.only_outages &= fault.fault in OUTAGES
+        self.nodes.update(fault.nodes)
+        self.links.add(_cut_link(fault, topology))
+
+    def explain(self, doubt: Belief) -> bool | None:
+        """Whether they explain a suspicion; None if they could explain any."""
+        if self.only_outages:
+            return doubt.node in self.nodes
+        return None if len(self.links) > 1 or None in self.links else {doubt.observer, doubt.node} in self.links
+
+
+def _with_causes(doubts: list[Belief], episodes: list[Episode], topology: Topology) -> Iterator[tuple[Belief, _Causes]]:
+    """Each suspicion, in order of time, with the causes at its begin, which hold until the next one is taken.
+
+    There are none between two episodes.
+    """
+    coming = deque(doubts)
+    for episode in episodes:
+        causes, faults = _Causes(episode.end_ns), deque(episode.faults)
+        while coming and coming[0].time_ns <= episode.end_ns:
+            while faults and faults[0].earliest_ns <= coming[0].time_ns:
+                causes.add(faults.popleft(), topology)
+            yield coming.popleft(), causes
+    yield from ((doubt, _Causes()) for doubt in coming)
 
 
 # accuracy
 
 
-def _objection(doubt: Belief, episode: Episode, topology: Topology) -> str | None:
+def _objection(doubt: Belief, causes: _Causes, topology: Topology) -> str | None:
     """The reason why a suspicion is wrong; "" if it is right, None if it is not judged."""
-    has_cause = _has_cause(doubt, episode.faults, topology)
+    has_cause = causes.explain(doubt)
     if has_cause is None:
         return None
-    if has_cause and doubt.end_ns <= episode.end_ns:
+    if has_cause and doubt.end_ns <= causes.end_ns:
         return ""
     observer, node = topology.name(doubt.observer), topology.name(doubt.node)
     verb = f"considered {node} dead" if doubt.health == "dead" else f"suspected {node}"
-    still, time_ns = ("still ", episode.end_ns) if has_cause else ("", doubt.time_ns)
+    still, time_ns = ("still ", causes.end_ns) if has_cause else ("", doubt.time_ns)
     return f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} was up and could reach it"
-
-
-def _has_cause(doubt: Belief, faults: list[FaultRecord], topology: Topology) -> bool | None:
-    """Whether these faults explain a suspicion; None if they could explain any."""
-    if all(fault.fault in OUTAGES for fault in faults):
-        return any(doubt.node in fault.nodes for fault in faults)
-    link, *others = {_cut_link(fault, topology) for fault in faults}
-    return None if others or link is None else link == {doubt.observer, doubt.node}
 
 
 def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | None:
@@ -191,27 +217,31 @@ def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> It
     """From the bound after each crash until it is healed, or another fault is at work."""
     servers = recording.topology.servers
     for episode in episodes:
+        at_work = Intervals(episode.faults, lambda one: (one.earliest_ns, _over_ns(one, recording, within_ns)))
         for crash in (fault for fault in episode.faults if fault.fault in CRASHES):
             begin_ns = crash.injected_ns + within_ns
-            others = (other for other in episode.faults if _disturbs(other, crash, recording, within_ns))
+            beside = at_work.overlapping(crash.injected_ns, recording.fault_end_ns(crash))
+            others = (other for other in beside if not _is_part_of(other, crash))
             end_ns = min([recording.fault_end_ns(crash), *(other.earliest_ns for other in others)])
             for observer, node in product(servers, crash.nodes):
                 if begin_ns < end_ns and observer not in crash.nodes and node in servers:
                     yield Duty(begin_ns, end_ns, observer, node)
 
 
-def _disturbs(other: FaultRecord, crash: FaultRecord, recording: Recording, within_ns: int) -> bool:
-    """Whether another fault has effects at a crash or later: a delayed heartbeat may arrive after its sender died."""
-    if other is crash or (other.fault == DOWNTIME and other.nodes[0] in crash.nodes):
-        return False
-    lingers_ns = 0 if other.fault in (*OUTAGES, "partition") else within_ns
-    return recording.fault_end_ns(other) + lingers_ns >= crash.injected_ns
+def _over_ns(fault: FaultRecord, recording: Recording, within_ns: int) -> int:
+    """When the effects of a fault end: a delayed heartbeat may arrive after its sender died."""
+    return recording.fault_end_ns(fault) + (0 if fault.fault in (*OUTAGES, "partition") else within_ns)
+
+
+def _is_part_of(other: FaultRecord, crash: FaultRecord) -> bool:
+    return other is crash or (other.fault == DOWNTIME and other.nodes[0] in crash.nodes)
 
 
 def _is_kept(duty: Duty, own: list[Belief]) -> bool:
     """Whether the observer's beliefs about the crashed server say "dead" without a gap."""
     dead_until_ns = duty.begin_ns
-    for belief in own:
+    first, last = (bisect_right(own, at_ns, key=attrgetter("time_ns")) for at_ns in (duty.begin_ns, duty.end_ns))
+    for belief in own[max(0, first - 1) : last]:
         if belief.health == "dead" and belief.time_ns <= dead_until_ns:
             dead_until_ns = max(dead_until_ns, belief.end_ns)
     return dead_until_ns >= duty.end_ns

@@ -1,6 +1,7 @@
 """Finds lost, stale and resurrected writes in a history of siblings. The checkers that use this are in `siblings`."""
 
-from collections import defaultdict
+from bisect import bisect_left
+from collections import defaultdict, deque
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
@@ -82,7 +83,7 @@ def judge_siblings(history: Sequence[Operation], events: Iterable[Observed] = ()
 
 
 def resends_in(events: Iterable[Observed]) -> dict[int, list[int]]:
-    """Process -> the times in ns at which it sent an open operation again."""
+    """Process -> the times in ns at which it sent an open operation again, in order."""
     resent: dict[int, list[int]] = defaultdict(list)
     for one in of_kinds(events, Retried):
         if isinstance(one.event, Retried):
@@ -110,18 +111,23 @@ class KeyHistory:
         """Reads that show neither a value that was acknowledged before they began, nor what has replaced it."""
         by_return = sorted(self.written.items(), key=lambda item: item[1].return_ns or 0)
         until_ns, explains = self.replacements.due_until_ns, self.replacements.explains
-        due: list[tuple[Value, Operation]] = []
+        due: deque[tuple[Value, Operation]] = deque()
         found, index = [], 0
         for read in self.reads:
             began_ns, shown = read.invoke_ns, shown_by(read)
             while index < len(by_return) and (by_return[index][1].return_ns or 0) < began_ns:
                 due.append(by_return[index])
                 index += 1
-            due = [pair for pair in due if until_ns.get(pair[0], began_ns) >= began_ns]
-            for value, write in due:
+            kept = []
+            while due:  # lost values stay due for ever, so only those up to the first finding are visited
+                value, write = due.popleft()
+                if until_ns.get(value, began_ns) < began_ns:
+                    continue
+                kept.append((value, write))
                 if value not in shown and not explains(value, read, due_from_ns=began_ns):
                     found.append(Finding(read.key, value, write, read))
                     break
+            due.extendleft(reversed(kept))
         return found
 
     def undeleted(self) -> list[Finding]:
@@ -193,4 +199,5 @@ def _with_last_read(judged: Judged, key: KeyHistory) -> Judged:
 def _is_resent(write: Operation, resent: dict[int, list[int]]) -> bool:
     """Whether it was sent more than once while it was open."""
     times_ns = resent.get(write.process, ())
-    return any(write.invoke_ns <= at_ns and (write.ended_ns is None or at_ns <= write.ended_ns) for at_ns in times_ns)
+    first = bisect_left(times_ns, write.invoke_ns)
+    return first < len(times_ns) and (write.ended_ns is None or times_ns[first] <= write.ended_ns)

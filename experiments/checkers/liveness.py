@@ -266,18 +266,14 @@ def stable_leader(
     role_events = [one for one in of_kinds(events, RoleChanged, NodeStopped) if one.time_ns < calm.end_ns]
     held = [belief for belief in beliefs(role_events, calm.end_ns) if belief.end_ns > settled_ns]
     elected = {belief.term: belief.node for belief in held if belief.start_ns >= settled_ns}
-    replaced = [
-        (belief, term)
-        for belief in held
-        if belief.node not in calm.ailing
-        and belief.end_ns < calm.end_ns
-        and _seats(role_events, belief.node, belief.end_ns)
-        for term in sorted(elected)
-        if term > belief.term
-    ]
+    changes = {(one.node, one.time_ns) for one in role_events if isinstance(one.event, RoleChanged)}  # not crashes
+    unseated = (one for one in held if one.end_ns < calm.end_ns and (one.node, one.end_ns) in changes)
+    last_term = max(elected, default=-1)
+    replaced = [belief for belief in unseated if belief.node not in calm.ailing and belief.term < last_term]
     reason = ""
     if replaced:
-        belief, term = replaced[0]
+        belief = replaced[0]
+        term = min(term for term in elected if term > belief.term)
         reason = (
             f"{topology.name(belief.node)} led in term {belief.term}, healthy since {calm.start_ns / 1e6:.1f} ms, "
             f"and was replaced by {topology.name(elected[term])} in term {term} at {belief.end_ns / 1e6:.1f} ms"
@@ -288,13 +284,8 @@ def stable_leader(
         checked=len(held),
         method="elections in the calm",
         reason=reason or waited,
-        evidence={"replaced": len({belief.term for belief, _ in replaced}), "elections": len(elected)},
+        evidence={"replaced": len({belief.term for belief in replaced}), "elections": len(elected)},
     )
-
-
-def _seats(events: list[Observed], node: NodeId, at_ns: int) -> bool:
-    """Whether a leader's end was a change of its role, not a crash."""
-    return any(one.node == node and one.time_ns == at_ns and isinstance(one.event, RoleChanged) for one in events)
 
 
 LIVENESS = Checker(

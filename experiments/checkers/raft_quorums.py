@@ -64,18 +64,22 @@ def in_force(
     logs = defaultdict[NodeId, RecordedLog](lambda: RecordedLog(first))
     committed = {BEGINNING: first}
     cut: dict[Place, Configuration] = {}  # in the calm
+    pending: dict[NodeId, list[Place]] = defaultdict(list)  # beyond the node's commits; some may have been cut off
     for one in of_kinds(events, MembersChanged, LogChanged, Committed):
         event, log = one.event, logs[one.node]
         if one.time_ns >= duration_ns:
             break  # commits after all faults are healed show nothing about the time before
         before = log.configurations
         log.take(event)
-        if one.time_ns >= calm_ns:
+        if one.time_ns >= calm_ns and log.configurations is not before:
             cut |= {place: found for place, found in before.items() if place not in log.configurations}
         if isinstance(event, MembersChanged):
             seen_ns.setdefault((event.index, event.term), one.time_ns)
-        elif isinstance(event, Committed):
-            committed |= {place: found for place, found in log.configurations.items() if place[0] <= event.index}
+            pending[one.node].append((event.index, event.term))
+        elif isinstance(event, Committed) and (places := pending[one.node]):
+            due = (place for place in places if place[0] <= event.index and place in log.configurations)
+            committed |= {place: log.configurations[place] for place in due}
+            pending[one.node] = [place for place in places if place[0] > event.index]
     last = max(committed)
     now = committed[last]
     stood = (cut, *(log.configurations for log in logs.values()))
@@ -104,6 +108,7 @@ class RecordedLog:
         self.runs: list[Place] = [BEGINNING]  # where each term begins in the log: (index, term)
         self.length = 0
         self.configurations: dict[Place, Configuration] = {BEGINNING: first}
+        self._changed_at = 0  # no configuration has a higher index
 
     @property
     def last(self) -> tuple[int, int]:
@@ -114,6 +119,7 @@ class RecordedLog:
         """Follow one event; the members in a snapshot are read from another log with the same entry."""
         if isinstance(event, MembersChanged):
             self.configurations[event.index, event.term] = event.configuration
+            self._changed_at = max(self._changed_at, event.index)
         elif isinstance(event, LogChanged):
             self._cut(event.after)
             for term, _, _ in event.entries:
@@ -121,7 +127,7 @@ class RecordedLog:
         elif isinstance(event, Compacted) and not self.holds(event):  # a leader's snapshot came
             for other in others:
                 if other.holds(event):
-                    self.configurations = other.configurations
+                    self.configurations, self._changed_at = dict(other.configurations), other._changed_at
             self._cut(event.index)
             self.runs = [BEGINNING, (event.index, event.term)]
 
@@ -129,7 +135,9 @@ class RecordedLog:
         self.length = length
         while self.runs[-1][0] > length:
             self.runs.pop()
-        self.configurations = {place: found for place, found in self.configurations.items() if place[0] <= length}
+        if length < self._changed_at:
+            self.configurations = {place: found for place, found in self.configurations.items() if place[0] <= length}
+            self._changed_at = length
 
     def _append(self, term: int) -> None:
         self.length += 1

@@ -4,8 +4,10 @@ Source: Ongaro and Ousterhout, "In search of an understandable consensus algorit
 """
 
 import os
+from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from itertools import accumulate
 from typing import Any, NamedTuple
 
 from splitbrain.actors.election import RoleChanged
@@ -366,9 +368,10 @@ class Replay(InTurn):
         When the commit became known plays no part: an entry of term 3 that a majority holds is in the log of the
         leader of term 4, even if the old leader counts the answers later than that election.
         """
+        terms = sorted(self.reach)
+        reached = list(accumulate(map(self.reach.__getitem__, terms), max, initial=0))  # [n]: in the first n terms
         for election in self.elections:
-            due = max((index for term, index in self.reach.items() if term < election.term), default=0)
-            due = min(due, len(self.committed))
+            due = min(reached[bisect_left(terms, election.term)], len(self.committed))
             missing = next(election.log.differences(due), None)
             if missing is not None:
                 self.incomplete(election, missing + 1)

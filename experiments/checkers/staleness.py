@@ -119,7 +119,8 @@ def _settled_ns(write: Step | None, read: Step) -> int:
 
 def _first_return(ended: Sequence[tuple[int | None, int]], since_ns: int) -> int:
     """The earliest return of a write that was called after a moment."""
-    for end_ns, invoke_ns in ended[bisect_left(ended, (since_ns, -(1 << 62))) :]:
+    for index in range(bisect_left(ended, (since_ns, -(1 << 62))), len(ended)):
+        end_ns, invoke_ns = ended[index]
         if invoke_ns > since_ns:
             assert end_ns is not None
             return end_ns

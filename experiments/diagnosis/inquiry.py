@@ -4,14 +4,16 @@ from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property
+from itertools import accumulate
 from math import sqrt
+from operator import attrgetter
 from statistics import fmean
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.diagnosis.evidence import Arrival, Device, Evidence
 from splitbrain.experiments.diagnosis.portions import Place, Portion, Spent
-from splitbrain.experiments.diagnosis.spike import Spike, surprise
+from splitbrain.experiments.diagnosis.spike import Spike, surprise_of
 from splitbrain.experiments.exporters.causes import Message
 
 MORE = 1.3  # times as many requests: fewer explain no spike
@@ -197,10 +199,16 @@ class SpikeInquiry:
         """Whether slow operations cluster about as clearly from this time on as from the start of the spike."""
         if time_ns >= self.spike.end_ns:
             return False
-        begins_ns = [one.begin_ns for one in self.counted]
-        slow = [one.took_ns > self.spike.limit_ns for one in self.counted]
-        begin, end = bisect_left(begins_ns, time_ns), bisect_right(begins_ns, self.spike.end_ns)
-        return surprise(slow, begin, end) >= AS_WELL * self.spike.surprise
+        begin = bisect_left(self.counted, time_ns, key=attrgetter("begin_ns"))
+        end = bisect_right(self.counted, self.spike.end_ns, key=attrgetter("begin_ns"))
+        slow = self._slow_counts
+        found = surprise_of(slow[end] - slow[begin], end - begin, total=slow[-1], count=len(self.counted))
+        return found >= AS_WELL * self.spike.surprise
+
+    @cached_property
+    def _slow_counts(self) -> list[int]:
+        """[n]: how many of the first n operations exceed the spike's limit."""
+        return list(accumulate((one.took_ns > self.spike.limit_ns for one in self.counted), initial=0))
 
 
 def growths(

@@ -110,7 +110,8 @@ class Standstills:
     def within(self, node: NodeId, begin_ns: int, end_ns: int) -> Iterator[tuple[int, int, bool]]:
         """The time in pieces, each with whether the node stood still."""
         known = self._found.get(node, ())
-        for stopped_ns, went_on_ns in known[max(0, bisect_right(known, (begin_ns, 0)) - 1) :]:
+        for index in range(max(0, bisect_right(known, (begin_ns, 0)) - 1), len(known)):
+            stopped_ns, went_on_ns = known[index]
             if stopped_ns >= end_ns:
                 break
             if went_on_ns <= begin_ns:

@@ -7,6 +7,7 @@ inspection schemes", 1954 (CUSUM), with both ends open.
 from bisect import bisect_left
 from collections.abc import Sequence
 from math import log
+from operator import itemgetter
 from typing import NamedTuple
 
 from splitbrain.experiments.metrics.percentiles import percentile
@@ -42,11 +43,13 @@ class Spike(NamedTuple):
     calm_p99_ns: int  # of the rest of the run, without `others`
     limit_ns: float  # operations slower than this cluster here
     surprise: float  # how unlikely that is by chance, as a log likelihood ratio
-    others: tuple[tuple[int, int], ...] = ()  # the begins and ends of further stretches of slow operations
+    others: tuple[tuple[int, int], ...] = ()  # the begins and ends of further stretches of slow operations, in order
 
     def is_calm(self, time_ns: int) -> bool:
         """Whether a time lies outside all stretches of slow operations."""
-        return not any(begin <= time_ns <= end for begin, end in ((self.begin_ns, self.end_ns), *self.others))
+        following = bisect_left(self.others, time_ns, key=itemgetter(1))
+        is_in_other = following < len(self.others) and self.others[following][0] <= time_ns
+        return not (is_in_other or self.begin_ns <= time_ns <= self.end_ns)
 
 
 class TooFew(ValueError):
@@ -138,7 +141,11 @@ def _densest(slow: Sequence[bool], tolerated: float) -> tuple[int, int]:
 
 def surprise(slow: Sequence[bool], begin: int, end: int) -> float:
     """The log likelihood ratio of the slow ones between two places, to an even spread over all."""
-    found, size, total, count = sum(slow[begin:end]), end - begin, sum(slow), len(slow)
+    return surprise_of(sum(slow[begin:end]), end - begin, total=sum(slow), count=len(slow))
+
+
+def surprise_of(found: int, size: int, *, total: int, count: int) -> float:
+    """`surprise` of `found` slow ones among `size`, where `total` of all `count` are slow."""
     return _likelihood(found, size) + _likelihood(total - found, count - size) - _likelihood(total, count)
 
 

@@ -5,9 +5,10 @@ give the reason: a worker, a connection, a lock, the processor. Where it shows o
 the request is followed forwards, to where it was lost or held up.
 """
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
+from operator import attrgetter
 from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
@@ -16,6 +17,7 @@ from splitbrain.experiments.diagnosis.message_log import NEVER, REDIRECTS, STILL
 from splitbrain.experiments.diagnosis.portions import CLIENTS, OUTAGES, Name, Notes, Place, Portion, Standstills
 from splitbrain.experiments.exporters.causes import Message, Step
 from splitbrain.experiments.exporters.spans import Span
+from splitbrain.experiments.recording.intervals import Intervals
 
 OF_PARTS = {"link": "network", "queue": "queue", "cpu": "handling", "disk": "disk write", "backlog": "free client"}
 """Kind of span -> what was waited for."""
@@ -55,7 +57,11 @@ class Splitter:
         self._log = log
         self._notes = notes
         self._standstills = standstills
-        self._changes = {node: [one for one in changes if one.node == node] for node in range(len(self._services))}
+        of_node: dict[NodeId, list[Change]] = defaultdict(list)
+        for change in changes:
+            of_node[change.node].append(change)
+        down = attrgetter("time_ns", "started_ns")
+        self._changes = [Intervals(of_node[node], down) for node in range(len(self._services))]
         self._calls = calls
 
     def split(self, span: Span) -> tuple[Portion, ...]:
@@ -220,7 +226,7 @@ class Splitter:
 
     def _stop(self, node: NodeId, from_ns: int, to_ns: int) -> Change | None:
         """The first stop of a server that kept it down at some moment of this time."""
-        return next((one for one in self._changes[node] if one.time_ns <= to_ns and one.started_ns >= from_ns), None)
+        return next(iter(self._changes[node].overlapping(from_ns, to_ns)), None)
 
 
 def _just_failed(calls: Iterable[Span], time_ns: int) -> Span | None:

@@ -1,8 +1,10 @@
 """Metrics of clock errors in a last-writer-wins store."""
 
+from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
+from operator import itemgetter
 
 from splitbrain.actors.events.clocks import Stamped
 from splitbrain.actors.history import Operation
@@ -12,6 +14,7 @@ from splitbrain.experiments.checkers.versions import Step, accesses
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 from splitbrain.experiments.metrics.stores import by_store
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import of_functions
 
 _LEAP_NS = 999_900_000  # a second, less the rounding of a smear's rate
@@ -82,14 +85,15 @@ def _with_true_times(run: Recording, node: NodeId, stamps: list[tuple[int, int, 
     leaps = [one for one in drifts if one.fault == "leap_second"]
     if leaps and len(drifts) == 1:  # the end of a smear is not recorded: it is when the clock has lost the second
         edges_ns.update([at_ns for at_ns, monotonic_ns, _ in stamps if at_ns - monotonic_ns >= _LEAP_NS][:1])
+    stamps = sorted(stamps, key=itemgetter(0))
+    leaping = Intervals(leaps, lambda one: (one.injected_ns, run.fault_end_ns(one) - 1))
     for begin_ns, end_ns in pairwise([-1, *sorted(edges_ns), run.end_ns + 1]):
-        inside = [one for one in stamps if begin_ns <= one[0] < end_ns]
+        inside = stamps[bisect_left(stamps, (begin_ns,)) : bisect_left(stamps, (end_ns,))]
         if begin_ns < 0:
             yield from ((stamp_ns, monotonic_ns) for _, monotonic_ns, stamp_ns in inside)
         elif inside:
             rate, offset_ns = _line_below([(monotonic_ns, at_ns) for at_ns, monotonic_ns, _ in inside])
-            is_leap = any(one.injected_ns <= begin_ns < run.fault_end_ns(one) for one in leaps)
-            if is_leap and len(drifts) > 1 and abs(rate - 1) > 1e-6:
+            if leaping.overlap(begin_ns, begin_ns) and len(drifts) > 1 and abs(rate - 1) > 1e-6:
                 raise NoValue("a leap second beside another drift of the clock hides when stamps were made")
             yield from ((stamp_ns, round(rate * monotonic_ns + offset_ns)) for _, monotonic_ns, stamp_ns in inside)
 

@@ -46,10 +46,13 @@ def _ends_without_decision(sample: Sample, promised_ns: dict[tuple[str, str], in
     for one in of_kinds(run.events, CallBegan) if promised_ns else ():
         if isinstance(one.event, CallBegan) and one.event.function == "outcome":
             asked_ns[run.topology.service_of(one.node), one.event.key] = one.time_ns
+    elected_ns: dict[str, list[int]] = defaultdict(list)  # in order
+    for belief in sample.beliefs if promised_ns else ():
+        elected_ns[run.topology.service_of(belief.node)].append(belief.start_ns)
     ends_ns = {}
     for promise, at_ns in promised_ns.items():
-        elected_ns = (one.start_ns for one in sample.beliefs if run.topology.service_of(one.node) == promise[0])
-        next_ns = min((start_ns for start_ns in elected_ns if start_ns > at_ns), default=run.end_ns)
+        later = bisect_right(starts_ns := elected_ns[promise[0]], at_ns)
+        next_ns = starts_ns[later] if later < len(starts_ns) else run.end_ns
         ends_ns[promise] = run.end_ns if asked_ns.get(promise, 0) > next_ns else next_ns
     return ends_ns
 

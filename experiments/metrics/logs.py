@@ -1,5 +1,6 @@
 """Metrics of replicated logs: compactions, snapshots, corrupted logs, membership changes."""
 
+from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator
 
@@ -37,11 +38,12 @@ def _rotten(sample: Sample) -> float:
     if not any(of_kinds(events, LogRotten)):
         return 0
     faults = [fault for fault in sample.recording.faults if fault.fault == "bit_rot"]
+    hits = sorted((node, fault.planned_ns) for fault in faults for node in fault.nodes)
     found: set[tuple[NodeId, int]] = set()
     last: dict[NodeId, Event] = {}
     for one in of_kinds(events, LogRotten, Committed):
         if isinstance(one.event, LogRotten) and one.event != last.get(one.node):
-            found.add((one.node, sum(one.node in fault.nodes and fault.planned_ns <= one.time_ns for fault in faults)))
+            found.add((one.node, bisect_right(hits, (one.node, one.time_ns))))  # grows with each fault on the node
         last[one.node] = one.event
     return len(found)
 

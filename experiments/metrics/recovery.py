@@ -3,7 +3,6 @@
 from bisect import bisect_left, bisect_right
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice, takewhile
 from operator import itemgetter
 from typing import NamedTuple
 
@@ -16,6 +15,7 @@ from splitbrain.experiments.metrics.columns import NEVER
 from splitbrain.experiments.metrics.outages import Served, Span, measured
 from splitbrain.experiments.metrics.shared_counts import SharedCounts
 from splitbrain.experiments.recording import FaultRecord, Recording, Unsent
+from splitbrain.experiments.recording.intervals import Intervals
 
 STAY_NS = 5_000_000_000
 """An outage counts for a fault until operations have gone well for this long after the fault was healed."""
@@ -71,14 +71,14 @@ def recoveries_of(recording: Recording, clients: Served, answers: Iterable[tuple
         return []
     returns = first_returns(answers, moments)
     order = _Order(recording.faults)
-    troubles = sorted(_troubles(clients, span, recording.abandoned))
+    troubles = Intervals(sorted(_troubles(clients, span, recording.abandoned)), itemgetter(0, 1))
     last_ns = _last_meant_ns(clients, span, recording.abandoned)
     unasked = list(_outside(clients.unasked(span), clients.outages(span)))
     rows = []
     first: dict[Downtime, FaultRecord] = {}  # the first fault that each trouble counts for
     for fault in recording.faults:
         at_ns = fault.injected_ns
-        its = [one for one in troubles if one.end_ns > at_ns and order.counts_for(one, fault)]
+        its = [one for one in troubles.overlapping(at_ns + 1, order.next_ns(fault)) if order.counts_for(one, fault)]
         well_ns = _well_ns(fault, returns[at_ns], its, span.end_ns)
         until_ns = span.end_ns if well_ns is None else well_ns
         last = [one for one in its if (one.open if well_ns is None else one.end_ns == well_ns)]
@@ -117,7 +117,7 @@ def _outside(stretches: Iterable[Span], those: Iterable[outages.Outage]) -> Iter
 def _within(stretches: Sequence[Span], span: Span) -> int:
     """How much of a span lies inside these intervals, which are in order and do not overlap."""
     first = bisect_right(stretches, span.begin_ns, key=itemgetter(1))
-    inside = takewhile(lambda one: one.begin_ns < span.end_ns, islice(stretches, first, None))
+    inside = stretches[first : bisect_left(stretches, span.end_ns, key=itemgetter(0))]
     return sum(span.cut(*one) for one in inside)
 
 
@@ -131,6 +131,10 @@ class _Order:
     def __init__(self, faults: Sequence[FaultRecord]) -> None:
         self._all_ns = [*sorted(one.injected_ns for one in faults), NEVER]
         self._delaying_ns = [*sorted(one.injected_ns for one in faults if one.fault not in DELAY_NOTHING), NEVER]
+
+    def next_ns(self, fault: FaultRecord) -> int:
+        """No trouble that begins after this time counts for the fault."""
+        return _first_after(self._all_ns if fault.fault in DELAY_NOTHING else self._delaying_ns, fault.injected_ns)
 
     def counts_for(self, trouble: Downtime, fault: FaultRecord) -> bool:
         """Whether no later fault takes the trouble from this one."""

@@ -12,7 +12,7 @@ from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.carts import Fates, fates_of, missing_in, read_too_soon
 from splitbrain.experiments.checkers.held_up import REGIONS_SETTLE, faults_in, settle_times_in
 from splitbrain.experiments.metrics.delays import delay_ms
-from splitbrain.experiments.metrics.failovers import outages, recovery_ns
+from splitbrain.experiments.metrics.failovers import outages, recoveries_ns
 from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms, total
 from splitbrain.experiments.recording import Recording, of_kinds
@@ -131,8 +131,7 @@ def _detection(sample: Sample) -> float | None:
 
 
 def _rto(sample: Sample) -> float | None:
-    found_ns = (recovery_ns(sample.recording, outage) for outage in outages(sample.recording))
-    return in_ms(max((one for one in found_ns if one is not None), default=None))
+    return in_ms(max(recoveries_ns(sample.recording), default=None))
 
 
 _of_items = partial(Metric, better="lower", of_run=True)

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
+from operator import itemgetter
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
@@ -20,6 +21,7 @@ from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.metrics.sample import MS, Metric, NoValue, Sample, in_ms, total
 from splitbrain.experiments.metrics.stores import reached_from
 from splitbrain.experiments.recording import Observed, of_kinds
+from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import of_functions
 
 
@@ -121,19 +123,16 @@ def _p99_rebalancing_ms(sample: Sample) -> float | None:
         return None
 
     @cache
-    def spans_of(service: str) -> list[tuple[int, int]]:
+    def spans_of(service: str) -> Intervals[tuple[int, int]]:
         reached = spans if run.topology.focus else {service} if service in spans else reached_from(run, service)
-        return [span for store in reached for span in spans.get(store, ())]
+        return Intervals((span for store in reached for span in spans.get(store, ())), itemgetter(0, 1))
 
     latencies = sorted_ns(
         one.return_ns - one.intended_ns
         for one in sample.operations
         if one.return_ns is not None
         and is_answered(one)
-        and any(
-            one.intended_ns <= end_ns and one.return_ns >= begin_ns
-            for begin_ns, end_ns in spans_of(run.topology.service_of(one.node))
-        )
+        and spans_of(run.topology.service_of(one.node)).overlap(one.intended_ns, one.return_ns)
     )
     return in_ms(percentile(latencies, 990, at_least=P99_NEEDS))
 

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import CallBegan, CallEnded
+from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.recording import Recording, Reread, of_kinds
 
@@ -64,13 +65,11 @@ def uncaught(run: Recording) -> Counter[Uncaught]:
         failed[cause].append((call, error))
         if error == UNCAUGHT and call.began_ns >= run.warm_up_ns:
             requests.append(call)
+    by_begin = {process: Intervals(calls, lambda pair: (pair[0].began_ns,) * 2) for process, calls in failed.items()}
     found: Counter[Uncaught] = Counter()
     for one in requests:
-        its = {
-            FailedCall(call.service, call.function, error)
-            for call, error in failed.get(one.process, ())
-            if one.began_ns <= call.began_ns and call.ended_ns <= one.ended_ns
-        }
+        begun = by_begin[one.process].overlapping(one.began_ns, one.ended_ns) if one.process in by_begin else ()
+        its = {FailedCall(call.service, call.function, error) for call, error in begun if call.ended_ns <= one.ended_ns}
         found[Uncaught(one.service, one.function, tuple(sorted(its)))] += 1
     return found
 

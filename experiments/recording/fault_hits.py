@@ -3,12 +3,14 @@
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate, chain
+from operator import attrgetter
 from typing import NamedTuple
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import DiskFailed, NodePaused, NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
 
 FELLED = (NodeStopped, NodePaused, DiskFailed)
@@ -33,11 +35,12 @@ def hits(recording: Recording) -> Iterator[Hit]:
     """The effect of each injection, in order."""
     # A crash is carried out before its injection is recorded, a moment later.
     spans = [(fault.planned_ns, recording.fault_end_ns(fault)) for fault in recording.faults]
-    felled = [(seen.time_ns, seen.node) for seen in of_kinds(recording.events, *FELLED)]
+    felled = Intervals(of_kinds(recording.events, *FELLED), attrgetter("time_ns", "time_ns"))
+    unsent_ns = sorted(one.intended_ns for one in recording.abandoned) if spans else []
     counts = _open_during(spans, _unanswered(recording)) if spans else []
     for fault, (begin_ns, end_ns), cut in zip(recording.faults, spans, counts, strict=True):
-        unsent = sum(begin_ns <= one.intended_ns <= end_ns for one in recording.abandoned)
-        down = {node for time_ns, node in felled if begin_ns <= time_ns <= end_ns and node in fault.nodes}
+        unsent = max(0, bisect_right(unsent_ns, end_ns) - bisect_left(unsent_ns, begin_ns))
+        down = {seen.node for seen in felled.overlapping(begin_ns, end_ns)}.intersection(fault.nodes)
         yield Hit(fault, fault.messages, cut + unsent, len(down))
 
 

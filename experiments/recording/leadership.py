@@ -1,8 +1,10 @@
 """When nodes believed that they led, from their changes of role; each group of a service has leaders of its own."""
 
 import math
+from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import groupby, product
+from operator import attrgetter, itemgetter
 from typing import NamedTuple
 
 from splitbrain.actors.election import RoleChanged
@@ -11,6 +13,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Observed, of_kinds
+from splitbrain.experiments.recording.intervals import Intervals
 
 ALL = 0
 """The group number of a service that has only one group."""
@@ -111,28 +114,41 @@ def reelections_ns(
     Args:
         stops: (node, time) of each crash. On Ray a process ends before the injection of its crash is recorded.
     """
-    groups = by_group(held)
+    groups = [Intervals(group, attrgetter("start_ns", "end_ns")) for group in by_group(held)]
+    in_order = sorted(stops, key=itemgetter(1))
     causes: dict[Belief, tuple[bool, int, int]] = {}  # (whether the fault disables it, when it hit, the next election)
     for fault in (one for one in faults if one.fault not in _SPARE_TIMERS):
-        for (stopped, at_ns), group in product(_hits(fault, stops), groups):
-            present = [belief for belief in group if belief.start_ns <= at_ns <= belief.end_ns]
+        for (stopped, at_ns), group in product(_hits(fault, in_order), groups):
+            present = group.overlapping(at_ns, at_ns)
             leader = max(present, key=lambda belief: (belief.term, belief.start_ns), default=None)
             if leader is None or stopped not in (None, leader.node):
                 continue
-            later = (belief for belief in group if belief.term > leader.term and belief.start_ns >= at_ns)
-            successor = min(later, key=lambda belief: belief.start_ns, default=None)
+            successor = _successor(group.items, leader, at_ns)
             if successor is not None and (stopped is not None or _may_depose(fault, leader, successor)):
                 cause = stopped is not None or _disables(fault, leader, successor), at_ns, successor.start_ns
                 causes[leader] = max(cause, causes.get(leader, cause))
     return [elected_ns - at_ns for _, at_ns, elected_ns in causes.values()]
 
 
-def _hits(fault: FaultRecord, stops: Collection[tuple[NodeId, int]]) -> list[tuple[NodeId | None, int]]:
-    """(node, time) of each crash by a fault, such as a rolling restart; without any, (None, time of its injection)."""
+def _successor(held: Sequence[Belief], leader: Belief, at_ns: int) -> Belief | None:
+    """The first of these, in order of their start, that begins at this time or later in a later term."""
+    first = bisect_left(held, at_ns, key=attrgetter("start_ns"))
+    return next((held[index] for index in range(first, len(held)) if held[index].term > leader.term), None)
+
+
+def _hits(fault: FaultRecord, stops: Sequence[tuple[NodeId, int]]) -> list[tuple[NodeId | None, int]]:
+    """(node, time) of each crash by a fault, such as a rolling restart; without any, (None, time of its injection).
+
+    Args:
+        stops: in order of time.
+    """
     kind = FAULTS.get(fault.fault)
+    if kind is not None and not kind.stops:
+        return [(None, fault.injected_ns)]
     until_ns = math.inf if fault.healed_ns is None else max(fault.injected_ns, fault.healed_ns)
-    own = (stop for stop in stops if stop[0] in fault.nodes and fault.earliest_ns <= stop[1] <= until_ns)
-    return [*(sorted(own) if kind is None or kind.stops else ())] or [(None, fault.injected_ns)]
+    first = bisect_left(stops, fault.earliest_ns, key=itemgetter(1))
+    own = (stop for stop in stops[first : bisect_right(stops, until_ns, key=itemgetter(1))] if stop[0] in fault.nodes)
+    return sorted(own) or [(None, fault.injected_ns)]
 
 
 def _may_depose(fault: FaultRecord, leader: Belief, successor: Belief) -> bool:

@@ -148,7 +148,8 @@ def asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequenc
     """The operations of these client nodes."""
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, node)", sorted(nodes))
-    return [one for one in history if one.node in nodes]
+    wanted = frozenset(nodes)
+    return [one for one in history if one.node in wanted]
 
 
 def _events_by_service(run: Recording, called: Mapping[str, Called]) -> dict[str, Sequence[Observed]]:

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments import numpy_later as np
-from splitbrain.experiments.checkers.columns import FAIL, OK, Columns, columns_of
+from splitbrain.experiments.checkers.columns import FAIL, OK, Columns, Ints, columns_of
 from splitbrain.experiments.checkers.linearizable.explanation import Naming, explain, facts_of, failed_writer, window
 from splitbrain.experiments.checkers.linearizable.judging import judge_objects
 from splitbrain.experiments.checkers.linearizable.models import (
@@ -22,6 +22,7 @@ from splitbrain.experiments.checkers.linearizable.models.key_value import READS
 from splitbrain.experiments.checkers.linearizable.objects import (
     ObjectHistory,
     Placed,
+    key_alone,
     object_history,
     placed,
     rows_by_key,
@@ -119,9 +120,9 @@ def judge_part(columns: Columns, rules: Model, bound_ns: int, limits: Limits, na
     explaining = Limits(time.monotonic() + explaining_s, limits.configurations)
     broken = [one for one in judged if one.finding.linearizable is False]
     failing = [shortest_failing_prefix(one.history, rules, explaining, one.finding.furthest_ns) for one in broken]
-    failing += [
-        shortest_prefix_that_clashes(columns, clash.key, rules, bound_ns, explaining) for clash in by_zones.clashes
-    ]
+    rows = dict(rows_by_key(columns, together=rules.together)) if broken or by_zones.clashes else {}
+    clashing = (key_alone(columns, rows[columns.keys[clash.key]]) for clash in by_zones.clashes)
+    failing += [shortest_prefix_that_clashes(one, 0, rules, bound_ns, explaining) for one in clashing]
     return Part(
         checked=len(columns),
         tested=bool(failing) or _is_observed(columns, rules, objects),
@@ -130,7 +131,8 @@ def judge_part(columns: Columns, rules: Model, bound_ns: int, limits: Limits, na
         configurations=sum(one.finding.configurations for one in judged),
         undecided={one.history.key: one.finding.reason for one in judged if one.finding.linearizable is None},
         anomalies=[
-            anomaly_of(prefix, stuck, rules, naming, _failed(columns, prefix.key, rules)) for prefix, stuck in failing
+            anomaly_of(prefix, stuck, rules, naming, _failed(columns, rows[prefix.key], rules))
+            for prefix, stuck in failing
         ],
     )
 
@@ -144,9 +146,9 @@ def _is_observed(history: Columns, model: Model, objects: Sequence[ObjectHistory
     return not all(model.is_blind(operation) for one in objects for operation in one.definite)
 
 
-def _failed(history: Columns, key: str, model: Model) -> Iterator[Placed]:
-    """The failed operations on a key, as far as the model understands their values."""
-    rows = np.flatnonzero((history.outcome == FAIL) & (history.key == history.keys.index(key)))
+def _failed(history: Columns, of_key: Ints, model: Model) -> Iterator[Placed]:
+    """The failed operations among the rows of a key, as far as the model understands their values."""
+    rows = of_key[history.outcome[of_key] == FAIL]
     for place, operation in zip(history.places(rows), history.take(rows), strict=True):
         with suppress(BadOperation):
             yield placed(operation, place, model)

@@ -188,24 +188,21 @@ def _never_or_stale(history: ObjectHistory, stuck: Placed, naming: Naming, start
     writers = [one for one in changes if left_by(one) == found and one is not stuck]
     if not writers and found != start:
         return f"but no operation that had begun by then wrote {show(found)}"
+    finders = [one for one in history.definite if found_by(one) == found] if len(writers) == 1 else []
     for other in sorted(history.definite, key=lambda one: -(one.return_ns or 0)):
         left = left_by(other)
         if left == found or left is UNSEEN or (left is Absent.ABSENT and other.function != "append"):
             continue
         apart = precedes(other, stuck, history)
-        if apart and all(_settled(writer, other, history, found, writers) for writer in writers):
+        if apart and all(_settled(writer, other, history, finders) for writer in reversed(writers)):
             undone = "nothing removed that value" if found is None else f"nothing wrote {show(found)}"
             return f"but {_noun(other, naming)} had completed before it began, and {undone} afterwards"
     return None
 
 
-def _settled(writer: Placed, other: Placed, history: ObjectHistory, found: Any, writers: list[Placed]) -> bool:
-    """Whether a writer certainly took effect before `other`: it had ended, or its value had been found already."""
-    if precedes(writer, other, history):
-        return True
-    return len(writers) == 1 and any(
-        found_by(one) == found and precedes(one, other, history) for one in history.definite
-    )
+def _settled(writer: Placed, other: Placed, history: ObjectHistory, finders: list[Placed]) -> bool:
+    """Whether a writer certainly took effect before `other`: it had ended, or one of the finders of its value had."""
+    return precedes(writer, other, history) or any(precedes(one, other, history) for one in finders)
 
 
 def _lost_append(history: ObjectHistory, stuck: Placed, found: Any, naming: Naming) -> str | None:

@@ -1,12 +1,13 @@
 """The history of each object. Linearizability is local, so objects can be judged one by one (Herlihy and Wing)."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from splitbrain.actors.errors import ERRORS
 from splitbrain.actors.history import Operation
 from splitbrain.experiments import numpy_later as np
-from splitbrain.experiments.checkers.columns import Columns
+from splitbrain.experiments.checkers.columns import Columns, Ints, Values
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED, UNSEEN, BadOperation, Model
 
 
@@ -44,6 +45,21 @@ def rows_by_key(
     parts = dict(zip(present.tolist(), np.split(order, starts[1:]), strict=True))
     for code in sorted(parts, key=lambda code: history.keys[code]):
         yield history.keys[code], parts[code]
+
+
+def key_alone(history: Columns, rows: Ints) -> Columns:
+    """The rows of one key, with their places, and without the names and values of other keys.
+
+    So what is done with them takes time by their number alone.
+    """
+    part = history.take(rows)
+    value, result = part.value, part.result
+    if value.table is not None:
+        used, codes = np.unique(np.concatenate((value.codes, result.codes)), return_inverse=True)
+        table = Values(used, value.table).decode()
+        value, result = Values(codes[: len(rows)], table), Values(codes[len(rows) :], table)
+    keys, place = (history.keys[part.key[0]],), rows if part.place is None else part.place
+    return replace(part, keys=keys, key=np.zeros_like(part.key), value=value, result=result, place=place)
 
 
 def object_history(

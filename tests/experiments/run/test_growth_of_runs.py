@@ -1,0 +1,42 @@
+"""A whole run of each kind, with its record, verdicts and metrics, takes work in proportion to its duration."""
+
+from functools import partial
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+from support.command import ROOT
+from support.growth import grown, lines_run
+
+from splitbrain.actors.settings import MS, SECOND
+from splitbrain.chaos.schedule import Step
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import workload_of
+from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.run.execute import execute
+from splitbrain.experiments.spec import load_spec
+
+KINDS = sorted((ROOT / "experiments" / "catalog").glob("hunt-*.yaml"))
+
+
+def lasting(plan: Plan, busy_ns: int) -> Plan:
+    """The plan with crashes and partitions at a steady rate for this long, and then its last reads."""
+    settle_ns = max(getattr(workload_of(part), "settle_ns", 0) for part in plan.workloads)
+    faults = (("crash", "nodes", 1400 * MS), ("partition", "isolate", 1900 * MS))
+    chaos = tuple(
+        Step(fault=name, settings={key: ["random"]}, every_ns=every_ns, for_ns=500 * MS, count=busy_ns // every_ns)
+        for name, key, every_ns in faults
+    )
+    return replace(plan, duration_ns=busy_ns + settle_ns, warm_up_ns=0, chaos=chaos, stop_when=(), steady_state=None)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("path", KINDS, ids=lambda path: path.stem)
+def test_no_function_that_matters_grows_with_the_square_of_the_duration(path: Path, tmp_path: Path):
+    """Four times the duration. A function matters if it runs a fiftieth of all lines."""
+    plan = unfold(load_spec(path), fabric="sim")[0]
+    run = partial(execute, store=tmp_path, group="g", watch=lambda _: None)
+    run(lasting(plan, 4 * SECOND))  # imports
+    small, large = (lines_run(partial(run, lasting(plan, seconds * SECOND))) for seconds in (8, 32))
+    assert large.total() < 6 * small.total()
+    assert not grown(small, large, times=10, least=large.total() // 50)
