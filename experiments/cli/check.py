@@ -32,7 +32,7 @@ from splitbrain.experiments.judge.judge import named_checkers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.connected import by_connected_services
-from splitbrain.experiments.run.recheck import recheck
+from splitbrain.experiments.run.recheck import new_violations, recheck
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.store import StoreError, find_run, load_recording
 from splitbrain.experiments.store.description import is_run_folder
@@ -368,6 +368,8 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
         use_kept_code(stored.path, store)
         stored = trusted(stored)
     judged = recheck(stored, _bounded(stored.plan, recording_of(stored), within_ns))
+    if within_ns is None:
+        judged = msgspec.structs.replace(judged, notes=(*judged.notes, *new_violations(stored, judged)))
 
     def view(out: Console) -> None:
         state = "" if stored.state == "complete" else f" ({stored.state}: what was recorded is judged)"

@@ -24,7 +24,7 @@ from splitbrain.experiments.printable import one_line, printable
 from splitbrain.experiments.spec import InvalidFile, Problem
 from splitbrain.experiments.spec.catalogue import experiment_file, names_of_experiments
 from splitbrain.experiments.store import StoreError
-from splitbrain.experiments.store.errors import is_out_of_memory
+from splitbrain.experiments.store.errors import is_out_of_memory, suspecting_damage
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -137,7 +137,8 @@ def to_text(document: Any) -> str:
 def _answer(command: Command, options: dict[str, Any]) -> Answer:
     """Run a command, and turn the errors that are expected into an answer."""
     try:
-        return command(**options)
+        with suspecting_damage():
+            return command(**options)
     except InvalidFile as error:
         return refusal([text(problem) for problem in error.problems], problems=error.problems)
     except (BadRequest, StoreError) as error:

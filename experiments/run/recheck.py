@@ -36,6 +36,18 @@ def recheck(stored: StoredRun, recording: Recording) -> Judged:
     return with_stored(judged, [NAME], CRASH_POINTS, recording)
 
 
+def new_violations(stored: StoredRun, judged: Judged) -> Iterator[str]:
+    """A note for each check that has become invalid in a run without checksums, where damage may go unnoticed."""
+    if stored.origin.checksums or stored.summary is None:
+        return
+    for name, verdict in stored.summary.verdicts.items():
+        if verdict.valid is True and judged.verdicts.get(name, verdict).valid is False:
+            yield (
+                f"{name} was valid when the run ended: the checker has changed since, or the run is damaged; "
+                "it has no checksums, so compare it with its source"
+            )
+
+
 def _disputed(stored: StoredRun, recording: Recording, judged: Judged) -> Iterator[tuple[str, Verdict]]:
     """The stored verdicts that differ from today's, if that may come from what is unknown about the run's classes."""
     plan = stored.plan

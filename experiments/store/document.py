@@ -109,6 +109,8 @@ Runs of 0.9.5 and earlier have no checksums. They are checked as far as their fi
   differ from `verdicts.json`. A changed digit of a metric or a setting is not found. Only `replay` tests the digest.
 - **Flight records** have a CRC-32 for each frame. **Journals** are only decoded.
 
+If `check` finds a violation in such a run that its stored verdict lacks, a note says that damage is one possible cause.
+
 ## sql
 
 DuckDB answers. A question is one SELECT; it reads the store's own tables and nothing else, and writes nothing. Without

@@ -1,6 +1,16 @@
 """The errors of a store."""
 
+import errno
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from pathlib import Path
+
+import msgspec
+
+OF_BAD_VALUES = (LookupError, ValueError, TypeError, ArithmeticError, msgspec.MsgspecError)
+_unverified: ContextVar[list[Path] | None] = ContextVar("unverified", default=None)
 
 
 class StoreError(Exception):
@@ -19,6 +29,36 @@ class DamagedRun(StoreError):
             f"{self.file} is damaged: {self.reason}; "
             "copy the run again from its source, or remove it with `splitbrain rm` and repeat it"
         )
+
+
+def note_unverified(folder: Path) -> None:
+    """Record that a run without checksums was opened; see `suspecting_damage`."""
+    if (folders := _unverified.get()) is not None:
+        folders.append(folder)
+
+
+@contextmanager
+def suspecting_damage() -> Iterator[None]:
+    """Turn an error that a bad value can cause into a StoreError, if a run without checksums was opened inside this.
+
+    Damage to such a run may pass all checks, and then fail anywhere. With other runs the error is a bug, and stays.
+    """
+    folders: list[Path] = []
+    token = _unverified.set(folders)
+    try:
+        yield
+    except Exception as error:
+        is_of_machine = is_out_of_memory(error) or os.strerror(errno.ENOSPC) in str(error)
+        is_of_duckdb = "duckdb" in type(error).__module__ and not is_of_machine
+        if not folders or not (isinstance(error, OF_BAD_VALUES) or is_of_duckdb):
+            raise
+        others = f" (or another of {count} runs)" if (count := len(set(folders))) > 1 else ""
+        raise StoreError(
+            f"{folders[-1]}{others} is damaged, or can't be read by this splitbrain: {type(error).__name__}: "
+            f"{' '.join(str(error).split())}; it has no checksums, so compare it with its source"
+        ) from error
+    finally:
+        _unverified.reset(token)
 
 
 def is_out_of_memory(error: BaseException) -> bool:

@@ -20,7 +20,7 @@ from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store import origin as origins
 from splitbrain.experiments.store.checksums import CHECKSUMS, Checksums, Identity
 from splitbrain.experiments.store.description import PLAN, SUMMARY, VERDICTS, check_keys, decoded, read_description
-from splitbrain.experiments.store.errors import StoreError
+from splitbrain.experiments.store.errors import StoreError, note_unverified
 from splitbrain.experiments.store.index import LOCK, locked
 from splitbrain.experiments.store.marks import MARKS
 from splitbrain.experiments.store.origin import Origin
@@ -194,6 +194,7 @@ def _described(path: Path) -> tuple[Plan, Origin, Summary | None]:
     found = read_description(path)
     plan, origin = decoded(path, PLAN, found.plan, Plan), decoded(path, PLAN, found.plan, _PlanFile).origin
     if not found.has_checksums:
+        note_unverified(path)
         check_keys(path / PLAN, found.plan, msgspec.to_builtins(plan) | {"origin": msgspec.to_builtins(origin)})
     if found.summary is None:
         return plan, origin, None

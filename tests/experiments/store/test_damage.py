@@ -281,6 +281,21 @@ class TestWithoutChecksums:
         with pytest.raises(DamagedRun, match=says):
             verify_record(open_run(run))
 
+    def test_damage_that_passes_these_checks_ends_in_no_traceback(self, last: Path) -> None:
+        replace(without_checksums(last) / PLAN, '"linearizable"', '"linearizabde"')
+        said = splitbrain("check", last, "--json", store=last.parent)
+        assert said.code == 2
+        assert f"{last} is damaged, or can't be read" in said.document["error"]
+
+    def test_a_new_violation_comes_with_a_note(self, last: Path) -> None:
+        rows = f"SELECT * REPLACE (if(function = 'read', '-5', result) AS result) FROM '{other(last) / HISTORY}'"
+        duckdb.sql(f"COPY ({rows}) TO '{last / HISTORY}'")
+        run = without_checksums(other(last))
+        shutil.copy(last / HISTORY, run)
+        said = splitbrain("check", run, "--json", store=last.parent)
+        assert said.code == 1
+        assert "linearizable was valid when the run ended" in said.document["notes"][0]
+
     def test_a_run_whose_plan_is_unreadable_is_still_the_last(self, last: Path) -> None:
         (without_checksums(last) / PLAN).write_text(json.dumps({}))
         assert_damaged(splitbrain("check", "@last", "--json", store=last.parent), last / PLAN)
