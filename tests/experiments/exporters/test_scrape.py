@@ -11,6 +11,7 @@ import pytest
 from support.command import splitbrain, start, write
 from support.fabrics.scenario import RAFT, raft_setup, simulate
 from support.outside.real_prometheus import check_metrics, prometheus
+from support.stores.watched import measured
 from support.waiting import PATIENCE_S
 
 from splitbrain.actors.history import CallBegan, CallEnded, Invoke, Return
@@ -156,3 +157,20 @@ def test_requests_are_counted_by_caller_though_a_workload_has_a_services_name() 
         ("db", "service web", "ok"),
         ("db", "service web", "info"),
     ]
+
+
+def test_the_groups_of_two_services_stay_apart_and_promtool_accepts_them() -> None:
+    run = measured("""
+        services:
+          a: {nodes: 1, multi-raft: {groups: 2, replicas: 1}}
+          b: {nodes: 1, multi-raft: {groups: 3, replicas: 1}}
+        workload: {service: a, register: {rate: 5/s}}
+        duration: 500ms
+    """).run
+    meters = PrometheusCollector(run.topology, {"run": "r"})
+    for seen in run.events:
+        if type(seen.event) in meters.watches:
+            meters.observe(seen.node, seen.event, seen.time_ns)
+    text = "".join(lines(meters.metrics(run.end_ns)))
+    assert 'splitbrain_groups_led{run="r",service="a"} 2\nsplitbrain_groups_led{run="r",service="b"} 3\n' in text
+    assert check_metrics(text) == ""
