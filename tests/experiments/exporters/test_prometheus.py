@@ -152,14 +152,14 @@ def test_a_step_that_is_none_is_refused(tmp_path: Path) -> None:
         assert (refused.code, f"--step {step}" in refused.err) == (2, True)
 
 
-def test_a_run_whose_own_class_is_gone_is_refused_with_the_files_name(
+def test_a_run_whose_own_class_is_gone_is_exported_from_its_data(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Release 0.3.0 kept no copy of it."""
     (run,) = (Path(__file__).parents[2] / "released" / "0d76e7b4" / "store").glob("*-released-orders-*")
     monkeypatch.chdir(tmp_path)  # its file is named from the repository's folder on
-    refused = splitbrain("prometheus", run, "--out", "run.om")
-    assert (refused.code, "there is no file" in refused.err, "billing.py" in refused.err) == (2, True, True)
+    assert splitbrain("prometheus", run, "--out", "run.om").code == 0
+    assert "splitbrain_operations_total{" in Path("run.om").read_text()
 
 
 def test_the_document_names_every_metric_as_it_is_shown() -> None:
