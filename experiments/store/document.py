@@ -39,6 +39,7 @@ The tables below are made from `experiments/store/views.py` by `make docs`.
 
 A store is a folder (`runs`, or `--store DIR`, or `SPLITBRAIN_STORE`) with a folder for each run, complete by itself.
 Copy one to another machine, or a run into another store, and all works there: nothing relies on where it lay.
+Reading a run from someone else executes nothing that came with it; repeating it does ([what is trusted](trust.md)).
 
     splitbrain list --experiment leader-election --not-ok --since 7d
     splitbrain list --tag main --sort -latency_p99_ms --limit 10
@@ -115,6 +116,16 @@ If `check` finds a violation in such a run that its stored verdict lacks, a note
 
 DuckDB answers. A question is one SELECT; it reads the store's own tables and nothing else, and writes nothing. Without
 a question `splitbrain sql` lists the tables. `--json` has all rows; `export --sql` writes them to a file.
+
+The table on the terminal rounds floats to six digits. `--json` writes integers in full, though JavaScript rounds
+those beyond 2^53. An integer beyond 64 bits and a decimal that a float would round become strings. `sql` and `export`
+warn on standard error, and under `warnings` in `--json`, of what they omit or change:
+
+- runs that have no tables yet, and runs that a named group lacks;
+- NaN and infinity, which are `null` in JSON, and timestamps that are cut to microseconds;
+- in CSV, texts that look like formulas (they get an apostrophe) or have control characters (written as JSON);
+- in Parquet, `HUGEINT` columns such as sums of integers, which become `DOUBLE`;
+- in EDN and JSON Lines, several workloads in one history, and operations that no client was free for.
 
 The copy of a run in the same store counts as a run of its own, called by its folder's name.
 """
