@@ -1,6 +1,8 @@
 """One run from its plan to its summary: make the folder, let the fabric run the plan, seal the record, judge it."""
 
+import gc
 import secrets
+import traceback
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -22,6 +24,7 @@ from splitbrain.experiments.spec.systems import mistake_of_the_user
 from splitbrain.experiments.store import Origin, StoreError, Summary, create, drop_journals
 from splitbrain.experiments.store.errors import is_out_of_memory
 from splitbrain.experiments.store.folder import OpenRun
+from splitbrain.experiments.store.recorded import Entries
 
 NOTHING = FabricResult(digest=None, messages=0, wall_s=0.0, virtual_s=None, interrupted=True)
 UNJUDGED = Judged(verdicts={}, metrics={}, expect=(), ok=False)
@@ -72,7 +75,7 @@ def execute(
     with (
         seldom_collected(),
         create(store, plan, group=group, source=source, group_size=group_size) as folder,
-        _written(folder),
+        _written(folder, plan),
         closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
     ):
         result, failed = NOTHING, None
@@ -91,6 +94,9 @@ def execute(
         except NodeFailed as error:
             _raise_mistake(error.__cause__, plan)
             failed = str(error)
+        except OverflowError as error:  # such as a sum of amounts, or a message's time on a very slow link
+            _raise_mistake(error, plan)
+            failed = f"a number in the run does not fit into 64 bits ({error}); make the file's largest values smaller"
         except Exception as error:
             _raise_mistake(error, plan)
             raise
@@ -104,7 +110,7 @@ def _raise_mistake(error: BaseException | None, plan: Plan) -> None:
 
 
 @contextmanager
-def _written(folder: OpenRun) -> Iterator[None]:
+def _written(folder: OpenRun, plan: Plan) -> Iterator[None]:
     """Turn a full or missing disk, or a lack of memory, into a StoreError that names the run's folder.
 
     What was recorded can still be judged.
@@ -116,10 +122,20 @@ def _written(folder: OpenRun) -> Iterator[None]:
     except Exception as error:
         if not is_out_of_memory(error):
             raise
-        raise StoreError(
-            f"memory is too short to finish the run in {folder.path}; once there is more, "
-            f"`splitbrain check {folder.origin.run}` judges what it recorded"
-        ) from error
+        traceback.clear_frames(error.__traceback__)  # they hold the nodes, and reading the record needs memory
+        gc.collect()
+        remedy = "make the experiment smaller, or give it more memory"
+        if _has_record(folder.path, plan):
+            remedy = f"once there is more, `splitbrain check {folder.origin.run}` judges what it recorded"
+        raise StoreError(f"memory is too short to finish the run in {folder.path}; {remedy}") from error
+
+
+def _has_record(folder: Path, plan: Plan) -> bool:
+    """Whether a run is known to have recorded more than the start of its nodes."""
+    try:
+        return any(entry.time_ns > 0 for entry in Entries(folder, plan)())
+    except Exception:  # whatever keeps us from reading it, a lack of memory too
+        return False
 
 
 def _close(

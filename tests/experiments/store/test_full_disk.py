@@ -7,6 +7,7 @@ import duckdb
 import pytest
 from support.command import splitbrain, write
 
+from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.store import query, tables
 
@@ -40,6 +41,7 @@ def test_a_run_that_finds_no_memory_ends_in_a_line_and_can_be_judged_later(
         said = splitbrain("run", write(tmp_path), "--quiet", store=tmp_path)
     assert (said.code, said.err.count("\n")) == (2, 1)
     assert "memory is too short to finish the run in" in said.err
+    assert "`splitbrain check " in said.err
     judged = splitbrain("check", "@last", "--json", store=tmp_path)
     assert (judged.code, judged.document["ok"]) == (0, True)
 
@@ -75,3 +77,15 @@ def test_a_table_that_finds_no_room_is_a_write_that_failed_like_any_other() -> N
     rows = duckdb.sql("SELECT * FROM range(100000)")
     with pytest.raises(OSError, match="finds no room"):
         tables.write_rows_of(Path("/dev/full"), rows)
+
+
+def test_a_run_that_finds_no_memory_before_it_has_a_record_does_not_advise_to_check_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def no_memory(*_: object) -> None:
+        raise MemoryError
+
+    monkeypatch.setattr(Raft, "start", no_memory)
+    said = splitbrain("run", write(tmp_path), "--quiet", store=tmp_path)
+    assert (said.code, said.err.count("\n")) == (2, 1)
+    assert said.err.endswith("; make the experiment smaller, or give it more memory\n")
