@@ -8,7 +8,7 @@ and its field ends in `_ns`; in a file the key goes without that ending and the 
 from collections.abc import Iterator
 from enum import Enum
 from functools import cache
-from typing import Annotated, Any, TypeAlias, get_args, get_origin
+from typing import Annotated, Any, NamedTuple, TypeAlias, get_args, get_origin
 
 import msgspec
 
@@ -29,6 +29,18 @@ class Unit(Enum):
     MUTANT = "the name of a mutant of this system, or path/to/file.py:ClassName"
 
 
+class Most(NamedTuple):
+    """The largest value that a file may give a number: `groups: Annotated[int, Most(2_000_000)]`.
+
+    Unlike a `msgspec.Meta`, it does not apply when a stored plan is decoded.
+    """
+
+    value: int
+
+
+MAX_INT64 = (1 << 63) - 1
+
+Int64: TypeAlias = Annotated[int, Most(MAX_INT64)]  # for what compiled code, `islice` or a message takes
 DurationNs: TypeAlias = Annotated[int, Unit.DURATION]
 DurationRangeNs: TypeAlias = Annotated[tuple[int, int], Unit.DURATION_RANGE]
 Rate: TypeAlias = Annotated[float, Unit.RATE]  # per second

@@ -2,12 +2,14 @@
 
 import random
 from collections.abc import Mapping
-from typing import ClassVar, Literal, NamedTuple
+from typing import Annotated, ClassVar, Literal, NamedTuple
 
 from splitbrain.actors.message import Value
-from splitbrain.actors.settings import MS, SECOND, DurationNs, Rate, Settings, Share
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, Rate, Settings, Share
 
 MAX_CLIENTS = 100_000  # processes; an open loop needs its rate times its time-out
+_MAX_ATTEMPTS = 100
+_MAX_BACKOFF = 100
 LOCKING = frozenset(("acquire", "lock"))  # the functions that take a lock
 
 
@@ -38,9 +40,9 @@ class Phase(Settings, frozen=True):
 class Retry(Settings, frozen=True):
     """When a client sends an operation again before it gives up. The command keeps its number: it is applied once."""
 
-    attempts: int = 1  # the attempts in total; 1: no retry
+    attempts: Annotated[int, Most(_MAX_ATTEMPTS)] = 1  # the attempts in total; 1: no retry
     after_ns: DurationNs = 500 * MS  # how long to wait for an answer before the next attempt
-    backoff: float = 2.0  # each wait is this many times the one before
+    backoff: Annotated[float, Most(_MAX_BACKOFF)] = 2.0  # each wait is this many times the one before
     jitter: Share = 0.0  # each wait is longer by a random part of itself, up to this share
     budget: Share | None = None  # retries earned per successful operation, plus 10 at first; none: no limit
 
@@ -49,12 +51,12 @@ class Retry(Settings, frozen=True):
         found = []
         if self.budget is not None and self.budget <= 0:
             found.append(("budget", "it must be above 0; for no retries at all say attempts: 1"))
-        if not 1 <= self.attempts <= 100:
-            found.append(("attempts", "there are from 1 to 100 attempts"))
+        if not 1 <= self.attempts <= _MAX_ATTEMPTS:
+            found.append(("attempts", f"there are from 1 to {_MAX_ATTEMPTS} attempts"))
         if self.after_ns <= 0:
             found.append(("after_ns", "a wait must be above 0"))
-        if not 1 <= self.backoff <= 100:
-            found.append(("backoff", "a backoff lies between 1 and 100"))
+        if not 1 <= self.backoff <= _MAX_BACKOFF:
+            found.append(("backoff", f"a backoff lies between 1 and {_MAX_BACKOFF}"))
         return found
 
 
@@ -64,7 +66,7 @@ class Workload(Settings, frozen=True):
     functions: ClassVar[tuple[str, ...]] = ()  # the functions that it may call
     model: ClassVar[str] = "kv"  # the meaning of these, for checkers that name it in `Checker.models`
 
-    clients: int = 10  # processes in total, spread over the regions in turn
+    clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in total, spread over the regions in turn
     rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
     timeout_ns: DurationNs = 2 * SECOND
     retry_pause_ns: DurationNs = 50 * MS  # the wait before the next attempt when no leader is known

@@ -41,6 +41,7 @@ several services; `leader` alone is the server that leads most groups.
 TELLER = "teller"
 HOTTEST = "hottest"  # needs all events
 _RANDOM_K = re.compile(r"random (\d{1,5})")
+_SERVER = re.compile(r"(.*[^0-9])([1-9][0-9]{0,8})")
 _NOT = "not "
 _OF = " of "
 _OF_GROUP = re.compile(r"(.+) of group (\d{1,6})")
@@ -117,8 +118,8 @@ def _resolve_word(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
 
 def service_named(word: str, topology: Topology) -> str | None:
     """The service to whose servers a word always refers; None if it names none."""
-    servers = {topology.name(node): topology.service_of(node) for node in topology.servers}
-    return servers.get(word) or _parted(word, topology)[1]
+    server = _server_named(word, topology)
+    return topology.service_of(server) if server in topology.servers else _parted(word, topology)[1]
 
 
 def _parted(word: str, topology: Topology) -> tuple[str, str | None]:
@@ -209,7 +210,15 @@ def is_known(word: str, topology: Topology) -> bool:
     if word.startswith(_NOT):
         return word != "not all" and is_known(word.removeprefix(_NOT), topology)
     fits = word in TARGET_WORDS and not (word.endswith("minority") and not any(map(_fewer, _groups(topology))))
-    return fits or bool(topology.servers_in(word)) or any(topology.name(node) == word for node in topology.servers)
+    servers = topology.servers
+    return fits or _server_named(word, topology) in servers or word in topology.regions[servers.start : servers.stop]
+
+
+def _server_named(word: str, topology: Topology) -> NodeId:
+    """The server of this name, or -1. It does not go through all servers: a file may have thousands of targets."""
+    found = _SERVER.fullmatch(word)
+    nodes = topology.services.get(found[1], ()) if found else ()
+    return nodes[int(found[2]) - 1] if found and int(found[2]) <= len(nodes) else -1
 
 
 def how_many(words: tuple[str, ...], topology: Topology) -> int:

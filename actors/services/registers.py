@@ -10,7 +10,7 @@ clock.
 """
 
 from contextlib import suppress
-from typing import Any, ClassVar, Literal, NamedTuple, TypeAlias
+from typing import Annotated, Any, ClassVar, Literal, NamedTuple, TypeAlias
 
 import msgspec
 
@@ -26,11 +26,12 @@ from splitbrain.actors.message import Event, Message, NodeId, Value
 from splitbrain.actors.node import Actor
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.stamped_client import StampedClient
-from splitbrain.actors.settings import MS, DurationNs, MutantName
+from splitbrain.actors.settings import MS, DurationNs, Most, MutantName
 
 Clock: TypeAlias = WallClock | HybridClock | IntervalClock
 
 _encode = msgspec.msgpack.Encoder().encode
+_MAX_DRIFT_PPM = 999_999
 
 
 class RegistersSettings(ServiceSettings, frozen=True):
@@ -38,7 +39,7 @@ class RegistersSettings(ServiceSettings, frozen=True):
 
     stamps: Literal["wall", "hybrid", "interval"] = "hybrid"  # the clock for stamps; interval includes commit wait
     follow: str | None = None  # a service of time servers that set the clocks; without it they are the nodes' own
-    drift_ppm: int = 200  # with follow: how much too fast or slow a clock may run
+    drift_ppm: Annotated[int, Most(_MAX_DRIFT_PPM)] = 200  # with follow: how much too fast or slow a clock may run
     most_off_ns: DurationNs = 10 * MS  # with interval: how wrong a clock may be, if it follows no time server
     most_ahead_ns: DurationNs = 500 * MS  # with hybrid: a stamp that is further ahead is rejected
     mutant: MutantName | None = None
@@ -46,8 +47,8 @@ class RegistersSettings(ServiceSettings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
         found = [(name, "it can't be below 0") for name in ("most_off_ns", "most_ahead_ns") if getattr(self, name) < 0]
-        if not 0 <= self.drift_ppm < 1_000_000:
-            found.append(("drift_ppm", "millionths, from 0 to 999999"))
+        if not 0 <= self.drift_ppm <= _MAX_DRIFT_PPM:
+            found.append(("drift_ppm", f"millionths, from 0 to {_MAX_DRIFT_PPM}"))
         return super().problems() + found
 
 

@@ -29,6 +29,7 @@ from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.request import Command, IncarnationRequest, Redirect, Reply, Request, TimedRequest
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.service_caller import Asked
+from splitbrain.actors.settings import Int64
 from splitbrain.actors.state.log import Entry
 from splitbrain.actors.state.machine import Answer, StateMachine
 
@@ -40,7 +41,7 @@ class GroupSettings(RaftSettings, frozen=True):
 
     pre_vote: bool = True
     check_quorum: bool = True
-    snapshot_every: int | None = 10_000
+    snapshot_every: Int64 | None = 10_000
 
 
 @cache

@@ -1,14 +1,16 @@
 """Servers that make the pages of a site. They are stateless, so any number of them can run."""
 
+from typing import Annotated
+
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.web import Web, WebSettings
-from splitbrain.actors.settings import Size
+from splitbrain.actors.settings import Most, Size
 
 
 class SiteSettings(WebSettings, frozen=True):
     """The settings of the servers that make pages."""
 
-    page_bytes: Size = 10_000  # the size of each page, and of each file
+    page_bytes: Annotated[Size, Most(10_000_000_000)] = 10_000  # the size of each page, and of each file
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""

@@ -1,19 +1,24 @@
 """Clock drift: the clocks of nodes, and so their timers, run too fast or too slow."""
 
+from typing import Annotated
+
+from splitbrain.actors.settings import Most
 from splitbrain.chaos.node_fault import NodeFault
 from splitbrain.cluster.models.node_impairments import NodeImpairments
+
+_MAX_PPM = 10_000_000
 
 
 class ClockDrift(NodeFault, kw_only=True, frozen=True):
     """Let the clocks of `nodes` gain `ppm` microseconds a second; below 0 they lose. Quartz is within 100."""
 
-    ppm: int
+    ppm: Annotated[int, Most(_MAX_PPM)]
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
-        if -1_000_000 < self.ppm <= 10_000_000:
+        if -1_000_000 < self.ppm <= _MAX_PPM:
             return []
-        return [("ppm", "a clock runs forward, at eleven times its rate at most: from -999999 to 10000000")]
+        return [("ppm", f"a clock runs forward, at eleven times its rate at most: from -999999 to {_MAX_PPM}")]
 
     def impairments(self) -> NodeImpairments:
         """See `NodeFault.impairments`."""

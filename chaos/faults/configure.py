@@ -1,12 +1,12 @@
 """Configure: nodes are restarted one by one with another value of a setting, as by a change of their configuration."""
 
 from random import Random
-from typing import ClassVar
+from typing import Annotated, Any, ClassVar, Union, get_args, get_origin
 
 import msgspec
 
 from splitbrain.actors.node import Actor
-from splitbrain.actors.settings import MS, DurationNs, Target, file_key
+from splitbrain.actors.settings import MS, DurationNs, Most, Target, file_key
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.rollout import roll_out
 from splitbrain.cluster.control import Control
@@ -31,7 +31,8 @@ class Configure(Fault, kw_only=True, frozen=True):
 
     def lacks(self, system: type[Actor]) -> str | None:
         """See `Fault.lacks`."""
-        numbers = [field.name for field in msgspec.structs.fields(system.settings_type) if field.type in NUMBERS]
+        fields = msgspec.structs.fields(system.settings_type)
+        numbers = [field.name for field in fields if _without_limits(field.type) in NUMBERS]
         there = ", ".join(map(file_key, numbers)) or "none"
         return None if self.setting in numbers else f"has no number {self.setting!r} among its settings; it has {there}"
 
@@ -44,3 +45,11 @@ class Configure(Fault, kw_only=True, frozen=True):
 
 
 NUMBERS = (int, int | None)
+
+
+def _without_limits(annotation: Any) -> Any:
+    """A field's type without its `Most`, also if it is optional."""
+    if get_origin(annotation) is Union:
+        return Union[tuple(map(_without_limits, get_args(annotation)))]  # noqa: UP007 - built at run time
+    is_limited = get_origin(annotation) is Annotated and all(isinstance(one, Most) for one in annotation.__metadata__)
+    return annotation.__origin__ if is_limited else annotation

@@ -1,17 +1,24 @@
 """Surge: operations come many times as often."""
 
+from typing import Annotated
+
 from splitbrain.actors.load import Load
+from splitbrain.actors.settings import Most
 from splitbrain.chaos.load_fault import LoadFault
+
+_MAX_FACTOR = 1000
 
 
 class Surge(LoadFault, kw_only=True, frozen=True):
     """Let arrivals of open-loop workloads come `factor` times as often."""
 
-    factor: float
+    factor: Annotated[float, Most(_MAX_FACTOR)]
 
     def problems(self) -> list[tuple[str, str]]:
         """See `Settings.problems`."""
-        return [] if 0 < self.factor <= 1000 else [("factor", "a rate may grow up to 1000 times, and stays above 0")]
+        if 0 < self.factor <= _MAX_FACTOR:
+            return []
+        return [("factor", f"a rate may grow up to {_MAX_FACTOR} times, and stays above 0")]
 
     def load(self) -> Load:
         """See `LoadFault.load`."""

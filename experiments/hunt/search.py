@@ -28,6 +28,7 @@ AT_ONCE = frozenset(("raft-safety", "linearizable", "invariants", "cursor-stabil
 
 DRAWN_ANEW = 20  # most redraws; some mutants need a value that is seldom drawn, such as a kind of reads
 CHUNK = 8  # seeds that a worker tries in one go
+MAX_JOBS = 1_024  # processes; asking for more changes no result
 CLUSTER_CHUNK = 64  # the same for a Ray task
 
 
@@ -237,7 +238,7 @@ def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, 
 
 
 def _outcomes(tasks: Iterator[SeedBatch], effort: Effort) -> Iterator[tuple[int, Any]]:
-    jobs = effort.jobs or cores()
+    jobs = min(effort.jobs or cores(), max(2, -(-effort.runs // CHUNK)), MAX_JOBS)  # a pool starts them all at once
     if effort.address is not None:
         return map_function(try_seeds, tasks, address=effort.address)
     if jobs > 1:

@@ -32,12 +32,13 @@ from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of
 from splitbrain.experiments.spec.fitted import bearing, fit, missing_target, schedule_of, why_left_out
+from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, validate
-from splitbrain.experiments.spec.models import checks_of
+from splitbrain.experiments.spec.models import checks_of, file_model
 from splitbrain.experiments.spec.overrides import assigned, merged, without
 from splitbrain.experiments.spec.parts import system_of, systems_of, topology_of
 from splitbrain.experiments.spec.points import places, variant_names
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.written import duration_text
@@ -233,16 +234,30 @@ def _check_values(tree: Tree, space: SearchSpace) -> None:
     """Validate each value under `vary` by putting it alone into the document."""
     problems = []
     for path, values in space.vary.items():
+        seen = set()
         for place, value in enumerate(values):
-            if repr(value) in map(repr, values[:place]):
+            if repr(value) in seen:
                 continue  # written again so that it is drawn more often
+            seen.add(repr(value))
             document = copy.deepcopy(space.base)
             put(document, path, value)
             _, wrong = validate(tree_of(document, str(tree.mark.file)), ())
             if wrong:
                 problems.append(tree.problem(("hunt", "vary", path, place), f"{value!r}: {wrong[0].message}"))
-    if problems:
+    if problems or (problems := _too_large_together(tree, space)):
         raise InvalidFile(problems)
+
+
+def _too_large_together(tree: Tree, space: SearchSpace) -> list[Problem]:
+    """The limits that a run exceeds if it draws the largest of all whole numbers under `vary`."""
+    largest = {path: max(values) for path, values in space.vary.items() if {*map(type, values)} == {int}}
+    if len(largest) < 2:
+        return []
+    document = copy.deepcopy(space.base)
+    for path, value in largest.items():
+        put(document, path, value)
+    found = check_limits(file_model().model_validate(document))
+    return [tree.problem(("hunt", "vary"), f"with the largest of these values, {message}") for _, message in found]
 
 
 def _check_themes(tree: Tree, space: SearchSpace) -> None:

@@ -16,6 +16,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.reference.key_tables import allowed_values, default_of
+from splitbrain.experiments.reference.limit_table import limits_md
 from splitbrain.experiments.reference.samples import with_answers
 from splitbrain.experiments.spec.file_model import FileModel, Key, fields_of
 from splitbrain.experiments.spec.models import ClaimFile, ExperimentFile, HuntFile, cluster_model
@@ -156,6 +157,8 @@ def file_format_md() -> str:
         *_table(SumFile),
         "",
         _TAIL.format(fixed=", ".join(f"`{key}`" for key in FIXED)),
+        "",
+        *limits_md(),
     ]
     return "\n".join(parts) + "\n"
 
@@ -278,7 +281,7 @@ would run.
 
 Times, rates, sizes and shares carry their unit: `150ms`, `2s`, `200/s`, `4KiB`, `5%`. YAML is read as version 1.2:
 the only booleans are `true` and `false`, and JSON is YAML too. Unknown keys are errors that name the nearest right one.
-Files are in UTF-8, or in UTF-16 or UTF-32 as some editors save them.
+Files are in UTF-8, or in UTF-16 or UTF-32 as some editors save them. Every number has a [limit](#limits).
 
 A setting that has no effect beside the others, such as `staleness` without `reads: stale`, gets a warning that names
 what it needs, from `validate`, `run`, `sweep` and `hunt`. There is none if it has an effect in some variant, at some

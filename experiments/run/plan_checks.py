@@ -16,10 +16,11 @@ from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.spec import fields
 from splitbrain.experiments.spec.models import MAX_NODES
 from splitbrain.experiments.spec.quantities import LONGEST_NS
 
-MAX_SEED = (1 << 63) - 1  # what the tables of a run can hold
+MAX_SEED = fields.MAX_SEED
 
 
 def problems(plan: Plan) -> Iterator[str]:

@@ -4,6 +4,7 @@ A `Settings` field holds a number of nanoseconds or a share; its unit marker say
 One model serves the reading, the errors, the JSON Schema and the documentation.
 """
 
+import inspect
 import types
 from collections.abc import Callable, Container, Mapping
 from functools import cache
@@ -12,15 +13,18 @@ from typing import Annotated, Any, TypeAlias, Union, get_args, get_origin
 
 import msgspec
 
-from splitbrain.actors.settings import Settings, Unit, file_key
+from splitbrain.actors.settings import MAX_INT64, Most, Settings, Unit, file_key
 from splitbrain.cluster.models.capacity import Capacity, CapacityError, read_capacity
 from splitbrain.experiments.expect import MalformedExpectation, quantity
 from splitbrain.experiments.spec import quantities
 from splitbrain.experiments.spec.document import scalar
 from splitbrain.experiments.spec.file_model import FileModel, Key, create_model
-from splitbrain.experiments.spec.kinds import Kind, Text
+from splitbrain.experiments.spec.kinds import MAX_FLOAT, Kind, Text
 from splitbrain.experiments.spec.latency import latency
+from splitbrain.experiments.spec.messages import shown
 from splitbrain.experiments.spec.written import default_text, purposes
+
+MAX_SEED = (1 << 63) - 1  # what the tables of a run can hold
 
 
 def reading(read: Callable[[Any], Any], schema: dict[str, Any]) -> Kind:
@@ -91,8 +95,8 @@ def seeds(value: Any) -> tuple[int, ...]:
     if not found:
         raise ValueError("the list is empty; leave it out, or name a seed")
     for seed in found:
-        if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed < 1 << 63:
-            raise ValueError(f"{seed!r} is not a seed; a seed is a whole number from 0 on")
+        if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed <= MAX_SEED:
+            raise ValueError(f"{shown(seed)} is not a seed; a seed is a whole number from 0 to {MAX_SEED:,}")
     if len(set(found)) < len(found):
         raise ValueError("a seed appears twice; the same seed gives the same run")
     return tuple(found)
@@ -110,6 +114,8 @@ def capacity(value: Any) -> Capacity:
 
 def figure(value: Any) -> str:
     """A number with or without a unit, as an expectation would have it."""
+    if type(value) in (int, float) and not abs(value) <= quantities.MAX_WHOLE:
+        raise ValueError(f"{shown(value)} is too large; the limit is {quantities.MAX_WHOLE:,}, so write that or less")
     text = str(value) if isinstance(value, int | float | str) and not isinstance(value, bool) else ""
     try:
         quantity(text)
@@ -122,6 +128,7 @@ _NUMBER = r"([0-9]+(\.[0-9]+)?|\.[0-9]+)"
 _TIME = _NUMBER + r" ?(ns|us|[\u00b5\u03bc]s|ms|s|m|min|h|d)"
 _DURATION = rf"^{_TIME}$"
 _SHARE = rf"^{_NUMBER} ?%$"
+_SEED = {"type": "integer", "minimum": 0, "maximum": MAX_SEED}
 _TARGET = {
     "anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}, "minItems": 1}],
     "examples": ["leader"],
@@ -137,7 +144,7 @@ Seeds: TypeAlias = Annotated[
     reading(
         seeds,
         {
-            "anyOf": [{"type": "integer", "minimum": 0}, {"type": "array", "items": {"type": "integer", "minimum": 0}}],
+            "anyOf": [_SEED, {"type": "array", "items": _SEED}],
             "examples": [7],
             "description": "a whole number, or a list of them",
         },
@@ -215,25 +222,43 @@ UNIT_TYPES: dict[Unit, Any] = {
     Unit.MUTANT: read_as(name, {"type": "string", "description": Unit.MUTANT.value}),
 }
 
+GENERAL: dict[Any, Any] = {
+    int: Annotated[int, msgspec.Meta(ge=-MAX_INT64, le=quantities.MAX_WHOLE)],
+    float: Annotated[float, msgspec.Meta(ge=-MAX_FLOAT, le=MAX_FLOAT)],
+}
+"""The limits of the numbers that cost nothing when they are huge."""
+
 
 @cache
 def settings_model(kind: type[Settings]) -> type[FileModel]:
     """The model of a Settings class: its fields under the keys that a file uses."""
-    fields = {field.name: file_field(field, purposes(kind)) for field in msgspec.structs.fields(kind)}
+    fields = {field.name: _key_of(kind, field) for field in msgspec.structs.fields(kind)}
     model: type[FileModel] = create_model(kind.__name__, fields, about=kind.__doc__)
     return model
 
 
-def file_field(field: msgspec.structs.FieldInfo, purposes: Mapping[str, str]) -> tuple[Any, Key]:
-    """The type and `Key` that read a struct's field from a file, for `create_model`."""
+def _key_of(kind: type[msgspec.Struct], field: msgspec.structs.FieldInfo) -> tuple[Any, Key]:
+    """`file_field` with the general limits, which a field that a user's class declares does not get."""
+    owner = next(base for base in kind.__mro__ if field.name in inspect.get_annotations(base))
+    return file_field(field, purposes(kind), limited=owner.__module__.startswith("splitbrain."))
+
+
+def file_field(
+    field: msgspec.structs.FieldInfo, purposes: Mapping[str, str], *, limited: bool = False
+) -> tuple[Any, Key]:
+    """The type and `Key` that read a struct's field from a file, for `create_model`.
+
+    Args:
+        limited: give a number that declares no limit the general one of its type.
+    """
     purpose = purposes.get(field.name)
-    return _type(field.type), Key(_default(field), file_key(field.name), purpose, _written_default(field))
+    return _type(field.type, limited), Key(_default(field), file_key(field.name), purpose, _written_default(field))
 
 
 def keys_of(kind: type[msgspec.Struct], otherwise: Container[str]) -> dict[str, tuple[Any, Key]]:
     """The file keys for a struct's fields, except the fields in `otherwise`, which files write differently."""
     fields = {field.name: field for field in msgspec.structs.fields(kind) if field.name not in otherwise}
-    return {attribute_of(name): file_field(field, purposes(kind)) for name, field in fields.items()}
+    return {attribute_of(name): _key_of(kind, field) for name, field in fields.items()}
 
 
 def said_alike(said: FileModel, kind: type[msgspec.Struct], otherwise: Container[str]) -> dict[str, Any]:
@@ -266,15 +291,18 @@ def _default(field: msgspec.structs.FieldInfo) -> Any:
     return list(default) if field.type is not Any and get_origin(field.type) is tuple else default
 
 
-def _type(annotation: Any) -> Any:
+def _type(annotation: Any, limited: bool) -> Any:
     """The type that reads what a Settings field holds."""
     if get_origin(annotation) is Annotated:
         unit = next((mark for mark in annotation.__metadata__ if isinstance(mark, Unit)), None)
-        return UNIT_TYPES[unit] if unit else Annotated[(_type(annotation.__origin__), *annotation.__metadata__)]
+        bounds = [msgspec.Meta(le=mark.value) for mark in annotation.__metadata__ if isinstance(mark, Most)]
+        if unit:
+            return Annotated[(UNIT_TYPES[unit], *bounds)] if bounds else UNIT_TYPES[unit]
+        return Annotated[(_type(annotation.__origin__, limited), *annotation.__metadata__, *bounds)]
     if get_origin(annotation) in (Union, types.UnionType):
-        return Union[tuple(_type(part) for part in get_args(annotation))]  # noqa: UP007 - built at run time
+        return Union[tuple(_type(part, limited) for part in get_args(annotation))]  # noqa: UP007 - built at run time
     if isinstance(annotation, type) and issubclass(annotation, Settings):
         return settings_model(annotation)
     if get_origin(annotation) is tuple and get_args(annotation)[1:] == (Ellipsis,):
-        return list[_type(get_args(annotation)[0])]  # type: ignore[misc]
-    return annotation
+        return list[_type(get_args(annotation)[0], limited)]  # type: ignore[misc]
+    return GENERAL.get(annotation, annotation) if limited else annotation

@@ -257,8 +257,10 @@ def kind_of(annotation: Any) -> Kind:
     if origin is Annotated:
         marks = annotation.__metadata__
         kind = next((mark for mark in marks if isinstance(mark, Kind)), None) or kind_of(annotation.__origin__)
-        limits = next((Limits(ge=mark.ge, le=mark.le) for mark in marks if isinstance(mark, msgspec.Meta)), None)
-        return Limited(kind, limits) if limits else kind
+        bounds = [mark for mark in marks if isinstance(mark, msgspec.Meta)]
+        least = max((mark.ge for mark in bounds if mark.ge is not None), default=None)
+        most = min((mark.le for mark in bounds if mark.le is not None), default=None)
+        return Limited(kind, Limits(ge=least, le=most)) if bounds else kind
     if origin in (Union, types.UnionType):
         kinds = [kind_of(part) for part in inner if part is not type(None)]
         one = kinds[0] if len(kinds) == 1 else _number_or_word(*kinds)
@@ -281,7 +283,7 @@ def kind_of(annotation: Any) -> Kind:
 def _number_or_word(one: Kind, other: Kind) -> Kind:
     """Either of two, such as int | Literal["all"], in any order."""
     number, word = (other, one) if one.schema({}).get("type") == "string" else (one, other)
-    return OneOf(lambda value: not isinstance(value, str), number, word)
+    return OneOf(lambda value: not isinstance(value, str) or (len(value) > 19 and value.isdecimal()), number, word)
 
 
 def _schema_of(model: type[FileModel], parts: Parts) -> Schema:

@@ -41,6 +41,17 @@ def idle_settings(files: Iterable[ExperimentFile]) -> dict[Path, str]:
     return {path: f"it has no effect here; it needs {idle[path].text}" for path in outermost}
 
 
+def is_idle(file: ExperimentFile, path: Path) -> bool:
+    """Whether a setting of a system or a workload has no effect in any run of a valid file."""
+    for part in _parts(file):
+        if path[: len(part.path)] == part.path:
+            inside = [str(key) for key in path[len(part.path) :]]
+            keys = (".".join(inside[:length]) for length in range(1, len(inside) + 1))
+            possible = _possible(file, part, ())
+            return any(not part.needs[key].is_met(possible) for key in keys if key in part.needs)
+    return False
+
+
 def _given_with_needs(file: ExperimentFile) -> Iterator[tuple[Path, Need, Possible]]:
     """The settings with a need that a file gives, unless it only turns them off."""
     for part in _parts(file):

@@ -1,11 +1,16 @@
 """The kinds of values in a file. Each kind reads a value or reports what is wrong with it, and has a JSON Schema."""
 
 import re
+import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from decimal import Decimal
 from typing import Any, NamedTuple, TypeAlias
 
-from splitbrain.experiments.spec.messages import not_of, shown
+from splitbrain.experiments.spec.messages import cut, not_of, shown
 from splitbrain.experiments.spec.problem import Path
+
+MAX_FLOAT = sys.float_info.max
+_NUMERAL = re.compile(r"[-+]?(?:(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?|inf|nan)")
 
 Schema: TypeAlias = dict[str, Any]
 Parts: TypeAlias = dict[Any, str]
@@ -55,7 +60,7 @@ class Plain(Kind):
         """See `Kind.read`."""
         if type(value) is self.kind:
             return value
-        if self.kind is float and type(value) is int:
+        if self.kind is float and type(value) is int and abs(value) <= MAX_FLOAT:
             return float(value)
         wrong.append(Mistake(path, not_of(self.kind, value)))
 
@@ -162,12 +167,24 @@ class Limits(NamedTuple):
     max_length: int | None = None
     pattern: str | None = None
 
+    def out_of_range(self, written: Any) -> str | None:
+        """The message for a number beyond `ge` or `le`, also if it is written as 1e30 or has too many digits."""
+        is_text = isinstance(written, str) and _NUMERAL.fullmatch(written) is not None
+        if not (is_text or type(written) in (int, float)):
+            return None
+        number = Decimal(written) if is_text and written.isdecimal() else float(written) if is_text else written
+        if self.ge is not None and number < self.ge:
+            return f"{cut(written)} is too small; the limit is {self.ge:,}, so write that or more"
+        if self.le is not None and number > self.le:
+            return f"{cut(written)} is too large; the limit is {self.le:,}, so write that or less"
+        if number != number and self.le is not None:
+            return f"{cut(written)} is not a number; write one up to {self.le:,}"
+        return None
+
     def broken_by(self, value: Any) -> Iterator[str]:
-        """Messages for the limits that a value breaks."""
-        if self.ge is not None and value < self.ge:
-            yield f"{value} is too small; the limit is {self.ge:,}"
-        if self.le is not None and value > self.le:
-            yield f"{value} is too large; the limit is {self.le:,}"
+        """Messages for the limits that a value breaks, once it is read."""
+        if (message := self.out_of_range(value)) is not None:
+            yield message
         if self.min_length is not None and len(value) < self.min_length:
             yield f"{len(value):,} entries; it takes {self.min_length:,} or more"
         if self.max_length is not None and len(value) > self.max_length:
@@ -191,6 +208,9 @@ class Limited(Kind):
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
         """See `Kind.read`."""
+        if (message := self.limits.out_of_range(value)) is not None:
+            wrong.append(Mistake(path, message))
+            return None
         before = len(wrong)
         found = self.inner.read(value, path, wrong)
         if found is not None and len(wrong) == before:

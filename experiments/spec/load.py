@@ -12,11 +12,13 @@ from splitbrain.experiments.spec.beside import beside, file_in
 from splitbrain.experiments.spec.checks import check_file
 from splitbrain.experiments.spec.document import Tree, read_tree
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
+from splitbrain.experiments.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.spec.idle_settings import idle_settings
+from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.mended import found_without
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.spec.oddities import oddities
-from splitbrain.experiments.spec.points import Place, places, variant_names
+from splitbrain.experiments.spec.points import MAX_UNFOLDED, Place, places, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
 
 MAX_EXTENDED = 8  # the longest chain of `extends`
@@ -103,6 +105,13 @@ def _has(tree: Tree, path: tuple[str | int, ...]) -> bool:
     return isinstance(inner, dict) and path[0] in inner and _has(inner[path[0]], path[1:])
 
 
+def _as_written(tree: Tree, path: tuple[str | int, ...]) -> tuple[str | int, ...]:
+    """A path as the file has it: a service may write multi-raft as `groups` beside `raft`."""
+    if path[:1] != ("services",) or path[2:3] != ("multi-raft",) or not _has(tree, (*path[:2], "groups")):
+        return path
+    return (*path[:2], "groups") if path[3:] == ("groups",) else (*path[:2], "raft", *path[3:])
+
+
 def validate(tree: Tree, variants: tuple[str, ...]) -> tuple[ExperimentFile | None, list[Problem]]:
     """The file read from a tree, or None if it has errors, and those errors."""
     try:
@@ -111,10 +120,10 @@ def validate(tree: Tree, variants: tuple[str, ...]) -> tuple[ExperimentFile | No
         unreadable = {mistake.path: mistake.message for mistake in error.mistakes}
         found = list(islice(unreadable.items(), MAX_PROBLEMS))
         rest = islice(found_without(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(found))
-        both = [tree.problem(path, message) for path, message in (*found, *rest)]
+        both = [tree.problem(_as_written(tree, path), message) for path, message in (*found, *rest)]
         return None, sorted(both, key=lambda problem: problem.line)
-    wrong = islice(check_file(file, variants), MAX_PROBLEMS)
-    problems = [tree.problem(path, message) for path, message in wrong]
+    wrong = list(islice(check_file(file, variants), MAX_PROBLEMS)) or islice(check_limits(file), MAX_PROBLEMS)
+    problems = [tree.problem(_as_written(tree, path), message) for path, message in wrong]
     return (None if problems else file), problems
 
 
@@ -157,7 +166,17 @@ def _without_effect(sets: Mapping[str, str], points: list[Point]) -> Iterator[Pr
 
 
 def _too_many(tree: Tree, points: list[Point]) -> list[Problem]:
-    runs = sum(max(len(point.file.seed), point.file.repeat) for point in points)
-    if runs <= MAX_RUNS:
-        return []
-    return [tree.problem(("repeat",), f"that makes {runs:,} runs; {MAX_RUNS:,} are allowed")]
+    seeds = [max(len(point.file.seed), point.file.repeat) for point in points]
+    if sum(seeds) > MAX_RUNS:
+        return [tree.problem(("repeat",), f"that makes {sum(seeds):,} runs; {MAX_RUNS:,} are allowed")]
+    steps = sum(count * _drawn_steps(point.file) for point, count in zip(points, seeds, strict=True) if count > 1)
+    if steps > MAX_UNFOLDED:
+        message = f"with one_of each run has its own steps, {steps:,} in all; {MAX_UNFOLDED:,} are allowed"
+        return [tree.problem(("repeat",), message)]
+    return []
+
+
+def _drawn_steps(file: ExperimentFile) -> int:
+    """The fewest steps that the plan of each seed holds for itself: none, unless the seed draws some."""
+    steps = list(every_step(schedule_of(file)))
+    return sum("one_of" not in path for path, _ in steps) if any(step.one_of for _, step in steps) else 0

@@ -98,5 +98,12 @@ def shown(value: Any) -> str:
         return "a mapping"
     if value is None:
         return "nothing"
-    text = str(value).lower() if isinstance(value, bool) else repr(value)
+    return cut(str(value).lower() if isinstance(value, bool) else repr(value) if isinstance(value, str) else value)
+
+
+def cut(value: Any) -> str:
+    """A text or a number without quotes, short enough to read."""
+    if isinstance(value, int) and value.bit_length() > 1_000:  # Python refuses to print the longest ones
+        return "a number of more than 300 digits"
+    text = str(value)
     return text if len(text) <= 60 else text[:57] + "..."

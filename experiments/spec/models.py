@@ -6,7 +6,9 @@ reported as an unknown key.
 
 from collections.abc import Mapping
 from functools import cache, partial
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, TypeAlias
+
+import msgspec
 
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.journal import RecordLevel
@@ -38,6 +40,7 @@ from splitbrain.experiments.spec.kinds import (
     Several,
 )
 from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.quantities import MAX_WHOLE
 from splitbrain.experiments.spec.schedule import MAX_STEPS, by_mix, chaos_model, choice, step_model
 from splitbrain.experiments.spec.sizing import SizeFile
 from splitbrain.experiments.workloads import WORKLOADS
@@ -47,6 +50,7 @@ MAX_REPEATS = 100_000
 MAX_CLAIMS = 100
 MAX_VARIED = 1_000  # paths, and faults outside the core
 NAME = r"^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$"
+_Servers: TypeAlias = Annotated[int, msgspec.Meta(le=MAX_NODES)]
 OWN_SYSTEM: dict[str, Any] = {
     "use": (str | None, key(default=None, description="a system of your own: path/to/file.py:ClassName")),
     "with_": (dict[str, Any] | None, key(default=None, alias="with", description="its settings")),
@@ -79,7 +83,7 @@ class ClusterFile(FileModel):
     """The keys of `cluster:` that files write differently from the fields of `ClusterSettings`."""
 
     nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="servers, all in one region")
-    regions: dict[str, int] | None = key(default=None, description="servers in each region; instead of nodes")
+    regions: dict[str, _Servers] | None = key(default=None, description="servers in each region; instead of nodes")
     latency: Latency | None = key(
         default=None, description="how long messages travel, see below; else lan, or aws-2025 with regions"
     )
@@ -91,7 +95,9 @@ class ClusterFile(FileModel):
         description="a file that `splitbrain calibrate` wrote: on the simulator all hosts share such a machine",
     )
     bandwidth: Bandwidth | None = key(default=None, description="of each server's network card; else unlimited")
-    density: int | None = key(default=None, ge=1, description="nodes per Ray actor; else 1 for up to 16 nodes")
+    density: int | None = key(
+        default=None, ge=1, le=MAX_WHOLE, description="nodes per Ray actor; else 1 for up to 16 nodes"
+    )
 
 
 CLUSTER_OTHERWISE = (
@@ -123,10 +129,13 @@ class ServiceFile(FileModel):
     """One of several services: where its servers are. The keys for its system are added from the tables."""
 
     nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="its servers, all in one region; else 1")
-    regions: dict[str, int] | None = key(default=None, description="its servers in each region; instead of nodes")
+    regions: dict[str, _Servers] | None = key(default=None, description="its servers in each region; instead of nodes")
     cpu: CpuFile | None = key(default=None, description="its servers' CPU time per message; else the cluster's")
     groups: int | None = key(
-        default=None, ge=1, description="beside raft: many groups over these servers, each with a range of the keys"
+        default=None,
+        ge=1,
+        le=MAX_WHOLE,
+        description="beside raft: many groups over these servers, each with a range of the keys",
     )
 
 

@@ -44,7 +44,7 @@ def _merged(base: Tree, over: Tree, *, choice: bool) -> Tree:
 
 def _places(items: list[Tree], over: dict[str, Tree]) -> bool:
     """Whether all keys are indexes into the list, as in chaos.0.for."""
-    return bool(over) and all(key.isdecimal() and int(key) < len(items) for key in over)
+    return bool(over) and all(key.isdecimal() and len(key) < 19 and int(key) < len(items) for key in over)
 
 
 def without(tree: Tree, names: Iterable[str]) -> Tree:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cache, lru_cache
-from typing import Any, NamedTuple, TypeVar, cast, get_args
+from typing import Any, NamedTuple, TypeAlias, TypeVar, cast, get_args
 
 import msgspec
 
@@ -40,6 +40,7 @@ __all__ = [
     "placed",
     "profile_in",
     "regions_of",
+    "server_count",
     "settings_of",
     "settings_within",
     "system_in",
@@ -224,32 +225,67 @@ def profile_in(file: ExperimentFile) -> Profile | None:
         return None
 
 
+_Counts: TypeAlias = tuple[tuple[str, tuple[tuple[str, int], ...]], ...]
+"""Each service with its (region, servers). The points of a matrix share what is made from equal counts."""
+
+
 def placed(file: ExperimentFile) -> dict[str, tuple[str, ...]]:
-    """Service -> the region of each of its servers; () if its placement is invalid.
+    """Service -> the region of each of its servers; () if its placement is invalid, or there are too many in all.
 
     A file with `system:` has one service, called n.
     """
-    profile = profile_in(file)
-    if file.services is None:
-        return {ALONE: _regions(file.cluster, profile)}
-    return {name: _regions(service, profile, default=1) for name, service in file.services.items()}
+    return dict(_placed(_counts(file)))
 
 
 def regions_of(file: ExperimentFile) -> tuple[str, ...]:
     """The region of each server, in order of id."""
-    return tuple(region for regions in placed(file).values() for region in regions)
+    return _regions(_counts(file))
 
 
 def topology_of(file: ExperimentFile) -> Topology | None:
     """The servers of a file; None if their placement is invalid."""
-    services = placed(file)
-    return Topology.of(services) if all(services.values()) else None
+    return _topology(_counts(file))
 
 
-def _regions(part: ClusterFile | ServiceFile, profile: Profile | None, default: int | None = None) -> tuple[str, ...]:
+def server_count(file: ExperimentFile) -> int:
+    """How many servers a file asks for, which may be more than are allowed."""
+    return _total(_counts(file))
+
+
+@lru_cache(maxsize=4)
+def _counts(file: ExperimentFile) -> _Counts:
+    profile = profile_in(file)
+    if file.services is None:
+        return ((ALONE, _by_region(file.cluster, profile)),)
+    return tuple((name, _by_region(service, profile, default=1)) for name, service in file.services.items())
+
+
+def _by_region(
+    part: ClusterFile | ServiceFile, profile: Profile | None, default: int | None = None
+) -> tuple[tuple[str, int], ...]:
     if part.regions is not None:
-        if sum(max(0, count) for count in part.regions.values()) > MAX_NODES:
-            return ()
-        return tuple(region for region, count in part.regions.items() for _ in range(count))
+        return tuple((region, max(0, count)) for region, count in part.regions.items())
     nodes = part.nodes or default
-    return () if nodes is None or profile is None else (profile.regions[0],) * nodes
+    return () if nodes is None or profile is None else ((profile.regions[0], nodes),)
+
+
+def _total(counts: _Counts) -> int:
+    return sum(count for _, regions in counts for _, count in regions)
+
+
+@lru_cache(maxsize=64)
+def _placed(counts: _Counts) -> Mapping[str, tuple[str, ...]]:
+    if _total(counts) > MAX_NODES:
+        return {name: () for name, _ in counts}
+    return {name: tuple(region for region, count in regions for _ in range(count)) for name, regions in counts}
+
+
+@lru_cache(maxsize=64)
+def _regions(counts: _Counts) -> tuple[str, ...]:
+    return tuple(region for regions in _placed(counts).values() for region in regions)
+
+
+@lru_cache(maxsize=64)
+def _topology(counts: _Counts) -> Topology | None:
+    services = _placed(counts)
+    return Topology.of(services) if all(services.values()) else None

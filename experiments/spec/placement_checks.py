@@ -9,10 +9,11 @@ from splitbrain.cluster.models.latency import Profile, profile_names
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.latency import WRITTEN
 from splitbrain.experiments.spec.models import MAX_NODES, ClusterFile, ExperimentFile, ServiceFile
-from splitbrain.experiments.spec.parts import latency_of, placed, profile_in
+from splitbrain.experiments.spec.parts import latency_of, profile_in, server_count
 from splitbrain.experiments.spec.problem import Finding, Path
 
 MAX_SERVICES = 200
+_MOST_COMPARED = 100_000  # pairs of names, in the search for a misspelt region
 SERVICE = re.compile(r"[a-z](?:[a-z0-9_-]{0,38}[a-z_-])?")
 RESERVED = frozenset(word for words in (*TARGET_WORDS, "not each of c") for word in words.split())
 """Words that targets and conditions are made of, and the name of client nodes."""
@@ -37,8 +38,8 @@ def _counts_of_services(file: ExperimentFile) -> Iterator[Finding]:
     for name, service in file.services.items():
         if service.nodes is not None or service.regions is not None:
             yield from _counts(("services", name), service)
-    if sum(map(len, placed(file).values())) > MAX_NODES:
-        yield ("services",), f"there must be from 1 to {MAX_NODES:,} servers in all"
+    if server_count(file) > MAX_NODES:
+        yield ("services",), f"{server_count(file):,} servers; there must be from 1 to {MAX_NODES:,} servers in all"
 
 
 def _counts(here: Path, part: ClusterFile | ServiceFile) -> Iterator[Finding]:
@@ -55,7 +56,10 @@ def _counts(here: Path, part: ClusterFile | ServiceFile) -> Iterator[Finding]:
     for region, count in wrong.items():
         yield (*here, "regions", region), f"{count} servers; a region has from 1 to {MAX_NODES:,}"
     if part.regions is not None and not wrong and not 1 <= sum(regions.values()) <= MAX_NODES:
-        yield (*here, "regions"), f"there must be from 1 to {MAX_NODES:,} servers in all"
+        yield (
+            (*here, "regions"),
+            f"{sum(regions.values()):,} servers; there must be from 1 to {MAX_NODES:,} servers in all",
+        )
 
 
 def _names(file: ExperimentFile) -> Iterator[Finding]:
@@ -87,7 +91,7 @@ def _misspelt(profile: Profile, used: Collection[str]) -> dict[str, str]:
     between them, and none from a region to its own misspelt name.
     """
     found = {}
-    for region in profile.regions:
+    for region in profile.regions if len(profile.regions) * len(used) <= _MOST_COMPARED else ():
         apart = [other for other in used if other not in profile.rtt_ms[region]]
         if region not in used and (near := get_close_matches(region, apart, n=1)):
             found[region] = near[0]

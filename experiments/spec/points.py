@@ -14,6 +14,7 @@ FOLDED = ("variants", "matrix")  # keys that say how one file becomes several
 FIXED = ("name", "variants", "matrix", "extends", "repeat", "seed", "expect", "claim", "size")
 """Keys that apply to the whole file; no variant may change them."""
 MAX_POINTS = 10_000
+MAX_UNFOLDED = 50_000_000  # values in all combinations, or drawn steps in all runs; some 500 bytes each
 VARIANT = re.compile(r"(?=.{1,80}\Z)[A-Za-z](?:[A-Za-z0-9_.]|-(?=[A-Za-z0-9]))*")  # what an expectation can name
 
 
@@ -44,9 +45,12 @@ def places(tree: Tree) -> Iterator[Place]:
     if count > MAX_POINTS:
         message = f"variants and matrix make {count:,} combinations; {MAX_POINTS:,} are allowed"
         problems.append(tree.problem(("matrix",), message))
+    base = overrides.without(tree, FOLDED)
+    if 1 < count <= MAX_POINTS and (values_in_all := count * _size(base)) > MAX_UNFOLDED:
+        message = f"{count:,} combinations hold {values_in_all:,} values; {MAX_UNFOLDED:,} are allowed, so use fewer"
+        problems.append(tree.problem(("matrix" if axes else "variants",), message))
     if problems:
         raise InvalidFile(problems)
-    base = overrides.without(tree, FOLDED)
     for variant, over in variants.items():
         whole = base if over is None else overrides.merged(base, over)
         params = dict(_leaves(over)) if over is not None else {}
@@ -56,6 +60,12 @@ def places(tree: Tree) -> Iterator[Place]:
                 laid = overrides.merged(laid, overrides.at_path(path, value, value.mark))
                 matrix[path] = value.plain()
             yield Place(variant, matrix, params | matrix, laid)
+
+
+def _size(tree: Tree) -> int:
+    """The number of values in a tree."""
+    inner = tree.value.values() if isinstance(tree.value, dict) else tree.value if isinstance(tree.value, list) else ()
+    return 1 + sum(map(_size, inner))
 
 
 def _variants(tree: Tree, problems: list[Problem]) -> dict[str | None, Tree | None]:

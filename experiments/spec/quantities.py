@@ -4,12 +4,13 @@ Each reader raises ValueError with a sentence that says what was found and what 
 """
 
 import re
+from decimal import Decimal
 from fractions import Fraction
 from functools import lru_cache
 from typing import Any
 
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.spec.messages import shown
+from splitbrain.experiments.spec.messages import cut, shown
 
 NS = {
     "ns": 1,
@@ -36,7 +37,10 @@ BYTES = {
 BITS = {"bit": 1, "kbit": 1_000, "Mbit": 1_000_000, "Gbit": 1_000_000_000}
 LONGEST_NS = 366 * NS["d"]
 MAX_RATE = 10_000_000.0  # a second
-_NUMBER = r"(-?(?:[0-9]{1,18}(?:\.[0-9]{1,18})?|\.[0-9]{1,18}))"
+MAX_WHOLE = 10**19 - 1  # also of bytes, and of bytes a second; it fits into 64 bits without a sign
+_PLAIN = re.compile(r"-?(?:[0-9]{1,18}(?:\.[0-9]{1,18})?|\.[0-9]{1,18})")
+# A number with more digits or an exponent is recognised only to say whether it is beyond a limit.
+_NUMBER = r"(-?(?:(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?|inf(?![a-z])))"
 _QUANTITY = re.compile(_NUMBER + r"\s?([A-Za-zµμ%]+)")
 _RATE = re.compile(_NUMBER + r"\s?(?:([A-Za-z]+)\s?)?/\s?(ms|s|min|m|h|d)")
 _GREEK_MU, _MICRO = "\u03bc", "\u00b5"  # they look the same; the table of units has the second
@@ -49,11 +53,12 @@ def duration_ns(text: Any) -> int:
 
 def _duration_ns(text: Any) -> int:
     number, unit = _split(text, NS, "a time such as 150ms or 2s")
-    if number < 0:
+    value = _exact(number) * NS[unit]
+    if value < 0:
         raise ValueError(f"{text} is negative; a time can't be")
-    value = number * NS[unit]
     if value > LONGEST_NS:
-        raise ValueError(f"{text} is longer than a year")
+        raise ValueError(f"{cut(text)} is longer than a year; write {LONGEST_NS // NS['d']}d or less")
+    _require_plain(text, number)
     return round(value)
 
 
@@ -76,14 +81,15 @@ def rate_s(text: Any) -> float:
     match = _RATE.fullmatch(text.strip()) if isinstance(text, str) else None
     if match is None or match[2] not in (None, "ops"):
         if _is_number(text):
-            raise ValueError(f"{text} has no unit; did you mean {text}/s?")
+            raise ValueError(f"{cut(text)} has no unit; did you mean {cut(text)}/s?")
         hint = _of_comma(text)
         raise ValueError(f"{shown(text)} is not a rate; write it as 200/s{hint}")
-    value = Fraction(match[1]) * NS["s"] / NS[match[3]]
+    value = _exact(match[1]) * NS["s"] / NS[match[3]]
     if value < 0:
         raise ValueError(f"{text} is negative; a rate can't be")
     if value > MAX_RATE:
-        raise ValueError(f"{text} is more than {MAX_RATE:,.0f}/s")
+        raise ValueError(f"{cut(text)} is more than {MAX_RATE:,.0f}/s, which is the limit; write a lower rate")
+    _require_plain(text, match[1])
     return float(value)
 
 
@@ -96,12 +102,13 @@ def _share(text: Any) -> float:
     match = _QUANTITY.fullmatch(text.strip()) if isinstance(text, str) else None
     if match is None or match[2] != "%":
         hint = _of_comma(text)
-        if _is_number(text) and 0 <= Fraction(str(text)) <= 1:
+        if _is_number(text) and _PLAIN.fullmatch(cut(text).strip()) and 0 <= Fraction(str(text)) <= 1:
             hint = f"; did you mean {float(Fraction(str(text)) * 100):g}%?"
         raise ValueError(f"{shown(text)} is not a share; write it as 5%{hint}")
-    value = Fraction(match[1]) / 100
+    value = _exact(match[1]) / 100
     if not 0 <= value <= 1:
-        raise ValueError(f"{text} lies outside 0%..100%")
+        raise ValueError(f"{cut(text)} lies outside 0%..100%")
+    _require_plain(text, match[1])
     return float(value)
 
 
@@ -111,9 +118,13 @@ _known_share = lru_cache(maxsize=1 << 10)(_share)  # as with durations
 def size_bytes(text: Any) -> int:
     """A size such as 4KiB or 1MB, in bytes."""
     number, unit = _split(text, BYTES, "a size such as 4KiB or 1MB")
-    if number < 0:
+    value = _exact(number) * BYTES[unit]
+    if value < 0:
         raise ValueError(f"{text} is negative; a size can't be")
-    return round(number * BYTES[unit])
+    if value > MAX_WHOLE:
+        raise ValueError(f"{cut(text)} is more than {MAX_WHOLE:,} B, which is the limit; write a smaller size")
+    _require_plain(text, number)
+    return round(value)
 
 
 def bandwidth_bytes_s(text: Any) -> float:
@@ -123,16 +134,34 @@ def bandwidth_bytes_s(text: Any) -> float:
     if match is None or unit not in BYTES | BITS:
         raise ValueError(f"{shown(text)} is not a bandwidth; write it as 200MB/s or 1Gbit/s{_of_comma(text)}")
     scale = Fraction(BYTES[unit]) if unit in BYTES else Fraction(BITS[unit], 8)
-    value = Fraction(match[1]) * scale * NS["s"] / NS[match[3]]
+    value = _exact(match[1]) * scale * NS["s"] / NS[match[3]]
     if value <= 0:
         raise ValueError(f"{text} lets nothing through; a bandwidth must be above 0")
+    if value > MAX_WHOLE:
+        raise ValueError(f"{cut(text)} is more than {MAX_WHOLE:,} B/s, which is the limit; write a lower bandwidth")
+    _require_plain(text, match[1])
     return float(value)
 
 
-def _split(text: Any, units: dict[str, int], wanted: str) -> tuple[Fraction, str]:
+def _exact(number: str) -> Fraction:
+    """The value of a plain number. Any other is only compared with limits, so it is rounded and kept finite."""
+    if _PLAIN.fullmatch(number):
+        return Fraction(number)
+    return Fraction(max(-1e100, min(float(number), 1e100)))
+
+
+def _require_plain(text: str, number: str) -> None:
+    """Raise ValueError for a number with an exponent or with too many digits."""
+    if not _PLAIN.fullmatch(number):
+        digits = f"{Decimal(repr(float(number))).normalize():f}"
+        hint = f": {text.replace(number, digits)}" if _PLAIN.fullmatch(digits) else ""
+        raise ValueError(f"{cut(text)}: write the number without an exponent, in at most 18 digits{hint}")
+
+
+def _split(text: Any, units: dict[str, int], wanted: str) -> tuple[str, str]:
     """A number and its unit."""
     if not isinstance(text, str):
-        unit = f"; it needs a unit: {text}{'s' if units is NS else next(iter(units))}?"
+        unit = f"; it needs a unit: {cut(text)}{'s' if units is NS else next(iter(units))}?"
         raise ValueError(f"{shown(text)} is not {wanted}{unit if _is_number(text) else ''}")
     match = _QUANTITY.fullmatch(text.strip().replace(_GREEK_MU, _MICRO))
     if match is None:
@@ -147,7 +176,7 @@ def _split(text: Any, units: dict[str, int], wanted: str) -> tuple[Fraction, str
         raise ValueError(f"{shown(text)} is not {wanted}{hint}")
     if match[2] not in units:
         raise ValueError(f"{shown(text)}: there is no unit {match[2]!r} here; {did_you_mean(match[2], units)}")
-    return Fraction(match[1]), match[2]
+    return match[1], match[2]
 
 
 def _of_comma(text: Any) -> str:

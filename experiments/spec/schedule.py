@@ -12,7 +12,8 @@ from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.spec import quantities
 from splitbrain.experiments.spec.fields import Duration, keys_of, read_as, settings_model
 from splitbrain.experiments.spec.file_model import FileModel, Part, create_model, fields_of, key, kind_of
-from splitbrain.experiments.spec.kinds import Kind, Maybe, OneOf, Prepared, Several
+from splitbrain.experiments.spec.kinds import Kind, Limits, Maybe, OneOf, Prepared, Several
+from splitbrain.experiments.spec.messages import shown
 
 MAX_STEPS = 10_000
 NAME = r"^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$"
@@ -35,9 +36,11 @@ def _until(value: Any) -> int | str | None:
 
 
 def _affected(value: Any) -> Any:
+    if (beyond := Limits(le=quantities.MAX_WHOLE).out_of_range(value)) is not None:
+        raise ValueError(beyond)
     if value is None or value == "all" or (isinstance(value, int) and not isinstance(value, bool) and value >= 1):
         return value
-    raise ValueError(f"{value!r} is no limit; write a number of servers, or all")
+    raise ValueError(f"{shown(value)} is no limit; write a number of servers, or all")
 
 
 UNTIL: Any = read_as(
@@ -45,7 +48,10 @@ UNTIL: Any = read_as(
 )
 AFFECTED: Any = read_as(
     _affected,
-    {"anyOf": [{"type": "integer", "minimum": 1}, {"enum": ["all"]}], "description": "a whole number, or all"},
+    {
+        "anyOf": [{"type": "integer", "minimum": 1, "maximum": quantities.MAX_WHOLE}, {"enum": ["all"]}],
+        "description": "a whole number, or all",
+    },
 )
 TEXT = str | None
 
@@ -138,7 +144,7 @@ class ChaosFile(FileModel):
     """The steps, and the settings for all of them."""
 
     steps: list[Any] = key(default=[], max_length=MAX_STEPS, description="what is broken, and when")
-    mixes: list[str] = key(default=[], description="named schedules, see chaos/mixes")
+    mixes: list[str] = key(default=[], max_length=MAX_STEPS, description="named schedules, see chaos/mixes")
     steady_state: Annotated[SteadyFile | None, Prepared(_steady, Maybe(Part(lambda: SteadyFile)))] = key(
         default=None,
         description="a condition that must be seen before chaos starts; if that is late, all steps are delayed",

@@ -25,6 +25,7 @@ from splitbrain.experiments.spec.schedule import BLOCKS, JITTER, jitter_of, step
 from splitbrain.experiments.spec.systems import short_name
 
 MAX_INJECTIONS = 100_000
+_SUGGESTED = 200  # the most servers whose names are compared with an unknown word
 REGION = re.compile(r"[a-z]+-[a-z]+-[0-9]")
 
 STARTS = ("at", "every", "random", "when", "after")
@@ -44,6 +45,7 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
     if systems:
         yield from never_true(schedule, systems)
     injections = 0
+    beginning: set[str] = set()
     for path, step in schedule.steps:
         injections += _injections(step, file.duration)
         yield from _start(path, step, file.duration)
@@ -55,7 +57,7 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
         if step.when is None:
             yield from _sender_without_event(path, step)
         if step.after is not None:
-            yield from _after((*path, "after"), step, names)
+            yield from _after((*path, "after"), step, names, beginning)
     given = Counter(step.name for _, step in named)
     for path, step in named:
         if given[step.name] > 1:
@@ -83,16 +85,24 @@ def check_outside(file: ExperimentFile, topology: Topology | None) -> Iterator[F
         yield from _step(path, step, file.duration, topology)
 
 
-def _after(path: Path, step: Any, names: Mapping[str, Any]) -> Iterator[Finding]:
-    """Check that the step named by `after` exists, and that steps don't wait for each other in a cycle."""
+def _after(path: Path, step: Any, names: Mapping[str, Any], beginning: set[str]) -> Iterator[Finding]:
+    """Check that the step named by `after` exists, and that steps don't wait for each other in a cycle.
+
+    Args:
+        beginning: the names that are known to lead to no cycle; more are added.
+    """
     if step.after not in names:
         there = did_you_mean(step.after, names) if names else "none of them has a name: ..."
         yield path, f"no step is called {step.after!r}; {there}"
-    way = [step.after]
-    while (before := names.get(way[-1])) is not None and before.after is not None and before.after not in way:
-        way.append(before.after)
-    if before is not None and before.after is not None:
-        yield path, f"this never begins: steps wait for one another, {' after '.join([*way, before.after])}"
+    way: dict[str, None] = {}
+    name = step.after
+    while name in names and name not in way and name not in beginning:
+        way[name] = None
+        name = names[name].after
+    if name in way:
+        yield path, f"this never begins: steps wait for one another, {' after '.join([*way, name])}"
+    else:
+        beginning.update(way)
 
 
 def _injections(step: Any, duration_ns: int) -> int:
@@ -264,6 +274,8 @@ def _instead(word: str, topology: Topology) -> str:
         return f"; the servers are n1 to n{topology.server_count}"
     if REGION.fullmatch(word) and len(set(topology.regions)) > 1:
         return f"; there are servers in {', '.join(dict.fromkeys(topology.regions))}"
+    if topology.server_count > _SUGGESTED:
+        return "; `splitbrain list targets` shows the words beside the names of servers and regions"
     known = (*TARGET_WORDS, *dict.fromkeys(topology.regions), *map(topology.name, topology.servers))
     return f"; {did_you_mean(word, known)}"
 

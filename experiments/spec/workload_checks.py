@@ -1,5 +1,6 @@
 """Checks that each workload calls only functions that its service offers."""
 
+from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
@@ -22,14 +23,15 @@ THERE_ARE = f"there are {', '.join(WORKLOADS)}, and use: path/to/file.py:ClassNa
 def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
     """At least one workload, each with a name of its own and functions that it has."""
     workloads = workloads_of(file)
+    given = Counter(workload.path[:2] for workload in workloads)
     for place in range(len(file.workload) if isinstance(file.workload, list) else 0):
-        if [workload.path[1] for workload in workloads].count(place) != 1:
+        if given["workload", place] != 1:
             yield ("workload", place), f"name exactly one workload; {THERE_ARE}"
     if not workloads and not file.services:  # a service may call others without any client
         yield ("workload",), f"name a workload; {THERE_ARE}"
-    names = [workload.called for workload in workloads]
+    names = Counter(workload.called for workload in workloads)
     for workload in workloads:
-        if names.count(workload.called) > 1:
+        if names[workload.called] > 1:
             yield workload.path, f"two workloads are called {workload.called}; give each a name of its own: name: ..."
         functions = workload.kind.functions
         for function in mix_of(workload) if functions else ():

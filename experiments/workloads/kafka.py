@@ -2,11 +2,13 @@
 
 import random
 from collections.abc import Mapping
-from typing import Any, ClassVar
+from typing import Annotated, Any, ClassVar
 
 from splitbrain.actors.message import Value
-from splitbrain.actors.settings import Share
+from splitbrain.actors.settings import Most, Share
 from splitbrain.actors.workload import Call, Workload
+
+_MAX_STEPS = 100
 
 
 class Kafka(Workload, frozen=True):
@@ -16,7 +18,7 @@ class Kafka(Workload, frozen=True):
     model: ClassVar = "kafka"
 
     partitions: int = 6  # the partitions that it sends to; the log must have as many
-    longest: int = 4  # most steps of a transaction
+    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # most steps of a transaction
     sends: Share = 0.5  # the share of the steps that send; the others poll
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
@@ -33,4 +35,4 @@ class Kafka(Workload, frozen=True):
         """See `Settings.problems`."""
         found = super().problems()
         found += [("partitions", "there must be 1 at least")] if self.partitions < 1 else []
-        return found + ([("longest", "from 1 to 100 steps")] if not 1 <= self.longest <= 100 else [])
+        return found + ([("longest", f"from 1 to {_MAX_STEPS} steps")] if not 1 <= self.longest <= _MAX_STEPS else [])

@@ -7,7 +7,7 @@ from typing import Annotated, ClassVar
 import msgspec
 
 from splitbrain.actors.message import Value
-from splitbrain.actors.settings import SECOND, DurationNs, Share, Unit
+from splitbrain.actors.settings import SECOND, DurationNs, Int64, Share, Unit
 from splitbrain.actors.workload import Call, Workload
 from splitbrain.experiments.workloads.register import pick
 
@@ -19,7 +19,7 @@ class Ledger(Workload, frozen=True):
     model: ClassVar = "ledger"
 
     accounts: int = 20  # number of accounts; fewer give more conflicts
-    most: int = 50  # largest amount of a move
+    most: Int64 = 50  # largest amount of a move
     deposits: Share = 0.5  # the share of the moves that are deposits
     ago_ns: DurationNs = 2 * SECOND  # how far back `past` may ask
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"move": 0.8, "balance": 0.2})

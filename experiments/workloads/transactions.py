@@ -6,11 +6,13 @@ that do not exist yet.
 
 import random
 from collections.abc import Callable
-from typing import Any, ClassVar
+from typing import Annotated, Any, ClassVar
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.transactions.client import Step, TransactionWorkload
-from splitbrain.actors.settings import Share
+from splitbrain.actors.settings import Most, Share
+
+_MAX_STEPS = 1_000
 
 
 class _Drawn(TransactionWorkload, frozen=True):
@@ -20,7 +22,7 @@ class _Drawn(TransactionWorkload, frozen=True):
 
     keys: int = 8  # how many keys are in use at a time
     writes_per_key: int = 100  # roughly how many writes a key gets until a new one replaces it
-    longest: int = 4  # most steps of a transaction
+    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # most steps of a transaction
     writes: Share = 0.5  # the share of the steps that write
 
     def plan(self, draws: random.Random) -> Value:
@@ -52,8 +54,8 @@ class _Drawn(TransactionWorkload, frozen=True):
             found.append(("keys", "at least 1 key is needed"))
         if self.writes_per_key < 1:
             found.append(("writes_per_key", "at least 1 write is needed"))
-        if not 1 <= self.longest <= 1_000:
-            found.append(("longest", "a transaction has from 1 to 1,000 steps"))
+        if not 1 <= self.longest <= _MAX_STEPS:
+            found.append(("longest", f"a transaction has from 1 to {_MAX_STEPS:,} steps"))
         return found
 
 

@@ -9,7 +9,7 @@ import msgspec
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.protocols.dynamo.client import ContextWorkload
-from splitbrain.actors.settings import Unit
+from splitbrain.actors.settings import Most, Unit
 from splitbrain.actors.workload import Call
 from splitbrain.experiments.workloads.register import pick
 
@@ -17,6 +17,7 @@ from splitbrain.experiments.workloads.register import pick
 _SHARES = (117, 44, 52, 32, 28, 40, 16, 42, 73, 5, 5, 24, 38, 23, 76, 43, 2, 28, 67, 160, 12, 8, 55, 1, 8, 1)
 FIRST_LETTERS = dict(zip("abcdefghijklmnopqrstuvwxyz", _SHARES, strict=True))
 _BOUNDS = tuple(accumulate(FIRST_LETTERS.values()))
+_MAX_VALUE_BYTES = 100_000
 
 
 class Words(ContextWorkload, frozen=True):
@@ -25,7 +26,7 @@ class Words(ContextWorkload, frozen=True):
     functions: ClassVar = ("get", "put", "scan")
 
     keys: int = 1000
-    value_bytes: int = 16
+    value_bytes: Annotated[int, Most(_MAX_VALUE_BYTES)] = 16
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(
         default_factory=lambda: {"get": 0.4, "put": 0.5, "scan": 0.1}
     )
@@ -51,8 +52,8 @@ class Words(ContextWorkload, frozen=True):
         found = super().problems()
         if self.keys < 1:
             found.append(("keys", "at least 1 key is needed"))
-        if not 1 <= self.value_bytes <= 100_000:
-            found.append(("value_bytes", "from 1 to 100,000"))
+        if not 1 <= self.value_bytes <= _MAX_VALUE_BYTES:
+            found.append(("value_bytes", f"from 1 to {_MAX_VALUE_BYTES:,}"))
         return found
 
 

@@ -1,9 +1,9 @@
 """The settings of a Dynamo-style store."""
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from splitbrain.actors.protocols.dynamo.swim import SwimSettings
-from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName
 from splitbrain.actors.state.consistency import Named
 from splitbrain.actors.state.ring import Layout, Partitioner, Spread
 
@@ -13,7 +13,7 @@ HOUR = 3600 * SECOND
 class DynamoSettings(SwimSettings, frozen=True):
     """A store with N replicas of each key. A request may name its own level in place of `r` and `w`."""
 
-    n: int = 3  # replicas of each key
+    n: Annotated[int, Most(300_000_000)] = 3  # replicas of each key
     r: int | Named = "quorum"  # the answers that a read needs
     w: int | Named = "quorum"
     conflicts: Literal["lww", "hybrid", "vv-client", "vv-pruned", "vv-server", "dvv", "dvvset"] = "dvv"
@@ -43,7 +43,7 @@ class DynamoSettings(SwimSettings, frozen=True):
 
     detector: Literal["swim", "phi", "none"] = "swim"
     phi_threshold: float = 8.0
-    partitions: int = 64
+    partitions: Annotated[int, Most(100_000_000)] = 64
     tokens: int = 16
     spread: Spread = "racks"
     racks: int = 1  # the racks in each region; servers are spread over them in turn

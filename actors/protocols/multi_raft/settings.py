@@ -1,7 +1,9 @@
 """The settings of many Raft groups: Raft's own, with other defaults, and how many there are."""
 
+from typing import Annotated
+
 from splitbrain.actors.protocols.raft.settings import RaftSettings
-from splitbrain.actors.settings import SECOND, DurationNs, Rate
+from splitbrain.actors.settings import SECOND, DurationNs, Most, Rate
 
 ALIKE = ("voters", "learners", "witnesses", "preferred", "upgrade")
 
@@ -9,7 +11,7 @@ ALIKE = ("voters", "learners", "witnesses", "preferred", "upgrade")
 class MultiRaftSettings(RaftSettings, frozen=True):
     """Raft's settings hold for each group. `replicas` servers vote in each."""
 
-    groups: int = 8  # the number of groups that share the keys, each with a log of its own
+    groups: Annotated[int, Most(2_000_000)] = 8  # the number of groups that share the keys, each with a log of its own
     replicas: int = 3  # servers that hold each group
     sleep: bool = True  # a group in which nothing happens sends no heartbeats of its own
     split_keys: int | None = None  # a group with more keys than this is split; None: never for its size

@@ -2,7 +2,7 @@
 
 from typing import Literal
 
-from splitbrain.actors.settings import MS, DurationNs, DurationRangeNs, MutantName, Settings, Share, Target
+from splitbrain.actors.settings import MS, DurationNs, DurationRangeNs, Int64, MutantName, Settings, Share, Target
 
 Reads = Literal["log", "read-index", "lease", "follower", "stale"]
 
@@ -22,14 +22,14 @@ class RaftSettings(Settings, frozen=True):
     clock_drift: Share = 0.01  # with a lease: the most that a clock may run too fast or too slow
     staleness_ns: DurationNs | None = None  # with stale reads: their largest age; if unsure, a follower asks the leader
 
-    batch: int = 128  # most entries in one message
-    in_flight: int = 1024  # most messages with entries on their way to a follower
+    batch: Int64 = 128  # most entries in one message
+    in_flight: Int64 = 1024  # most messages with entries on their way to a follower
     in_flight_kb: int | None = None  # the most kB of entries on their way to a follower
     uncommitted_kb: int | None = None  # the uncommitted size above which the leader answers that it is busy
     parallel_write: bool = False  # the leader sends entries while it writes them itself
     forward: bool = False  # a follower forwards commands to the leader, instead of naming the leader to the client
 
-    snapshot_every: int | None = None  # entries after which the log is compacted; None: never
+    snapshot_every: Int64 | None = None  # entries after which the log is compacted; None: never
     trailing: int = 64  # entries that a snapshot leaves in the log, for followers a little behind
     chunk: int = 128  # items of a snapshot in one message
     session_entries: int | None = None  # a session expires when this many entries didn't use it; None: never

@@ -4,7 +4,7 @@ Any server takes any request: it reads the newest snapshot and the events after 
 unless another writer was faster.
 """
 
-from typing import Any, ClassVar
+from typing import Annotated, Any, ClassVar
 
 from splitbrain.actors.events.event_stores import Replayed
 from splitbrain.actors.flow import Refused
@@ -13,7 +13,7 @@ from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.events.accounts import FORMS, balance, moved
 from splitbrain.actors.services.events.states import State, States
 from splitbrain.actors.services.events.streams import Streams
-from splitbrain.actors.settings import MutantName
+from splitbrain.actors.settings import Most, MutantName
 
 
 class LedgerSettings(ServiceSettings, frozen=True):
@@ -22,7 +22,7 @@ class LedgerSettings(ServiceSettings, frozen=True):
     store: str = "events"  # the service that keeps its events
     snapshot_every: int | None = 100  # events; none: never
     expects_version: bool = True  # whether an append fails if the stream has changed since it was read
-    form: int = FORMS.latest  # of the events that it writes, 1 to 3; it reads all
+    form: Annotated[int, Most(FORMS.latest)] = FORMS.latest  # of the events that it writes, 1 to 3; it reads all
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

@@ -1,11 +1,12 @@
 """The settings of brokers, and the placement of partitions that follows from them."""
 
 from collections.abc import Sequence
+from typing import Annotated
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.service import ServiceSettings
 from splitbrain.actors.services.log.removal import Policy
-from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName, Size
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Size
 
 DAY = 86_400 * SECOND
 
@@ -13,7 +14,7 @@ DAY = 86_400 * SECOND
 class BrokerSettings(ServiceSettings, frozen=True):
     """The settings of a broker."""
 
-    partitions: int = 6  # the number of the log's partitions
+    partitions: Annotated[int, Most(2_000_000)] = 6  # the number of the log's partitions
     replicas: int = 3  # brokers that hold each partition
     min_in_sync: int = 2  # in-sync replicas that a write with acks: all needs
     lag_ns: DurationNs = 1 * SECOND  # a follower that lags for this long is out of sync

@@ -22,7 +22,7 @@ from splitbrain.actors.replicated_types.dotted import order
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.regions.changes import Change, Changes
 from splitbrain.actors.services.regions.client import RegionClient
-from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Int64, MutantName
 from splitbrain.actors.state.fingerprint import fingerprint_of
 from splitbrain.actors.versions.vector import Vector
 
@@ -41,7 +41,7 @@ class ReplicaSettings(ServiceSettings, frozen=True):
     waits_for: int = 0  # other servers that must have a change before it is acknowledged; 0: none
     push_every_ns: DurationNs = 0  # how long changes are collected before they leave; 0: none waits
     ask_every_ns: DurationNs = 1 * SECOND  # how often a server asks the others for what it lacks
-    batch: int = 500  # the most changes in an answer to a server that asks for what it lacks
+    batch: Int64 = 500  # the most changes in an answer to a server that asks for what it lacks
     clock: Literal["hybrid", "wall"] = "hybrid"  # the clock that gives writes their stamps
     mutant: MutantName | None = None
 

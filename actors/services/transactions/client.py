@@ -7,7 +7,7 @@ the next one follows after a pause. An attempt that never asked to commit can't 
 
 from bisect import insort
 from collections.abc import Callable
-from typing import Any, ClassVar
+from typing import Annotated, Any, ClassVar
 
 import msgspec
 
@@ -22,8 +22,10 @@ from splitbrain.actors.services.replicated import LOST
 from splitbrain.actors.services.transactions.levels import Level
 from splitbrain.actors.services.transactions.micro_operations import Step as Step
 from splitbrain.actors.services.transactions.micro_operations import recorded as recorded
-from splitbrain.actors.settings import MS, DurationNs, Share
+from splitbrain.actors.settings import MS, DurationNs, Most, Share
 from splitbrain.actors.workload import Workload
+
+_MAX_TRIES = 1_000
 
 
 class TransactionWorkload(Workload, frozen=True):
@@ -32,7 +34,7 @@ class TransactionWorkload(Workload, frozen=True):
     functions: ClassVar = ("txn",)
 
     level: Level | None = None  # the isolation level; without it the store's own
-    tries: int = 10  # the most tries of a transaction that the store aborts, the first included
+    tries: Annotated[int, Most(_MAX_TRIES)] = 10  # the most tries of an aborted transaction, the first included
     try_again_ns: DurationNs = 5 * MS  # the mean pause before the second try; it grows linearly with each further one
     roll_back: Share = 0.0  # transactions that their client aborts after the last step
 
@@ -56,8 +58,8 @@ class TransactionWorkload(Workload, frozen=True):
         found = super().problems()
         if self.read_at == "near" and not self.known_before:
             found.append(("read_at", "only transactions whose steps are known before go to near servers"))
-        if not 1 <= self.tries <= 1_000:
-            found.append(("tries", "there are from 1 to 1,000 tries"))
+        if not 1 <= self.tries <= _MAX_TRIES:
+            found.append(("tries", f"there are from 1 to {_MAX_TRIES:,} tries"))
         if self.try_again_ns < 0:
             found.append(("try_again_ns", "a pause can't be below 0"))
         return found

@@ -108,7 +108,7 @@ WRONG = [
     Wrong("workload", "{register: {rate: 10}}", 4, "workload.register.rate", "did you mean 10/s?"),
     Wrong("workload", "{register: {rate: 0/s}}", 4, "workload.register.rate", "must be above 0"),
     Wrong("workload", "{register: {clients: 0}}", 4, "workload.register.clients", "there are from 1 to 100,000"),
-    Wrong("workload", "{register: {clients: 99999999999}}", 4, "workload.register.clients", "99,999,999,999 clients"),
+    Wrong("workload", "{register: {clients: 99999999999}}", 4, "workload.register.clients", "the limit is 100,000"),
     Wrong("workload", "{register: {mix: {read: 0.5, write: 0.5}}}", 4, "workload.register.mix", "did you mean 50%?"),
     Wrong("workload", "{register: {mix: {read: 50%, write: 40%}}}", 4, "workload.register.mix", "not 100%"),
     Wrong("workload", "{register: {mix: {raed: 100%}}}", 4, "workload.register.mix.raed", "did you mean read?"),

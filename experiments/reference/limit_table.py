@@ -1,0 +1,102 @@
+"""The section "Limits" of docs/file-format.md, from the constants and the fields that declare them."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+
+from splitbrain.actors.settings import Settings, file_key
+from splitbrain.actors.systems import SYSTEMS
+from splitbrain.actors.workload import Retry, Workload
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.expect.arithmetic import MAX_LENGTH, MAX_NESTING
+from splitbrain.experiments.size.sums import MAX_POWER
+from splitbrain.experiments.spec import document, limits, load, models, points, quantities
+from splitbrain.experiments.spec.fields import MAX_SEED, settings_model
+from splitbrain.experiments.spec.file_model import FileModel, fields_of
+from splitbrain.experiments.spec.kinds import MAX_FLOAT
+from splitbrain.experiments.spec.placement_checks import MAX_SERVICES
+from splitbrain.experiments.spec.schedule import MAX_STEPS, step_model
+from splitbrain.experiments.spec.schedule_checks import MAX_INJECTIONS
+from splitbrain.experiments.spec.sizing import MAX_SUMS
+from splitbrain.experiments.workloads import WORKLOADS
+
+_ABOUT = """\
+A file beyond a limit is refused with its line, also if the value comes from `--set`, a variant, a matrix, a sweep,
+`hunt: vary` or a `configure` fault. The limits on products are about where a simulated run needs more than 24 GB or
+many hours, so a run below them may still be too large for your machine. They don't apply to a setting without effect,
+and those that count over `duration` don't apply with `stop_when`. A plain number that your own class declares has only
+the limits that you give it. Stored runs and plans are read without limits."""
+
+
+def limits_md() -> Iterator[str]:
+    """The lines of the section."""
+    yield from ("## Limits", "", _ABOUT, "", "| what | limit |", "|---|---|")
+    for what, most in (*_general(), *_of_keys(), *_products(), *_of_the_file()):
+        yield f"| {what} | {most if isinstance(most, str) else format(most, ',')} |"
+
+
+def _general() -> Iterator[tuple[str, int | str]]:
+    yield "a whole number, a size in bytes, a bandwidth in B/s, unless listed below", quantities.MAX_WHOLE
+    yield "another number", f"{MAX_FLOAT:.3g}"
+    yield "a time", f"{quantities.LONGEST_NS // quantities.NS['d']}d"
+    yield "a rate", f"{quantities.MAX_RATE:,.0f}/s"
+    yield "a share", "100%"
+    yield "`seed`", MAX_SEED
+
+
+def _of_keys() -> Iterator[tuple[str, int]]:
+    """The keys with a limit of their own, those with the same one in a row."""
+    kinds: dict[str, type[Settings]] = {name: system.settings_type for name, system in SYSTEMS.items()}
+    named = [*kinds.items(), *WORKLOADS.items(), *FAULTS.items(), ("retry", Retry), ("workload", Workload)]
+    parts = [(name, settings_model(kind)) for name, kind in named]
+    places: dict[tuple[int, str], list[str]] = defaultdict(list)
+    for name, model in (*parts, ("cpu", models.CpuFile), ("chaos", step_model())):
+        for key, most in _own_limits(model).items():
+            places[most, key].append(name)
+    rows: dict[int, list[str]] = defaultdict(list)
+    for (most, key), names in sorted(places.items()):
+        rows[most].append(f"`{key}` of {'a workload' if 'workload' in names else ', '.join(names)}")
+    yield from (("; ".join(keys), most) for most, keys in rows.items())
+
+
+def _own_limits(model: type[FileModel]) -> Mapping[str, int]:
+    found = {}
+    for field in fields_of(model).values():
+        schema = field.kind.schema({})
+        most = schema.get("anyOf", [schema])[0].get("maximum")
+        if most not in (None, quantities.MAX_WHOLE, MAX_FLOAT):
+            found[field.name] = most
+    return found
+
+
+def _products() -> Iterator[tuple[str, int]]:
+    yield "servers: `nodes`, `regions`, and all services together", models.MAX_NODES
+    for kind, products in limits.PRODUCTS.items():
+        system = next(name for name, one in SYSTEMS.items() if one.settings_type.__name__ == kind)
+        yield from ((f"{system}: {product.text}", product.most) for product in products)
+    yield "`clients` of all workloads", limits.MAX_ALL_CLIENTS
+    yield "operations of a workload: `rate` or `phases` x `duration`", limits.MAX_OPERATIONS
+    yield "rounds of a closed loop: `clients` x `duration` / `timeout`", limits.MAX_ROUNDS
+    periods = ", ".join(sorted({f"`{file_key(field)}`" for fields in limits.PERIODS.values() for field in fields}))
+    yield f"rounds of a system: servers x `duration` / a period ({periods} of a forwarder)", limits.MAX_ROUNDS
+    yield f"rounds of {', '.join(limits.FAULT_PERIODS)} while it lasts; steps of a block", limits.MAX_FAULT_ROUNDS
+    yield "`rate` of the fault bandwidth", f"at least {limits.MIN_LINK_BYTES_S:f} B/s"
+    yield "injections of a run", MAX_INJECTIONS
+
+
+def _of_the_file() -> Iterator[tuple[str, int]]:
+    yield "`services`", MAX_SERVICES
+    yield "entries of `chaos`, `steps`, `mixes`, `sequence`, `together`, `one_of`", MAX_STEPS
+    yield "entries of `vary`, `outside`, `answers`, `themes`", models.MAX_VARIED
+    yield "entries of `claim`", models.MAX_CLAIMS
+    yield "entries of `given`, `sums`", MAX_SUMS
+    yield "characters of an expectation or a sum", MAX_LENGTH
+    yield "depth of their brackets", MAX_NESTING
+    yield "power of a unit in a sum", MAX_POWER
+    yield "`repeat`, `--repeat`, `sweep --seeds`", models.MAX_REPEATS
+    yield "combinations of variants and matrix; points of a sweep", points.MAX_POINTS
+    yield "runs of a file or a sweep", load.MAX_RUNS
+    yield "values of all combinations; with `one_of`, steps of all runs", points.MAX_UNFOLDED
+    yield "bytes of a file", document.MAX_BYTES
+    yield "values of a file, with aliases expanded", document.MAX_VALUES
+    yield "depth of its values", document.MAX_DEPTH
+    yield "files in a chain of `extends`", load.MAX_EXTENDED

@@ -1,0 +1,233 @@
+"""Limits on what several values of a file make together: the memory of a run, and the work until its end.
+
+A single number's limit is declared at its field (`Most`), or else is the general one of its type (`fields.GENERAL`).
+Each limit here is about where a simulated run needs more than 24 GB, or many hours; the comments give the measured
+cost of a unit. A setting that has no effect in a file (`setting_needs`) costs nothing, and is not limited here.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
+
+import msgspec
+
+from splitbrain.actors.settings import SECOND, Settings, file_key
+from splitbrain.actors.workload import Workload
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.spec.fields import settings_model
+from splitbrain.experiments.spec.file_model import fields_of
+from splitbrain.experiments.spec.fitted import every_step, schedule_of
+from splitbrain.experiments.spec.idle_settings import is_idle
+from splitbrain.experiments.spec.kinds import Mistake
+from splitbrain.experiments.spec.models import ExperimentFile
+from splitbrain.experiments.spec.parts import (
+    ChosenSystem,
+    chosen,
+    fault_of_step,
+    model_of,
+    placed,
+    settings_within,
+    systems_of,
+    workloads_of,
+)
+from splitbrain.experiments.spec.problem import Finding, Path
+from splitbrain.experiments.spec.written import duration_text
+
+MAX_ALL_CLIENTS = 50_000_000  # of all workloads; 500 B
+MAX_OPERATIONS = 10_000_000_000  # that the rate of a workload asks for; 5 us or more
+MAX_ROUNDS = 1_000_000_000  # of a period, on all servers of a service or all clients of a closed loop; 10 to 50 us
+MAX_FAULT_ROUNDS = 500_000_000  # of a fault's period, or steps of a block; 35 to 90 us
+MIN_LINK_BYTES_S = 1e-6  # of the fault `bandwidth`; below it a message of 10 kB takes more than 2^63 ns
+
+
+class Scale(NamedTuple):
+    """How large a service and a run are."""
+
+    servers: int
+    length_ns: int  # 0 if the run may stop early
+
+
+class Product(NamedTuple):
+    """A number that a system's memory or work grows with."""
+
+    key: str  # the setting that an error is reported at; "": the number of servers
+    text: str
+    most: int
+    count: Callable[[Any, Scale], int]
+
+
+def _compared(settings: Any, scale: Scale) -> int:
+    """Dynamo's Merkle trees: one for each replica of a partition, once a server has met all its peers."""
+    replicas, rounds = min(settings.n, scale.servers), scale.length_ns // settings.anti_entropy_every_ns
+    is_compared = settings.anti_entropy != "none" and replicas > 1 and rounds * replicas >= scale.servers
+    return int(settings.partitions * replicas) if is_compared else 0
+
+
+# fmt: off
+PRODUCTS: Mapping[str, tuple[Product, ...]] = {
+    "RaftSettings": (
+        Product("witnesses", "witnesses x servers", 500_000_000, lambda s, of: s.witnesses * of.servers),  # 50 B
+    ),
+    "MultiRaftSettings": (
+        Product("groups", "groups x replicas", 2_000_000,  # 13 kB
+                lambda s, of: s.groups * min(s.replicas, of.servers)),
+        Product("groups", "groups x servers", 50_000_000, lambda s, of: s.groups * of.servers),  # 500 B
+        Product("replicas", "groups x replicas x servers", 3_000_000_000,  # 8 B, also for more replicas than servers
+                lambda s, of: s.groups * s.replicas * of.servers),
+    ),
+    "DynamoSettings": (
+        Product("tokens", "tokens x servers", 200_000_000, lambda s, of: s.tokens * of.servers),  # 150 B
+        Product("partitions", "partitions x n with anti-entropy", 10_000_000, _compared),  # 3 kB
+        Product("partitions", "partitions x servers", 20_000_000_000, lambda s, of: s.partitions * of.servers),  # 1 us
+    ),
+    "BrokerSettings": (
+        Product("partitions", "partitions x replicas", 12_000_000,  # 2 kB
+                lambda s, of: s.partitions * min(s.replicas, of.servers)),
+        Product("partitions", "partitions x servers", 50_000_000, lambda s, of: s.partitions * of.servers),  # 500 B
+    ),
+    "BullySettings": (Product("", "servers x servers", 50_000_000, lambda _, of: of.servers**2),),  # 600 B
+}
+"""Class of settings -> its products. Classes go by name, so that a file imports only the systems that it uses."""
+# fmt: on
+
+PERIODS: Mapping[str, tuple[str, ...]] = {
+    "RaftSettings": ("heartbeat_ns", "election_timeout_ns"),
+    "SwimSettings": ("probe_every_ns",),
+    "DynamoSettings": ("anti_entropy_every_ns",),
+    "BullySettings": ("heartbeat_ns",),
+    "GossipSettings": ("interval_ns",),
+    "CounterSettings": ("reconcile_ns",),
+    "ForwarderSettings": ("timeout_ns",),
+}
+"""Class of settings -> the periods of what its servers repeat without waiting for an answer."""
+
+FAULT_PERIODS: Mapping[str, tuple[str, ...]] = {
+    "clock_strobe": ("time_ns",),
+    "restart_loop": ("up_ns", "down_ns"),
+    "retry_storm": ("time_ns",),
+    "swizzle_clog": ("time_ns",),
+}
+"""Fault -> the times whose sum is the period of what it repeats while it lasts."""
+
+
+def check_limits(file: ExperimentFile) -> Iterator[Finding]:
+    """The limits that an otherwise valid file exceeds."""
+    schedule = schedule_of(file)
+    steps = list(every_step(schedule))
+    length_ns = 0 if schedule.stop_when else file.duration
+    for system, regions in zip(systems_of(file).values(), placed(file).values(), strict=True):
+        scale = Scale(len(regions), length_ns)
+        if ":" not in system.name:
+            yield from list(_of_system(file, system, scale)) or _configured(file, system, scale, steps)
+    yield from _of_workloads(file, length_ns)
+    for path, step in steps:
+        yield from _of_fault(path, step, length_ns)
+    for path, step in schedule.steps:
+        if step.one_of or step.sequence or step.together:
+            yield from _of_block(path, step, length_ns)
+
+
+def _of_system(file: ExperimentFile, system: ChosenSystem, scale: Scale) -> Iterator[Finding]:
+    """The first limit that the settings of a system exceed; those after it mostly have the same cause."""
+    for here, settings in settings_within(system.path, system.settings):
+        for key, message in _exceeded(settings, scale):
+            if not is_idle(file, (*here, key)):
+                yield ((*here, key) if key else here), message
+                return
+
+
+def _exceeded(settings: Settings, scale: Scale) -> Iterator[tuple[str, str]]:
+    """(key, message) for each product that is too large, and each period that is too short."""
+    for kind in type(settings).__mro__:
+        for key, text, most, count in PRODUCTS.get(kind.__name__, ()):
+            if (made := count(settings, scale)) > most:
+                value = f"{getattr(settings, key):,}" if key else counted(scale.servers, "server")
+                yield key, f"with {value}, {text} is {made:,}; the limit is {most:,}, so use fewer"
+        for field in PERIODS.get(kind.__name__, ()):
+            period = getattr(settings, field)
+            period_ns = period[1] if isinstance(period, tuple) else period
+            if period_ns and (rounds := scale.length_ns // period_ns * scale.servers) > MAX_ROUNDS:
+                yield file_key(field), _too_short(period_ns, rounds, counted(scale.servers, "server"), MAX_ROUNDS)
+
+
+def _too_short(period_ns: int, rounds: int, of: str, most: int) -> str:
+    made = f"{duration_text(period_ns)} makes {rounds:,} rounds of {of}"
+    return f"{made}; the limit is {most:,}, so write a longer time, or shorten the run"
+
+
+def _configured(
+    file: ExperimentFile, system: ChosenSystem, scale: Scale, steps: Iterable[tuple[Path, Any]]
+) -> Iterator[Finding]:
+    """The limits that a system exceeds once a `configure` fault has changed one of its settings."""
+    for path, step in steps:
+        change = step.configure_
+        if change is None or fault_of_step(step).lacks(system.kind) is not None:
+            continue
+        wrong: list[Mistake] = []
+        fields_of(settings_model(type(system.settings)))[change.setting].kind.read(change.to, (), wrong)
+        changed = system._replace(settings=msgspec.structs.replace(system.settings, **{change.setting: change.to}))
+        for _, message in wrong or _of_system(file, changed, scale):
+            yield (*path, "configure", "to"), f"{change.setting}: {message}"
+
+
+def _of_workloads(file: ExperimentFile, length_ns: int) -> Iterator[Finding]:
+    """Too many clients, or too many operations."""
+    workloads = workloads_of(file)
+    if (clients := sum(one.settings.clients for one in workloads)) > MAX_ALL_CLIENTS:
+        yield ("workload",), f"{clients:,} clients in all; the limit is {MAX_ALL_CLIENTS:,}, so use fewer"
+    for path, workload in ((one.path, one.settings) for one in workloads):
+        if (operations := _arrivals(workload, length_ns)) > MAX_OPERATIONS:
+            made = f"that makes {operations:,} operations in {duration_text(length_ns)}"
+            key = "phases" if workload.phases else "rate"
+            yield (*path, key), f"{made}; the limit is {MAX_OPERATIONS:,}, so lower the rate, or shorten the run"
+        rounds = 0 if workload.is_open else length_ns // max(1, workload.timeout_ns) * workload.clients
+        if rounds > MAX_ROUNDS:
+            clients_text = f"{counted(workload.clients, 'client')} in a closed loop"
+            yield (*path, "timeout"), _too_short(workload.timeout_ns, rounds, clients_text, MAX_ROUNDS)
+
+
+def _arrivals(workload: Workload, length_ns: int) -> int:
+    """The operations that the rates of a workload ask for; 0 for a closed loop."""
+    total, left_ns = 0.0, length_ns
+    for phase in workload.phases[:-1]:
+        total += phase.rate * min(phase.for_ns, left_ns)
+        left_ns = max(0, left_ns - phase.for_ns)
+    last = workload.phases[-1].rate if workload.phases else workload.rate or 0
+    return round((total + last * left_ns) / SECOND)
+
+
+def _of_fault(path: Path, step: Any, length_ns: int) -> Iterator[Finding]:
+    """A fault that repeats something too often while it lasts, or whose messages would never arrive."""
+    if step.bandwidth_ is not None and step.bandwidth_.rate < MIN_LINK_BYTES_S:
+        message = f"{step.bandwidth_.rate:g} B/s is too small; the limit is {MIN_LINK_BYTES_S:f} B/s, so raise it"
+        yield (*path, "bandwidth", "rate"), message
+    for name in chosen(step, FAULT_PERIODS):
+        period_ns = sum(getattr(model_of(step, name), field) for field in FAULT_PERIODS[name])
+        end_ns = length_ns if step.until is None else step.until if isinstance(step.until, int) else 0
+        heal_ns = step.for_ or (step.random and step.random.heal) or length_ns
+        rounds = min(heal_ns, min(end_ns, length_ns) - (step.at or 0)) // period_ns
+        if rounds > MAX_FAULT_ROUNDS:
+            key = file_key(FAULT_PERIODS[name][0])
+            yield (*path, name, key), _too_short(period_ns, rounds, "the fault", MAX_FAULT_ROUNDS)
+
+
+def _of_block(path: Path, step: Any, length_ns: int) -> Iterator[Finding]:
+    """A block with too many steps before the run ends. The count of injections does not look into `one_of`."""
+    steps, took_ns = _carried_out(step, length_ns)
+    left_ns = max(0, length_ns - (step.at or 0))
+    steps = steps if took_ns < left_ns else steps * left_ns // max(1, took_ns)
+    if steps > MAX_FAULT_ROUNDS:
+        yield path, f"its repeats make {steps:,} steps; the limit is {MAX_FAULT_ROUNDS:,}, so repeat less often"
+
+
+def _carried_out(step: Any, length_ns: int) -> tuple[int, int]:
+    """How many steps a step makes, and about how long they take in ns. Of `one_of` the smallest counts."""
+    inside = [_carried_out(child, length_ns) for child in step.sequence or step.together or step.one_of or ()]
+    if step.one_of:
+        steps, took_ns = min(inside)
+    elif inside:
+        steps, took_ns = sum(count for count, _ in inside), (sum if step.sequence else max)(ns for _, ns in inside)
+    else:
+        is_timed = step.until is None and not any(FAULTS[name].ends_with_its_moves for name in chosen(step, FAULTS))
+        steps, took_ns = 1, (step.wait or step.for_ or 0) if is_timed else length_ns
+    return steps * step.repeat, took_ns * step.repeat
