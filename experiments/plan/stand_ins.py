@@ -20,7 +20,7 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings
 from splitbrain.experiments.plan.declared_values import (
     BUILTINS,
-    PACKAGES,
+    ENUMS,
     UNREADABLE,
     Dotted,
     Expressions,
@@ -32,7 +32,7 @@ OPTIONS = ("frozen", "kw_only", "tag", "tag_field", "array_like", "omit_defaults
 """Those of a `msgspec.Struct` that decide how it is stored."""
 
 
-def _is_a(value: Any, base: type) -> bool:
+def _is_a(value: Any, base: Any) -> bool:
     return isinstance(value, type) and issubclass(value, base)
 
 
@@ -93,11 +93,11 @@ class Module:
         self._values: dict[tuple[int, str], Any] = {}
         try:
             self._statements = list(_top_level(ast.parse(text).body))
+            for index, statement in enumerate(self._statements):
+                for bound in _bound_by(statement):
+                    self._bindings.setdefault(bound, []).append(index)
         except (SyntaxError, ValueError, RecursionError, MemoryError):
-            self._statements = []
-        for index, statement in enumerate(self._statements):
-            for bound in _bound_by(statement):
-                self._bindings.setdefault(bound, []).append(index)
+            self._bindings.clear()
 
     def named(self, name: str, before: int | None = None) -> Any:
         """The value of a name before a statement, or at the end. Raises NeedsRunning."""
@@ -194,8 +194,7 @@ class _ClassReader:
         is_data = Dotted("dataclasses.dataclass") in decorators
         self._program.is_exact &= len(decorators) == is_data
         if any(_is_a(base, enum.Enum) for base in bases):
-            members = [(key, self._outer.value(value)) for key, value in self._assigned.items() if key[0] != "_"]
-            return bases[-1](name, members, type=bases[0] if len(bases) > 1 else None, module=__name__)
+            return self._enum(bases)
         if NamedTuple in bases:
             return self._named_tuple()
         if is_data or any(_is_a(base, msgspec.Struct) for base in bases):
@@ -210,8 +209,8 @@ class _ClassReader:
     def _bases(self) -> Iterator[Any]:
         for node in self._node.bases:
             base = self._or(node, None)
-            home = base.__module__ if isinstance(base, type) else ""
-            if home in (__name__, "enum") or PACKAGES.fullmatch(home) or base in (NamedTuple, msgspec.Struct, str, int):
+            is_stand_in = isinstance(base, type) and base.__module__ == __name__
+            if is_stand_in or _is_a(base, Actor | msgspec.Struct) or base in (NamedTuple, str, int, *ENUMS):
                 yield base
             elif base is not object:
                 self._program.is_exact = False
@@ -223,6 +222,13 @@ class _ClassReader:
                 is_constant = ClassVar in (self._or(statement.annotation, None), get_origin(kind))
                 if not is_constant and not statement.target.id.startswith("__"):
                     yield statement.target.id, kind
+
+    def _enum(self, bases: tuple[Any, ...]) -> Any:
+        *mixed, kind = bases
+        if kind not in ENUMS or mixed not in ([], [int], [str]):
+            raise NeedsRunning  # each member would be made by the constructor of another base
+        members = [(key, self._outer.value(value)) for key, value in self._assigned.items() if key[0] != "_"]
+        return kind(self._node.name, members, type=mixed[0] if mixed else None, module=__name__)
 
     def _named_tuple(self) -> Any:
         fields = dict(self._fields())

@@ -24,7 +24,7 @@ from splitbrain.experiments.store.errors import StoreError, note_unverified
 from splitbrain.experiments.store.index import LOCK, locked
 from splitbrain.experiments.store.marks import MARKS
 from splitbrain.experiments.store.origin import Origin
-from splitbrain.experiments.store.own_code import CLASSES, CODE, classes_of, code_of, to_read
+from splitbrain.experiments.store.own_code import CLASSES, CODE, classes_of, code_of, to_read, use_code
 from splitbrain.experiments.store.summary import Summary
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
@@ -156,7 +156,11 @@ def open_run(path: Path) -> StoredRun:
 
 
 def trusted(run: StoredRun) -> StoredRun:
-    """The run without stand-ins: reading and judging it loads the Python files that it names."""
+    """The run without stand-ins: reading and judging it loads the Python files that it names. Raises StoreError."""
+    try:
+        use_code(run.path)
+    except (OSError, ValueError) as error:
+        raise StoreError(f"{run.path / CODE} can't be read: {error}") from error
     return msgspec.structs.replace(run, plan=to_run(run.plan), is_trusted=True)
 
 

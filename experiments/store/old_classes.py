@@ -166,7 +166,8 @@ def _recorded(folder: Path) -> Iterator[tuple[str, dict[str, Any]]]:
     with suppress(duckdb.Error, ValueError), connection_for(path) as connection:
         query = f"SELECT kind, any_value(fields) FROM {parquet.FILE} GROUP BY kind ORDER BY kind"
         for tag, fields in connection.execute(query, [parquet.exactly(path)]).fetchall():
-            yield tag, from_json(fields)
+            if isinstance(tag, str) and isinstance(values := from_json(fields or ""), dict):
+                yield tag, values
 
 
 def _reads(kind: type[Event] | None, fields: Mapping[str, Any]) -> bool:

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from splitbrain.actors.node import invariant_hooks
+from splitbrain.actors.node import Actor, invariant_hooks
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.hunt.handout.sealed import sealed_mutant
 from splitbrain.experiments.plan.declarations import Declarations
@@ -54,6 +54,13 @@ def test_nothing_of_a_text_is_executed_or_imported(text, tmp_path, monkeypatch):
         msgspec.convert(["Own", [1], 1], read(text)[0])
     assert not list(tmp_path.iterdir())
     assert "this" not in sys.modules
+
+
+@pytest.mark.parametrize("bases", ["Actor, enum.Enum", "enum.Enum, Actor"])
+def test_an_enum_calls_no_constructor_of_another_class(bases, monkeypatch):
+    monkeypatch.setattr(Actor, "__init__", lambda *_, **__: pytest.fail("it was called"))
+    with pytest.raises(NeedsRunning):
+        read(f"import enum\nclass Own({bases}):\n    A = (1, 2)")
 
 
 @pytest.mark.parametrize("step", ["(a, a)", "(*a, *a)", "a + a", "tuple[a, a]"])
