@@ -29,10 +29,13 @@ BATCH = 100_000  # operations in a range of time
 ENDLESS_NS = 1 << 62
 HELD = 100_000
 """Operations that may be held at once: about 50 MB."""
-FEW_PIECES, FEW_KEYS = 4, 256  # up to both, a pass for each piece is faster than splitting the file
+FEW_PIECES = 16  # splitting the file takes about as long as so many passes
 
 
 NUMBERED = f"SELECT * EXCLUDE file_row_number, file_row_number AS place FROM {parquet.NUMBERED_FILE}"
+OF_KEYS = "coalesce(key IN (SELECT unnest(?)), false)"
+"""A look-up for each row; `list_contains` compares it with every key in DuckDB 1. `coalesce` prevents a join that may
+reorder the rows."""
 
 
 class Placed(NamedTuple):
@@ -130,11 +133,10 @@ class LongHistory(Sequence[Operation]):
         """All operations, whole keys at a time: as many as may be held, or one large key.
 
         Keys come in the order of their first operation. However many pieces there are, the file is read a fixed number
-        of times: beyond FEW_PIECES or FEW_KEYS, one pass splits it into a temporary file for each piece.
+        of times: beyond FEW_PIECES, one pass splits it into a temporary file for each piece.
         """
         pieces = list(self._batches())
-        few = len(pieces) <= FEW_PIECES and sum(len(piece.keys) for piece in pieces) <= FEW_KEYS
-        return iter(pieces if few or len(pieces) == 1 else self._partitioned(pieces))
+        return iter(pieces if len(pieces) <= FEW_PIECES else self._partitioned(pieces))
 
     def _batches(self) -> Iterator["Piece"]:
         sizes = self.ask("SELECT key, count(*), min(place) AS first FROM history GROUP BY key ORDER BY first")
@@ -220,8 +222,8 @@ class Piece:
             yield key, found.pop(key)
 
     def _of_keys(self) -> tuple[str, list[Any]]:
-        """The condition for its operations, and its parameters. `list_contains` compares each row with each key."""
-        return ("true", []) if self.count == len(self.history) else ("list_contains(?, key)", [list(self.keys)])
+        """The condition for its operations, and its parameters."""
+        return ("true", []) if self.count == len(self.history) else (OF_KEYS, [list(self.keys)])
 
 
 def of_functions(history: Sequence[Operation], *functions: str) -> Sequence[Operation]:

@@ -21,6 +21,7 @@ HELD = 8
 @pytest.fixture(autouse=True)
 def temporary(monkeypatch, tmp_path) -> Path:
     monkeypatch.setattr(long_history, "HELD", HELD)
+    monkeypatch.setattr(long_history, "FEW_PIECES", 2)
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     return tmp_path
 
