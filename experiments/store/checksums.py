@@ -58,7 +58,7 @@ def sha256(data: bytes) -> str:
 
 def of_files(folder: Path, *, without: Collection[str] = ()) -> dict[str, str]:
     """The checksums of the files in and below a folder, but for drafts and the named files and folders."""
-    found = {}
+    found: dict[str, str] = {}
     for top in sorted(folder.iterdir()):
         if top.name not in without and not top.name.startswith("."):
             paths = sorted(top.rglob("*")) if top.is_dir() else [top]
