@@ -43,9 +43,8 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
     left_out: list[str] = []
     omissions = Omissions()
     try:
-        select.encode()
         rows = query(store, select, warn=omissions.warn, left_out=left_out.append)
-    except (QueryError, UnicodeEncodeError) as error:
+    except QueryError as error:
         raise BadRequest(str(error)) from error
 
     def view(out: Console) -> None:

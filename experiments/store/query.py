@@ -17,6 +17,7 @@ import duckdb
 import msgspec
 
 from splitbrain.cluster.whole_files import draft_of_output
+from splitbrain.experiments.decoding import is_deeper
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.stored_values import to_json
 from splitbrain.experiments.store import tables
@@ -40,6 +41,7 @@ OF_THE_QUERY = (
 """Errors that come from the query, not from a broken file."""
 NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 POLL_S = 0.05
+MAX_DEPTH = 256  # of a query's brackets; DuckDB's time grows with the cube of a list's depth
 T = TypeVar("T")
 LOOKS_AROUND = re.compile(r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE)  # asks which tables there are
 
@@ -215,6 +217,13 @@ def _ready(sql: str, subject: Subject, may_write: Path | None) -> Iterator[duckd
 
 
 def _statements(connection: duckdb.DuckDBPyConnection, sql: str) -> list[Any]:
+    try:
+        text = sql.encode()
+    except UnicodeEncodeError as error:
+        raise QueryError(str(error)) from error
+    starts = (text[offset : offset + 1] for offset, kind in duckdb.tokenize(sql) if kind == duckdb.token_type.operator)
+    if is_deeper(b"".join(starts), MAX_DEPTH):
+        raise QueryError(f"the query's brackets are nested deeper than {MAX_DEPTH}")
     try:
         return list(connection.extract_statements(sql))
     except duckdb.Error as error:

@@ -96,6 +96,19 @@ def test_a_deep_value_in_another_input(command: str, tmp_path: Path, monkeypatch
     assert_too_deep(splitbrain(*command.split(), "--json", store=tmp_path))
 
 
+@pytest.mark.parametrize(("opening", "closing"), [("[", "]"), ("{'é':", "}"), ("list_value(", ")"), ("-(", ")")])
+def test_a_deep_query_is_refused_before_it_is_run(opening: str, closing: str, store: Path, tmp_path: Path) -> None:
+    query = f"SELECT {opening * 990}1{closing * 990}"
+    for command in (["sql"], ["export", "--to", "csv", "--out", tmp_path / "out.csv", "--sql"]):
+        assert_too_deep(splitbrain(*command, query, "--json", store=store), "nested deeper than 256")
+
+
+def test_brackets_in_a_querys_texts_and_comments_add_no_depth(store: Path) -> None:
+    many = "[" * 300
+    query = f"""SELECT length('é{many}') AS n, {nested(20)} AS "{many}" /* {many} */ -- {many}"""
+    assert splitbrain("sql", query, "--json", store=store).document["rows"][0]["n"] == 301
+
+
 def test_brackets_quotes_and_backslashes_in_texts_add_no_depth() -> None:
     texts = ["".join(letters) for length in range(4) for letters in product('[}"\\', repeat=length)]
     for first, second in product(texts, texts[:21]):
