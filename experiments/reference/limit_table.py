@@ -75,7 +75,7 @@ def _products() -> Iterator[tuple[str, int]]:
         yield from ((f"{system}: {product.text}", product.most) for product in products)
     yield "`clients` of all workloads", limits.MAX_ALL_CLIENTS
     yield "operations of a workload: `rate` or `phases` x `duration`", limits.MAX_OPERATIONS
-    yield "rounds of a closed loop: `clients` x `duration` / `timeout`", limits.MAX_ROUNDS
+    yield "rounds of a closed loop: `clients` x `duration` / (`timeout`, or an answer's time)", limits.MAX_ROUNDS
     periods = ", ".join(sorted({f"`{file_key(field)}`" for fields in limits.PERIODS.values() for field in fields}))
     yield f"rounds of a system: servers x `duration` / a period ({periods} of a forwarder)", limits.MAX_ROUNDS
     yield f"rounds of {', '.join(limits.FAULT_PERIODS)} while it lasts; steps of a block", limits.MAX_FAULT_ROUNDS

@@ -32,7 +32,7 @@ from splitbrain.experiments.spec.parts import (
     topology_of,
     workloads_of,
 )
-from splitbrain.experiments.spec.placement_checks import check_placement
+from splitbrain.experiments.spec.placement_checks import MAX_SERVICES, check_placement
 from splitbrain.experiments.spec.problem import Finding, Path
 from splitbrain.experiments.spec.schedule_checks import check_outside, check_schedule
 from splitbrain.experiments.spec.shares import beyond_shares, is_share, percent_left_out
@@ -43,6 +43,8 @@ from splitbrain.experiments.spec.workload_checks import check_asked, check_workl
 def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
     """All errors in a file whose individual values are valid."""
     yield from check_placement(file)
+    if len(file.services or ()) > MAX_SERVICES:
+        return  # the checks below compare each service with all others
     wrong_systems = tuple(_systems(file))
     yield from wrong_systems
     yield from _times(file)

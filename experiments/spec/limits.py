@@ -10,7 +10,8 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from splitbrain.actors.settings import SECOND, Settings, file_key
+from splitbrain.actors.service import Service
+from splitbrain.actors.settings import MS, SECOND, Settings, file_key
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.plurals import counted
@@ -26,7 +27,10 @@ from splitbrain.experiments.spec.parts import (
     fault_of_step,
     model_of,
     placed,
+    profile_in,
+    regions_of,
     settings_within,
+    system_of,
     systems_of,
     workloads_of,
 )
@@ -184,6 +188,23 @@ def _of_workloads(file: ExperimentFile, length_ns: int) -> Iterator[Finding]:
         if rounds > MAX_ROUNDS:
             clients_text = f"{counted(workload.clients, 'client')} in a closed loop"
             yield (*path, "timeout"), _too_short(workload.timeout_ns, rounds, clients_text, MAX_ROUNDS)
+        answer_ns = None if workload.is_open else _answer_ns(file)
+        if answer_ns is not None and length_ns * workload.clients > MAX_ROUNDS * answer_ns:
+            why = f"with round trips and fsync this short, a closed loop makes more than {MAX_ROUNDS:,} rounds"
+            yield path, f"{why}, which is the limit; give the workload a rate, or the cluster longer times"
+
+
+def _answer_ns(file: ExperimentFile) -> int | None:
+    """About how long an operation takes at most without faults; None unless only trips and syncs take time."""
+    cluster, profile, regions = file.cluster, profile_in(file), set(regions_of(file))
+    if profile is None or profile.jitter_inside_region_ms or len(regions) > 1 or file.services is not None:
+        return None
+    costs = (cluster.cpu, cluster.capacity, cluster.bandwidth, cluster.disk_throughput)
+    if any(costs) or file.system.use is not None or issubclass(system_of(file).kind, Service):
+        return None
+    rtt_ms = profile.inside_rtt_ms.get(regions.pop(), profile.inside_region_rtt_ms)
+    rtt_ns = round(rtt_ms * MS) if cluster.inside_region is None else cluster.inside_region
+    return 2 * (rtt_ns + int(cluster.model_dump()["fsync"]))
 
 
 def _arrivals(workload: Workload, length_ns: int) -> int:

@@ -59,9 +59,11 @@ def _known(system: ChosenSystem, setting: str, functions: Collection[str]) -> It
 
 def _preferred(system: ChosenSystem, service: str, regions: tuple[str, ...], before: int) -> Iterator[Finding]:
     """The servers or regions that should lead; `before`: how many servers the services above it have."""
-    known = [*(f"{service}{number}" for number in range(1, len(regions) + 1)), *dict.fromkeys(regions)]
-    numbers = {f"n{number}" for number in range(before + 1, before + len(regions) + 1)}  # among all servers
     for path, settings in settings_within(system.path, system.settings):
-        for name in (settings.preferred or ()) if isinstance(settings, RaftSettings) else ():
+        if not isinstance(settings, RaftSettings) or not settings.preferred:
+            continue
+        known = dict.fromkeys((*(f"{service}{number}" for number in range(1, len(regions) + 1)), *regions))
+        numbers = {f"n{number}" for number in range(before + 1, before + len(regions) + 1)}  # among all servers
+        for name in settings.preferred:
             if regions and name not in known and name not in numbers:  # without regions the placement is wrong
                 yield (*path, "preferred"), f"{name!r} is not a server or region of it; {did_you_mean(name, known)}"
