@@ -12,7 +12,7 @@ from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.cli.prometheus import count_omitted_groups
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.exporters.grafana import dashboard as made
-from splitbrain.experiments.exporters.grafana.panels import panels_with
+from splitbrain.experiments.exporters.grafana.panels import panels_of, panels_with
 from splitbrain.experiments.exporters.grafana.server import Grafana, GrafanaError
 from splitbrain.experiments.exporters.openmetrics import series_of
 from splitbrain.experiments.recording import Recording
@@ -75,10 +75,11 @@ def push(run: str, url: str, token: str | None, prometheus_url: str, store: Path
 
 
 def _families(stored: StoredRun, recording: Recording, omissions: Omissions) -> set[str]:
-    """The families of the metrics that a run exports. They are the same for every step."""
+    """The families of the metrics that a run exports, or may still export. They are the same for every step."""
     sampled = series_of(recording, about(stored.plan, stored.origin), start_ns=0, step_ns=recording.end_ns or 1)
     count_omitted_groups(sampled, omissions, run=stored.origin.run)
-    return {family for family, _ in sampled.changes}
+    expected = panels_of([stored.plan]) if stored.state == "running" else []
+    return {family for family, _ in sampled.changes} | {panel.family for panel in expected}
 
 
 def _push(server: Grafana, runs: list[tuple[StoredRun, Recording]], omissions: Omissions) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from support.outside.real_prometheus import Prometheus, backfill, prometheus
 from splitbrain.experiments.exporters.grafana.dashboard import UID_LENGTH, dashboard, dashboard_uid
 from splitbrain.experiments.exporters.grafana.panels import PANELS, panels_of
 from splitbrain.experiments.exporters.grafana.server import Grafana, GrafanaError
-from splitbrain.experiments.store import StoredRun, find_group, load_recording
+from splitbrain.experiments.store import StoredRun, create, find_group, load_recording
 
 FILE = """\
 name: shown
@@ -111,6 +111,14 @@ def test_runs_of_an_experiment_share_a_dashboard_whatever_ran_between_them(tmp_p
     with serving(FakeGrafana()) as url:
         said = splitbrain("grafana", "push", "mixed", "--url", url, "--token", TOKEN, "--json", store=tmp_path / "runs")
     assert [one["runs"] for one in said.document["dashboards"]] == [2, 1]
+
+
+def test_a_running_run_has_the_panels_whose_data_is_still_to_come(group: list[StoredRun], tmp_path: Path) -> None:
+    grafana = FakeGrafana()
+    with create(tmp_path, group[0].plan, group="g1"):
+        assert push(grafana, tmp_path).code == 0
+    (made,) = grafana.dashboards.values()
+    assert [panel["title"] for panel in made["dashboard"]["panels"]] == [panel.title for panel in PANELS]
 
 
 def test_a_second_push_changes_nothing(store: Path) -> None:
