@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import ipaddress
 import json
 import logging
 import os
@@ -17,13 +18,13 @@ from pathlib import Path
 from typing import Any
 
 import ray
-from ray._private import node, services
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.live.guardian import MARK, dismiss, set_guardian
-from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, lean_start, replaced
+from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, TESTED_RAY, lean_start
 from splitbrain.cluster.live.patience import patient
+from splitbrain.cluster.live.ray_internals import private, replaced
 from splitbrain.cluster.live.socket import LOOPBACK
 
 OUR_PACKAGE = str(Path(__file__).parents[2])
@@ -31,7 +32,10 @@ OUR_PACKAGE = str(Path(__file__).parents[2])
 JOB = "RAY_JOB_CONFIG_JSON_ENV_VAR"  # set by `ray job submit` for the driver that it starts
 
 KNOCK_TIMEOUT_S = 5.0
-PERHAPS_A_TOKEN = "if it asks for a token, set RAY_AUTH_MODE=token here, and RAY_AUTH_TOKEN_PATH to the token's file"
+PERHAPS_A_TOKEN = (
+    "if it asks for a token, set RAY_AUTH_MODE=token here, and RAY_AUTH_TOKEN_PATH to the token's file; "
+    "if not, RAY_AUTH_MODE=disabled"
+)
 """Ray itself writes this only to its own log, until it gives up after 20 s."""
 LONGEST_TEMPORARY_FOLDER = 23  # characters
 OBJECT_STORE_BYTES = 100 * 1024 * 1024  # Ray's minimum is 75 MB; nothing large goes through it
@@ -62,8 +66,8 @@ def ray_cluster(address: str | None) -> Iterator[None]:
 @contextlib.contextmanager
 def _joined(address: str) -> Iterator[None]:
     try:
-        if address == AUTO:  # RAY_ADDRESS, or what Ray remembers of its last cluster: that may be gone
-            address = services.get_ray_address_from_environment(address, None)
+        if address == AUTO:
+            address = _automatic_address()
         _knock(address)
         ip = {"_node_ip_address": LOOPBACK} if address.startswith((LOOPBACK, "localhost")) else {}
         with _our_code() as what:
@@ -78,6 +82,14 @@ def _joined(address: str) -> Iterator[None]:
         yield
     finally:
         _shut_down()
+
+
+def _automatic_address() -> str:
+    """RAY_ADDRESS, or that of Ray's last cluster, which may be gone. "auto" if only `ray.init` can resolve it."""
+    if (resolve := private("services.get_ray_address_from_environment")) is not None:
+        with contextlib.suppress(TypeError):  # it has other parameters
+            return str(resolve(AUTO, None))
+    return os.environ.get("RAY_ADDRESS") or AUTO
 
 
 @contextlib.contextmanager
@@ -99,12 +111,13 @@ def _our_code() -> Iterator[dict[str, Any]]:
 def _started_here() -> Iterator[None]:
     """A Ray of our own, all of whose processes end with this one, however it ends."""
     _refuse_half_a_telemetry()
+    _provide_token()
     mark = secrets.token_hex(4)
     folder = _short_temporary_folder() / f"sb-{mark}"
     with contextlib.ExitStack() as stack:
         stack.callback(dismiss, set_guardian(mark, str(folder)))
         try:
-            with _environment({MARK: mark, **KEEP_TO_LOOPBACK, **AS_ANY_PROCESS, **AGENTS_WATCH_A_PIPE}):
+            with _on_loopback(), _environment({MARK: mark, **AS_ANY_PROCESS, **AGENTS_WATCH_A_PIPE}):
                 folder.mkdir(mode=0o700)
                 stack.enter_context(lean_start(folder))
                 stack.callback(_shut_down)
@@ -138,6 +151,17 @@ def _refuse_half_a_telemetry() -> None:
             "Ray can't start here: a part of OpenTelemetry is installed without its API, on which Ray's agent "
             "dies; pip install opentelemetry-api"
         )
+
+
+def _provide_token() -> None:
+    """Give Ray a token unless the user has one: else Ray would write one to ~/.ray, which may be read-only.
+
+    The variable stays set. Ray reads its token once in a process, so a Ray that is started later needs the same one.
+    """
+    file = os.path.expanduser("~/.ray/auth_token")
+    has_file = os.access(file, os.R_OK) and os.path.getsize(file) > 0
+    if not (has_file or os.environ.get("RAY_AUTH_TOKEN") or os.environ.get("RAY_AUTH_TOKEN_PATH")):
+        os.environ["RAY_AUTH_TOKEN"] = secrets.token_hex(32)
 
 
 def _short_temporary_folder() -> Path:
@@ -175,14 +199,15 @@ class PatientTime:
 @contextlib.contextmanager
 def more_time() -> Iterator[None]:
     """Have Ray be patient with processes that are started within the context; see `PatientTime`."""
-    with replaced(node, "time", PatientTime()):
+    with replaced(private("node"), "time", PatientTime()):
         yield
 
 
 def _init(**options: Any) -> None:
     os.environ.setdefault("RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO", "0")
     os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
-    ray._private.worker.print_to_stdstream = _keep_quiet
+    if private("worker.print_to_stdstream") is not None:
+        private("worker").print_to_stdstream = _keep_quiet
     ours = signal.getsignal(signal.SIGTERM)
     for left in reversed(range(STARTS)):
         try:
@@ -216,21 +241,34 @@ KEEP_TO_LOOPBACK = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
 
 Ray replaces a loopback address by the machine's own, and then listens on all interfaces, unless clusters are
 switched off, as on Windows and macOS. The variable reaches the processes that Ray starts; this process read it when ray
-was imported, so `_environment` sets the value in Ray's module as well.
+was imported, so `_on_loopback` sets the value in Ray's module as well.
 """
+
+
+@contextlib.contextmanager
+def _on_loopback() -> Iterator[None]:
+    """Apply `KEEP_TO_LOOPBACK` to a Ray that is started within the context.
+
+    Raises: FabricError if this Ray lacks the switch, or ignores it.
+    """
+    with _environment(KEEP_TO_LOOPBACK), replaced(private("ray_constants"), "ENABLE_RAY_CLUSTER", False) as applied:
+        if not applied or not ipaddress.ip_address(ray.util.get_node_ip_address()).is_loopback:
+            raise FabricError(
+                f"Ray {ray.__version__} was not started: splitbrain can't keep this version on {LOOPBACK}, so other "
+                f"machines could reach it. Install a tested one (pip install 'ray=={TESTED_RAY}*'), join a cluster "
+                "with --address, or use --fabric sim"
+            )
+        yield
 
 
 @contextlib.contextmanager
 def _environment(variables: dict[str, str]) -> Iterator[None]:
     """Set these variables for processes started within the context."""
-    constants = ray._private.ray_constants
     before = {name: os.environ.get(name) for name in variables}
     os.environ.update(variables)
-    was_cluster, constants.ENABLE_RAY_CLUSTER = constants.ENABLE_RAY_CLUSTER, False
     try:
         yield
     finally:
-        constants.ENABLE_RAY_CLUSTER = was_cluster
         for name, value in before.items():
             if value is None:
                 del os.environ[name]

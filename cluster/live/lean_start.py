@@ -1,7 +1,8 @@
 """Makes a Ray of our own cheap to start: it leaves out the processes that no run needs, and forks the others.
 
 Ray has no options for this, so some of its private functions are replaced. That is done only with the version of Ray
-that it was tested with, and only on Linux: macOS's libraries are not safe in forks. Any other Ray starts as usual.
+that it was tested with, and only on Linux: macOS's libraries are not safe in forks. Any other Ray starts as usual,
+and so does one that lacks any of these names.
 """
 
 import os
@@ -9,12 +10,11 @@ import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Any
 
 import ray
-from ray._private import node, services
 
 from splitbrain.cluster.live.fork_server import fork_server
+from splitbrain.cluster.live.ray_internals import private, replaced
 from splitbrain.cluster.own_class import loaded_sources
 
 TESTED_RAY = "2.60."
@@ -50,7 +50,8 @@ def lean_start(folder: Path) -> Iterator[None]:
     Raises: OSError if that socket can't be made.
     """
     with ExitStack() as stack:
-        if sys.platform == "linux" and ray.__version__.startswith(TESTED_RAY):
+        if sys.platform == "linux" and ray.__version__.startswith(TESTED_RAY) and _has_all_names():
+            services = private("services")
             # Ray reads these two only when it is imported. A worker ends with the process that the second names.
             variables = {"RAY_JOB_ID": NO_JOB_YET, "RAY_RAYLET_PID": str(os.getpid())}
             forked = stack.enter_context(fork_server(folder / "forks", _modules(), variables))
@@ -58,21 +59,15 @@ def lean_start(folder: Path) -> Iterator[None]:
             if not loaded_sources():
                 stack.enter_context(replaced(services, WORKER_FLAGS, lambda: forked))
             for method in NOT_NEEDED:
-                stack.enter_context(replaced(node.Node, method, lambda *_, **__: None))
+                stack.enter_context(replaced(private("node.Node"), method, lambda *_, **__: None))
         yield
+
+
+def _has_all_names() -> bool:
+    methods = [getattr(private("node.Node"), method, None) for method in NOT_NEEDED]
+    return all(map(callable, [private(f"services.{AGENT_COMMAND}"), private(f"services.{WORKER_FLAGS}"), *methods]))
 
 
 def _modules() -> list[str]:
     used = [name for name in tuple(sys.modules) if name.startswith(IMPORTED_IF_USED)]
     return [*ALWAYS_IMPORTED, *(name for name in used if not name.startswith(USES_RAY))]
-
-
-@contextmanager
-def replaced(owner: object, name: str, value: Any) -> Iterator[None]:
-    """Give an attribute another value for the time of the context."""
-    before = getattr(owner, name)
-    setattr(owner, name, value)
-    try:
-        yield
-    finally:
-        setattr(owner, name, before)

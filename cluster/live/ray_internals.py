@@ -1,0 +1,30 @@
+"""Access to Ray's private names, any of which another version of Ray may lack."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from importlib import import_module
+from typing import Any
+
+
+def private(path: str) -> Any:
+    """A module of `ray._private`, or a name in it as `module.name`. None if this Ray does not have it."""
+    module, _, name = path.partition(".")
+    try:
+        found = import_module(f"ray._private.{module}")
+    except ImportError:
+        return None
+    return getattr(found, name, None) if name else found
+
+
+@contextmanager
+def replaced(owner: object, name: str, value: Any) -> Iterator[bool]:
+    """Give an attribute another value for the time of the context. Gives False, and does nothing, if there is none."""
+    if not hasattr(owner, name):
+        yield False
+        return
+    before = getattr(owner, name)
+    setattr(owner, name, value)
+    try:
+        yield True
+    finally:
+        setattr(owner, name, before)

@@ -1,0 +1,115 @@
+"""What happens with a Ray that lacks a private name, and where a private Ray gets its token. No Ray is started."""
+
+import os
+import sys
+from unittest.mock import Mock
+
+import pytest
+import ray
+from ray._private import node, ray_constants, services, worker
+
+from splitbrain.cluster.fabric import FabricError
+from splitbrain.cluster.live import cluster_start, lean_start
+from splitbrain.cluster.live.cluster_start import ray_cluster
+
+LEAN = [(services, lean_start.AGENT_COMMAND), (services, lean_start.WORKER_FLAGS)]
+LEAN += [(node.Node, method) for method in lean_start.NOT_NEEDED]
+
+
+@pytest.fixture(autouse=True)
+def init(monkeypatch, tmp_path):
+    """A mock of `ray.init`, for a user without a token."""
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("RAY_")}
+    monkeypatch.setattr(os, "environ", {**environment, "HOME": str(tmp_path)})
+    monkeypatch.setattr(ray, "is_initialized", lambda: False)
+    monkeypatch.setattr(ray, "shutdown", Mock())
+    monkeypatch.setattr(ray, "init", Mock())
+    monkeypatch.setattr(cluster_start, "_short_temporary_folder", lambda: tmp_path)
+    monkeypatch.setattr(cluster_start, "set_guardian", Mock())
+    monkeypatch.setattr(lean_start, "fork_server", Mock(side_effect=AssertionError("a lean start")))
+    monkeypatch.setattr(lean_start, "TESTED_RAY", "another")
+    return ray.init
+
+
+def start():
+    with ray_cluster(None):
+        pass
+
+
+@pytest.mark.parametrize(("owner", "name"), LEAN, ids=[name for _, name in LEAN])
+def test_without_a_name_of_the_lean_start_ray_starts_as_usual(owner, name, init, monkeypatch):
+    monkeypatch.setattr(lean_start, "TESTED_RAY", "")
+    monkeypatch.delattr(owner, name)
+    start()
+    init.assert_called_once()
+
+
+@pytest.mark.parametrize(("owner", "name"), [(node, "time"), (worker, "print_to_stdstream")], ids=["time", "print"])
+def test_an_optional_patch_is_left_out(owner, name, init, monkeypatch):
+    monkeypatch.delattr(owner, name)
+    start()
+    init.assert_called_once()
+    assert not hasattr(owner, name)
+
+
+@pytest.mark.parametrize("module", ["node", "services", "worker"])
+def test_a_module_with_optional_patches_may_be_gone(module, init, monkeypatch):
+    monkeypatch.setattr(lean_start, "TESTED_RAY", "another" if module == "worker" else "")
+    monkeypatch.setitem(sys.modules, f"ray._private.{module}", None)
+    start()
+    init.assert_called_once()
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda patch: patch.delattr(ray_constants, "ENABLE_RAY_CLUSTER"),
+        lambda patch: patch.setitem(sys.modules, "ray._private.ray_constants", None),
+        lambda patch: patch.setattr(ray.util, "get_node_ip_address", lambda: "192.0.2.1"),
+    ],
+    ids=["no switch", "no module", "ignored"],
+)
+def test_a_ray_that_cannot_be_kept_on_loopback_is_not_started(change, init, monkeypatch):
+    monkeypatch.setattr(lean_start, "TESTED_RAY", "")
+    change(monkeypatch)
+    with pytest.raises(FabricError, match=r"not started: .* 127\.0\.0\.1.*pip install 'ray=="):
+        start()
+    init.assert_not_called()
+    assert not cluster_start.KEEP_TO_LOOPBACK.keys() & os.environ.keys()
+
+
+def test_the_switch_for_loopback_is_set_during_the_start_only(init, monkeypatch):
+    monkeypatch.setattr(ray_constants, "ENABLE_RAY_CLUSTER", True)
+    seen = []
+    init.side_effect = lambda **_: seen.append(ray_constants.ENABLE_RAY_CLUSTER)
+    start()
+    assert (seen, ray_constants.ENABLE_RAY_CLUSTER) == ([False], True)
+
+
+@pytest.mark.parametrize("resolve", [None, lambda: ""], ids=["gone", "other parameters"])
+def test_an_automatic_address_that_cannot_be_resolved_is_left_to_ray(resolve, init, monkeypatch):
+    monkeypatch.setattr(services, "get_ray_address_from_environment", resolve)
+    with ray_cluster("auto"):
+        assert init.call_args.kwargs["address"] == "auto"
+
+
+def test_each_start_has_the_same_token_and_it_is_not_in_the_home(init, tmp_path):
+    tokens = []
+    init.side_effect = lambda **_: tokens.append(os.environ["RAY_AUTH_TOKEN"])
+    start()
+    start()
+    assert tokens[0] == tokens[1]
+    assert len(tokens[0]) == 64
+    assert not (tmp_path / ".ray").exists()
+
+
+@pytest.mark.parametrize("variable", [None, "RAY_AUTH_TOKEN", "RAY_AUTH_TOKEN_PATH"])
+def test_a_users_token_is_not_overridden(variable, tmp_path):
+    """The same process may join the user's cluster next."""
+    if variable:
+        os.environ[variable] = "mine"
+    else:
+        (tmp_path / ".ray").mkdir()
+        (tmp_path / ".ray/auth_token").write_text("mine")
+    start()
+    assert os.environ.get("RAY_AUTH_TOKEN") == ("mine" if variable == "RAY_AUTH_TOKEN" else None)
