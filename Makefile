@@ -16,9 +16,9 @@ COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help install setup demo quick test test-sim test-ray test-long lint docs claims release layouts clean
+.PHONY: help install setup demo quick test test-sim test-ray test-long test-versions lint docs claims release layouts clean
 help: ## this list
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 12
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 15
 
 install: $(INSTALLED) ## .venv with splitbrain
 
@@ -67,8 +67,11 @@ quick: setup ## ruff, and the quick tests of what systems do and what judges say
 	$(BIN)/ruff check .
 	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -q -n 2 -m "not long and not ray and not slow" tests/actors tests/chaos tests/experiments/checkers
 
-test-long: setup ## the long searches, and all properties with new examples
+test-long: setup ## the long searches, test-versions, and all properties with new examples
 	SPLITBRAIN_EXAMPLES=search $(BIN)/pytest -m "long or not ray"
+
+test-versions: setup ## the main commands with the lowest and the newest versions that setup.cfg allows
+	$(BIN)/pytest -m long tests/installed/test_versions.py
 
 docs: setup ## write the documents that are made from the code
 	$(BIN)/python -m splitbrain.experiments.reference.documents

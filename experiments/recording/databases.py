@@ -72,12 +72,7 @@ def short_connection() -> "duckdb.DuckDBPyConnection":
 
 def _ordered_cursor(database: "duckdb.DuckDBPyConnection") -> "duckdb.DuckDBPyConnection":
     """A new connection to the database, on which a filter does not reorder rows."""
-    import duckdb
-
-    connection = database.cursor()
-    if not duckdb.__version__.startswith("1."):  # these keep the order by themselves, and 1.4 lacks the setting
-        connection.execute("SET enable_caching_operators = false")
-    return connection
+    return database.cursor().execute("SET enable_caching_operators = false")
 
 
 def connection_for(path: Path) -> "AbstractContextManager[duckdb.DuckDBPyConnection]":

@@ -1,0 +1,195 @@
+"""The main commands work with the lowest versions that setup.cfg allows, and with the newest: `make test-versions`."""
+
+import json
+import re
+import time
+from functools import cache
+
+import pytest
+from packaging.version import Version
+from support.command import splitbrain
+from support.fabrics.machines import missing
+from support.installations import (
+    PYTHONS,
+    REQUIRED,
+    REQUIRED_TO_BUILD,
+    ROOT,
+    Installation,
+    interpreter,
+    lowest,
+    output_of,
+    venv,
+    wheel,
+)
+
+from splitbrain.experiments.recording.long_history import HELD
+
+pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
+
+TOKEN_BY_DEFAULT = Version("2.59")  # as docs/ray-cluster.md says
+CRASH = """
+name: crash
+cluster: {nodes: 3}
+system: {raft: {election_timeout: 1s..2s}}
+workload: {register: {clients: 4, rate: 20/s}}
+duration: 12s
+chaos: [{at: 3s, crash: {nodes: n1}, for: 1s}]
+check: [linearizable, raft-safety]
+"""
+LONG = f"""
+name: long
+cluster: {{nodes: 3}}
+system: {{raft: {{snapshot_every: 5000}}}}
+workload: {{register: {{clients: 100, rate: 5000/s, keys: 50}}}}
+duration: {HELD // 5000 + 4}s
+chaos: [{{at: 3s, crash: {{nodes: leader}}, for: 1s}}]
+check: [linearizable, raft-safety]
+"""
+TWO_STARTS = """
+import os, subprocess, sys, ray
+from splitbrain.cluster.live.cluster_start import ray_cluster
+with ray_cluster(None):
+    pass
+with ray_cluster(None):
+    join = [sys.executable, "-c", f"import ray; ray.init({ray.get_runtime_context().gcs_address!r})"]
+    ours = {**os.environ, "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
+    for variables in (ours, {**ours, "RAY_AUTH_TOKEN": "another"}):
+        print("refused" if subprocess.run(join, env=variables, capture_output=True).returncode else "joined")
+"""
+"""Starts a private Ray twice, and joins the second with its token and with another."""
+
+
+@pytest.fixture(scope="module")
+def wheel_for(tmp_path_factory):
+    """One wheel for each Python. That of the oldest is built with the lowest build requirements."""
+
+    @cache
+    def built(python):
+        tools = lowest(REQUIRED_TO_BUILD) if python == PYTHONS[0] else REQUIRED_TO_BUILD
+        return wheel(interpreter(python), tmp_path_factory.mktemp("wheel"), tools)
+
+    return built
+
+
+@pytest.fixture(scope="module", params=[f"lowest-{PYTHONS[0]}", *(f"newest-{python}" for python in PYTHONS)])
+def programs(request, wheel_for, tmp_path_factory):
+    """The `bin` of a venv. The lowest versions have no wheels for later Pythons."""
+    versions, python = request.param.split("-")
+    if interpreter(python) is None:
+        pytest.skip(f"no python{python} on the path")
+    pins = lowest(REQUIRED) if versions == "lowest" else []
+    return venv(interpreter(python), tmp_path_factory.mktemp(versions), wheel_for(python), *pins)
+
+
+@pytest.fixture
+def user(programs, tmp_path):
+    (tmp_path / "crash.yaml").write_text(CRASH)
+    return Installation(programs, tmp_path)
+
+
+@pytest.fixture
+def isolated(user):
+    missing()
+    with user.isolated() as inside:
+        yield inside
+
+
+def rows(user, query):
+    """The result of a query, which must be the same with the versions of constraints.txt."""
+    found = json.loads(user.run("splitbrain", "sql", query, "--json"))["rows"]
+    pinned = splitbrain("sql", query, "--json", store=user.folder / "runs").document["rows"]
+    assert sorted(found, key=str) == sorted(pinned, key=str)
+    return found
+
+
+def read_in_every_way(user):
+    """Call the commands that read the last run."""
+    assert "invalid" not in user.run("splitbrain", "check", "@last")
+    user.run("splitbrain", "show", "@last")
+    for file, command in {
+        "run.html": "report @last -o",
+        "run.edn": "export @last --to edn --out",
+        "run.csv": "export @last --to csv --table seconds --out",
+        "run.parquet": "export @last --to parquet --table history --out",
+        "run.om": "prometheus @last --out",
+    }.items():
+        user.run("splitbrain", *command.split(), file)
+        assert (user.folder / file).stat().st_size > 100
+
+
+def assert_restarted(user):
+    assert len(rows(user, "SELECT time_ns FROM events WHERE kind = 'NodeStarted' AND name = 'n1'")) == 2
+
+
+def test_the_simulator_is_compiled_and_gives_the_same_run(user):
+    assert "compiled parts: in use" in user.run("splitbrain", "--version")
+    user.run("splitbrain", "run", "crash.yaml")
+    assert splitbrain("run", user.folder / "crash.yaml", store=user.folder / "runs").code == 0
+    assert len(rows(user, "SELECT DISTINCT digest, latency_p99_ms, availability FROM runs")) == 1
+    user.run("splitbrain", "replay", "@last", "--until", "5s")
+
+
+def test_runs_are_read_compared_and_queried(user):
+    user.run("splitbrain", "run", "leader-election", "--repeat", "2", "--set", "record=messages")
+    read_in_every_way(user)
+    user.run("splitbrain", "check", "run.edn", "--model", "cas-register", "--independent")
+    user.run("splitbrain", "compare", "@last~1", "@last")
+    user.run("splitbrain", "report", "@last-group", "-o", "group.html")
+    user.run("splitbrain", "trace", "@last", "--out", "run.json")
+    user.run("splitbrain", "trace", "@last", "--to", "otlp", "--out", "run.jsonl")
+    user.run("splitbrain", "trace", "@last", "--why", "p99")
+    user.run("splitbrain", "list", "--where", "availability < 0.99")
+    queries = re.findall(r"^SELECT .*", (ROOT / "docs/store.md").read_text(), flags=re.M)
+    assert sum(bool(rows(user, query)) for query in queries) >= 4
+
+
+def test_services_are_run_read_and_sized(user):
+    user.run("splitbrain", "run", "latency-spike", "--set", "repeat=1", "--set", "expect=[]")
+    read_in_every_way(user)
+    user.run("splitbrain", "why", "@last")
+    user.run("splitbrain", "size", "cross-region-replication")
+    user.run("splitbrain", "grafana", "push", "--help")
+
+
+def test_a_hunt_finds_a_mutant_and_a_sweep_writes_its_table(user):
+    hunt = "hunt hunt-raft --mutant local-read --until-found --shrink 20 --jobs 1"
+    user.run("splitbrain", *hunt.split(), code=1)
+    (found,) = (user.folder / "runs/found").glob("*.yaml")
+    user.run("splitbrain", "replay", str(found), code=1)
+    user.run("splitbrain", "sweep", "crash.yaml", "--over", "cluster.nodes=3,5", "--seeds", "2")
+
+
+def test_a_run_whose_history_stays_on_disk(user):
+    (user.folder / "long.yaml").write_text(LONG)
+    user.run("splitbrain", "run", "long.yaml")
+    assert len(rows(user, f"SELECT run FROM history GROUP BY run HAVING count(*) > {HELD}")) == 1
+    read_in_every_way(user)
+
+
+def test_a_private_ray_listens_on_loopback_only_and_needs_no_home(isolated):
+    process = isolated.start("splitbrain", "run", "crash.yaml", "--fabric", "ray")
+    listening = set()
+    while process.poll() is None:
+        listening.update(line.split()[4] for line in isolated.run("ss", "-Hltun").splitlines())
+        time.sleep(0.1)
+    output_of(process)
+    assert len(listening) >= 5
+    assert {address.rpartition(":")[0] for address in listening} <= {"127.0.0.1", "[::ffff:127.0.0.1]"}
+    assert_restarted(isolated)
+    read_in_every_way(isolated)
+
+
+def test_a_private_ray_requires_its_token_where_ray_does_so_by_default(isolated):
+    version = Version(isolated.run("python", "-c", "import ray; print(ray.__version__)"))
+    outcomes = isolated.run("python", "-c", TWO_STARTS).split()
+    assert outcomes == ["joined", "refused" if version >= TOKEN_BY_DEFAULT else "joined"]
+
+
+def test_a_cluster_is_joined_by_its_address(isolated):
+    token = {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": "0123456789abcdef" * 4}
+    head = "start --head --port=6379 --num-cpus=2 --include-dashboard=false --disable-usage-stats"
+    isolated.run("mount", "-t", "tmpfs", "ray", "/mnt")  # a short path, and gone with the machine
+    isolated.run("ray", *head.split(), "--object-store-memory=80000000", RAY_TMPDIR="/mnt", **token)
+    isolated.run("splitbrain", "run", "crash.yaml", "--fabric", "ray", "--address", "10.77.0.1:6379", **token)
+    assert_restarted(isolated)
+    isolated.run("splitbrain", "hunt", "hunt-raft", "--runs", "4", "--address", "auto", RAY_TMPDIR="/mnt", **token)

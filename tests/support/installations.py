@@ -1,0 +1,114 @@
+"""splitbrain installed from a wheel into a venv of its own, with the lowest or the newest versions that it allows."""
+
+import configparser
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tomllib
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from packaging.requirements import Requirement
+from support.waiting import PATIENCE_S
+
+ROOT = Path(__file__).parents[2]
+SETUP = configparser.ConfigParser()
+SETUP.read(ROOT / "setup.cfg")
+REQUIRED = SETUP["options"]["install_requires"].strip().splitlines()
+REQUIRED_TO_BUILD = tomllib.loads((ROOT / "pyproject.toml").read_text())["build-system"]["requires"]
+PYTHONS = re.findall(r"Python :: (3\.\d+)", SETUP["metadata"]["classifiers"])
+
+MACHINE = """
+ip link set lo up
+ip link add outer type veth peer name nowhere
+ip addr add 10.77.0.1/24 dev outer
+ip link set outer up
+ip link set nowhere up
+ip route add default via 10.77.0.2
+mount -t tmpfs -o ro home "$0"
+echo ready
+read -r
+"""
+"""A machine with a read-only home. It has an address that Ray would prefer to loopback, but nothing gets out."""
+
+
+def lowest(requirements: Iterable[str]) -> list[str]:
+    """Pins of the lower bounds: `a >= 1.4, < 3` gives `a==1.4`. Raises ValueError if one has no such bound."""
+    pins = []
+    for requirement in map(Requirement, requirements):
+        (bound,) = (part.version for part in requirement.specifier if part.operator == ">=")
+        pins.append(f"{requirement.name}=={bound}")
+    return pins
+
+
+def interpreter(version: str) -> str | None:
+    """The Python of this version, such as 3.12; None if there is none on the path."""
+    if sys.version.startswith(f"{version}."):
+        return sys.executable
+    found = shutil.which(f"python{version}")
+    return found if found and not subprocess.run([found, "-V"], capture_output=True).returncode else None
+
+
+def venv(python: str, folder: Path, *packages: str | Path) -> Path:
+    """Make a venv with these packages. Returns its `bin`."""
+    subprocess.run([python, "-m", "venv", folder], check=True)
+    pip(folder / "bin", "install", "--no-compile", *packages)
+    return folder / "bin"
+
+
+def pip(programs: Path, command: str, *words: str | Path) -> None:
+    """Call pip for the venv with this `bin`."""
+    subprocess.run([programs / "python", "-m", "pip", command, "-q", *words], check=True)
+
+
+def wheel(python: str, folder: Path, tools: Iterable[str]) -> Path:
+    """Build a wheel with these build requirements, from a copy of the checkout that has nothing compiled."""
+    left_out = shutil.ignore_patterns(".*", "tests", "runs", "build", "__pycache__", "*.egg-info", "*.c", "*.so")
+    source = shutil.copytree(ROOT, folder / "source", symlinks=True, ignore=left_out)
+    programs = venv(python, folder / "tools", *tools)
+    pip(programs, "wheel", "--no-deps", "--no-build-isolation", "--wheel-dir", folder, source)
+    (built,) = folder.glob("*.whl")
+    return built
+
+
+class Installation:
+    """A venv's programs, called in an empty folder."""
+
+    def __init__(self, programs: Path, folder: Path, enter: tuple[str, ...] = ()) -> None:
+        self.folder = folder
+        self.home = folder / "home"
+        self.home.mkdir(exist_ok=True)
+        self._programs = programs
+        self._enter = enter
+
+    def start(self, *words: str, **variables: str) -> "subprocess.Popen[str]":
+        """Start a program."""
+        env = {"PATH": f"{self._programs}:{os.environ['PATH']}", "HOME": str(self.home), "LANG": "C.UTF-8", **variables}
+        pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+        return subprocess.Popen([*self._enter, *words], cwd=self.folder, env=env, text=True, **pipes)
+
+    def run(self, *words: str, code: int = 0, **variables: str) -> str:
+        """The standard output of a program, which must end with this exit code."""
+        return output_of(self.start(*words, **variables), code)
+
+    @contextmanager
+    def isolated(self) -> Iterator["Installation"]:
+        """The same on `MACHINE`, all of whose processes end with the context."""
+        spaces = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
+        command = ["unshare", *spaces, "bash", "-ec", MACHINE, self.home]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as first:
+            assert first.stdout.readline() == "ready\n"
+            names = {"net": "net", "mount": "mnt", "pid": "pid_for_children"}
+            enter = (f"--{option}=/proc/{first.pid}/ns/{name}" for option, name in names.items())
+            yield Installation(self._programs, self.folder, ("nsenter", *enter, f"--wdns={self.folder}"))
+
+
+def output_of(process: "subprocess.Popen[str]", code: int = 0) -> str:
+    """The standard output of a process, which must end with this exit code and without a traceback or a warning."""
+    out, err = process.communicate(timeout=PATIENCE_S)
+    assert process.returncode == code, out + err
+    assert not re.search("Traceback|Warning|leaked", err), err
+    return out
