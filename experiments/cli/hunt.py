@@ -28,7 +28,7 @@ from splitbrain.experiments.cli.output import (
     warn,
 )
 from splitbrain.experiments.hunt.hunting import Outcome, hunt, idle_in, quarry_of
-from splitbrain.experiments.hunt.search import Effort, Progress
+from splitbrain.experiments.hunt.search import MAX_JOBS, Effort, Progress
 from splitbrain.experiments.hunt.shrink import Progress as Shrinking
 from splitbrain.experiments.hunt.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.plurals import counted
@@ -59,7 +59,7 @@ SHOWN = 5  # of a kind
 )
 @click.option("--budget", metavar="TIME", help="Stop searching after this time, such as 60s.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
-@click.option("--jobs", type=click.IntRange(min=1), help="Number of processes; by default one per core.")
+@click.option("--jobs", type=click.IntRange(min=1), help=f"Processes, up to {MAX_JOBS}; by default one per core.")
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--resume", is_flag=True, help="Continue an interrupted hunt with the same arguments.")
 @current_code_option

@@ -8,7 +8,6 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Retry, Workload
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.expect.arithmetic import MAX_LENGTH, MAX_NESTING
-from splitbrain.experiments.size.sums import MAX_POWER
 from splitbrain.experiments.spec import document, limits, load, models, points, quantities
 from splitbrain.experiments.spec.fields import MAX_SEED, settings_model
 from splitbrain.experiments.spec.file_model import FileModel, fields_of
@@ -16,7 +15,7 @@ from splitbrain.experiments.spec.kinds import MAX_FLOAT
 from splitbrain.experiments.spec.placement_checks import MAX_SERVICES
 from splitbrain.experiments.spec.schedule import MAX_STEPS, step_model
 from splitbrain.experiments.spec.schedule_checks import MAX_INJECTIONS
-from splitbrain.experiments.spec.sizing import MAX_SUMS
+from splitbrain.experiments.spec.sizing import MAX_POWER, MAX_SUMS
 from splitbrain.experiments.workloads import WORKLOADS
 
 _ABOUT = """\
@@ -48,8 +47,9 @@ def _of_keys() -> Iterator[tuple[str, int]]:
     kinds: dict[str, type[Settings]] = {name: system.settings_type for name, system in SYSTEMS.items()}
     named = [*kinds.items(), *WORKLOADS.items(), *FAULTS.items(), ("retry", Retry), ("workload", Workload)]
     parts = [(name, settings_model(kind)) for name, kind in named]
+    parts += [("cpu", models.CpuFile), ("chaos", step_model())]
     places: dict[tuple[int, str], list[str]] = defaultdict(list)
-    for name, model in (*parts, ("cpu", models.CpuFile), ("chaos", step_model())):
+    for name, model in parts:
         for key, most in _own_limits(model).items():
             places[most, key].append(name)
     rows: dict[int, list[str]] = defaultdict(list)
@@ -68,7 +68,7 @@ def _own_limits(model: type[FileModel]) -> Mapping[str, int]:
     return found
 
 
-def _products() -> Iterator[tuple[str, int]]:
+def _products() -> Iterator[tuple[str, int | str]]:
     yield "servers: `nodes`, `regions`, and all services together", models.MAX_NODES
     for kind, products in limits.PRODUCTS.items():
         system = next(name for name, one in SYSTEMS.items() if one.settings_type.__name__ == kind)

@@ -10,9 +10,9 @@ from typing import NamedTuple
 from splitbrain.experiments.expect import ArithmeticReader, MalformedExpectation
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.size.units import FIGURE, Quantity, amount, is_unit, readable, text_of
+from splitbrain.experiments.spec.sizing import MAX_POWER
 
 NAME = r"[A-Za-z][A-Za-z0-9_]{0,79}"
-MAX_POWER = 9  # of a unit
 ROUNDING = 1e-12  # the relative error allowed for several floating-point steps
 CEIL = "ceil"  # the only function: servers and disks are whole
 

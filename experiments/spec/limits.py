@@ -57,7 +57,7 @@ class Product(NamedTuple):
     key: str  # the setting that an error is reported at; "": the number of servers
     text: str
     most: int
-    count: Callable[[Any, Scale], int]
+    value: Callable[[Any, Scale], int]
 
 
 def _compared(settings: Any, scale: Scale) -> int:

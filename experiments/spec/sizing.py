@@ -8,6 +8,7 @@ from splitbrain.experiments.spec.file_model import FileModel, Part, key
 from splitbrain.experiments.spec.kinds import OneOf
 
 MAX_SUMS = 200
+MAX_POWER = 9  # of a unit in a sum
 
 
 def _text(value: Any) -> str:
