@@ -8,7 +8,7 @@ from functools import cache
 import pytest
 from packaging.version import Version
 from support.command import splitbrain
-from support.fabrics.machines import missing
+from support.fabrics.machines import RAY, missing
 from support.installations import (
     PYTHONS,
     REQUIRED,
@@ -189,7 +189,7 @@ def test_a_cluster_is_joined_by_its_address(isolated):
     token = {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": "0123456789abcdef" * 4}
     head = "start --head --port=6379 --num-cpus=2 --include-dashboard=false --disable-usage-stats"
     isolated.run("mount", "-t", "tmpfs", "ray", "/mnt")  # a short path, and gone with the machine
-    isolated.run("ray", *head.split(), "--object-store-memory=80000000", RAY_TMPDIR="/mnt", **token)
+    isolated.run("bash", "-c", f"{RAY} {head} --object-store-memory=80000000", RAY_TMPDIR="/mnt", **token)
     isolated.run("splitbrain", "run", "crash.yaml", "--fabric", "ray", "--address", "10.77.0.1:6379", **token)
     assert_restarted(isolated)
     isolated.run("splitbrain", "hunt", "hunt-raft", "--runs", "4", "--address", "auto", RAY_TMPDIR="/mnt", **token)
