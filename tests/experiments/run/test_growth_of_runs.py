@@ -17,7 +17,8 @@ from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.spec import load_spec
 
 KINDS = sorted((ROOT / "experiments" / "catalog").glob("hunt-*.yaml"))
-BUSY = ("hunt-transactions",)  # its first variant runs too many transactions to count their lines
+BUSY = ("hunt-transactions",)
+"""Its first variant runs too many lines to count. The last is so slow that it needs longer to reach a steady rate."""
 BY_NATURE = ("/replicated_types/", "/versions/", "checkers/transfers.py: outcomes")
 """A value that grows is read and merged whole; each transfer of unknown outcome doubles the possible balances."""
 
@@ -40,9 +41,10 @@ def lasting(plan: Plan, busy_ns: int) -> Plan:
 @pytest.mark.parametrize("path", KINDS, ids=lambda path: path.stem)
 def test_no_function_that_matters_grows_with_the_square_of_the_duration(path: Path, tmp_path: Path):
     """Four times the duration. A function matters if it runs a fiftieth of all lines."""
-    plan = unfold(load_spec(path), fabric="sim")[-1 if path.stem in BUSY else 0]
+    variant, durations_s = (-1, (16, 64)) if path.stem in BUSY else (0, (4, 16))
+    plan = unfold(load_spec(path), fabric="sim")[variant]
     run = partial(execute, store=tmp_path, group="g", watch=lambda _: None)
     run(lasting(plan, 2 * SECOND))  # imports
-    small, large = (lines_run(partial(run, lasting(plan, seconds * SECOND))) for seconds in (4, 16))
+    small, large = (lines_run(partial(run, lasting(plan, seconds * SECOND))) for seconds in durations_s)
     found = grown(small, large, times=10, least=large.total() // 50)
     assert {name: lines for name, lines in found.items() if not any(part in name for part in BY_NATURE)} == {}
