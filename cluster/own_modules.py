@@ -10,9 +10,11 @@ from importlib.util import spec_from_loader
 from pathlib import Path
 from types import CodeType, ModuleType
 
-from splitbrain.cluster.own_class import Source, loaded_sources, with_texts
+from splitbrain.cluster.own_class import Source, loaded_sources, text_in, with_texts
 
 PACKAGE = "__init__.py"
+
+_first_seen: dict[str, tuple[object, Source]] = {}  # a module's name -> its spec, which a reload replaces, and its file
 
 
 def imported_beside() -> dict[str, Source]:
@@ -27,9 +29,27 @@ def imported_beside() -> dict[str, Source]:
             continue
         ends = (end for end in (f"{way}.py", f"{way}{os.sep}{PACKAGE}") if file.endswith(end))
         is_beside = any(os.path.normpath(file.removesuffix(end) or os.sep) in folders for end in ends)
-        if is_beside and os.path.exists(file):  # a program may have removed the folder of an earlier run's system
-            found[name] = Source(file, Path(file).read_text("utf-8"))
+        if is_beside and (source := _source_of(name, module)) is not None:
+            found[name] = source
     return found
+
+
+def _source_of(name: str, module: ModuleType) -> Source | None:
+    """An imported module's file as it was when first asked for: a later edit does not change the module."""
+    if isinstance(loader := getattr(module, "__loader__", None), SentModules):
+        return loader.sources.get(name)
+    spec, file = getattr(module, "__spec__", None), getattr(module, "__file__", None) or ""
+    if name not in _first_seen or _first_seen[name][0] is not spec:
+        if (text := text_in(file)) is None:
+            return None
+        _first_seen[name] = spec, Source(file, text)
+    return _first_seen[name][1]
+
+
+def is_imported_from(name: str, source: Source) -> bool:
+    """Whether importing a module gives this text: as this process has it already, else as its file is now."""
+    module = sys.modules.get(name)
+    return text_in(source.path) == source.text if module is None else _source_of(name, module) == source
 
 
 class SentModules(MetaPathFinder, InspectLoader):

@@ -56,7 +56,11 @@ def place_of_system(system: PartPlan) -> str:
 
 
 def _system_in(plan: Plan, system: PartPlan) -> type[Actor]:
-    return stand_in(plan, place_of_system(system), Actor) or class_of(system)
+    if (kind := stand_in(plan, place_of_system(system), Actor)) is None:
+        return class_of(system)
+    from splitbrain.experiments.plan.imported_events import with_imported_events  # here: few runs have stand-ins
+
+    return with_imported_events(kind)
 
 
 PARTS_TELL = (Evicted, Lagged, Missed, Replayed, EventsShown, ModelReplaced)

@@ -60,6 +60,7 @@ _ARITHMETIC: dict[type, Callable[[Any, Any], Any]] = {
     ast.Div: operator.truediv,
     ast.FloorDiv: operator.floordiv,
     ast.Pow: operator.pow,
+    ast.LShift: operator.lshift,
 }
 
 
@@ -199,7 +200,7 @@ def _computed(how: ast.operator, left: Any, right: Any) -> Any:
         return left + right
     if not isinstance(left, int | float) or not isinstance(right, int | float):
         raise NeedsRunning
-    if isinstance(how, ast.Pow) and abs(right) > MAX_NUMBER.bit_length():
+    if isinstance(how, ast.Pow | ast.LShift) and abs(right) > MAX_NUMBER.bit_length():
         raise NeedsRunning
     return _ARITHMETIC[type(how)](left, right)
 

@@ -1,5 +1,6 @@
 """The plan of a stored run. It has stand-ins for the classes of the user's own, so that reading it loads none."""
 
+from collections.abc import Callable
 from functools import cached_property, lru_cache
 from typing import Any, ClassVar, TypeVar
 
@@ -52,9 +53,10 @@ class OwnClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
 
 class StoredPlan(Plan, frozen=True):
-    """Equals the plan, and is encoded as it. `classes` belongs to the type, so a changed copy has them too."""
+    """Equals the plan, and is encoded as it. The rest belongs to the type, so a changed copy has it too."""
 
     classes: ClassVar[OwnClasses]
+    use_copies: ClassVar[Callable[[], None]]  # makes the run's copies loadable, for files that are gone
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Plan) and msgspec.structs.astuple(self) == msgspec.structs.astuple(other)
@@ -63,22 +65,27 @@ class StoredPlan(Plan, frozen=True):
         return not self == other
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return with_classes, (to_run(self), self.classes)
+        return with_classes, (Plan(**msgspec.structs.asdict(self)), self.classes, type(self).use_copies)
 
 
-def with_classes(plan: Plan, classes: OwnClasses) -> Plan:
+def with_classes(plan: Plan, classes: OwnClasses, use_copies: Callable[[], None] = lambda: None) -> Plan:
     """The plan as readers get it."""
-    return _plan_type(msgspec.json.encode(classes))(**msgspec.structs.asdict(plan))
+    members = {"classes": _shared(msgspec.json.encode(classes)), "use_copies": use_copies}
+    kind: type[Plan] = type("Plan", (StoredPlan,), members)
+    return kind(**msgspec.structs.asdict(plan))
 
 
 @lru_cache(maxsize=256)  # the runs of a group share their stand-ins
-def _plan_type(classes: bytes) -> type[Plan]:
-    return type("Plan", (StoredPlan,), {"classes": msgspec.json.decode(classes, type=OwnClasses)})
+def _shared(classes: bytes) -> OwnClasses:
+    return msgspec.json.decode(classes, type=OwnClasses)
 
 
 def to_run(plan: Plan) -> Plan:
-    """The plan without stand-ins: whoever uses it loads the classes that it names."""
-    return Plan(**msgspec.structs.asdict(plan)) if isinstance(plan, StoredPlan) else plan
+    """The plan without stand-ins: whoever uses it loads the classes that it names, or the run's copies of them."""
+    if not isinstance(plan, StoredPlan):
+        return plan
+    type(plan).use_copies()
+    return Plan(**msgspec.structs.asdict(plan))
 
 
 def stand_in(plan: Plan | None, name: str, base: type[Kind]) -> type[Kind] | None:

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.own_class import Source, announcing, text_in
-from splitbrain.cluster.own_modules import in_place_of_files
+from splitbrain.cluster.own_modules import in_place_of_files, is_imported_from
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.spec.catalogue import experiment_file
@@ -65,8 +65,9 @@ def running_code_of(
         now = text_in(source.path) if current else None
         return source if now is None else Source(source.path, now)
 
-    is_changed = any(text_in(source.path) != source.text for source in code.modules.values())  # else they are imported
-    modules = {name: chosen(source) for name, source in code.modules.items() if is_changed}
+    modules = {name: chosen(source) for name, source in code.modules.items()}
+    if all(is_imported_from(name, source) for name, source in modules.items()):
+        modules = {}  # so the classes that the caller has imported remain those of the run
     with announcing(announce), in_place_of_files([chosen(source) for source in code.files], modules):
         yield
 

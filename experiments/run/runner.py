@@ -63,6 +63,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
     """The fabric's setup for a plan. Raises BadRequest if its invariants can't be checked by this interpreter."""
     if not __debug__ and looks_at_invariants(plan):
         raise BadRequest("invariants are assertions, which python -O removes; unset PYTHONOPTIMIZE, or leave -O out")
+    plan = to_run(plan)
     workloads = [workload_of(part) for part in plan.workloads]
     topology = topology_of(plan)
     return Setup(

@@ -8,7 +8,7 @@ import base64
 import os
 import re
 import zlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
@@ -54,7 +54,8 @@ def derived(folder: Path, plan: Plan, code: OwnCode | None) -> OwnClasses:
         if place not in classes:
             classes[place], program.is_exact = _from_settings(place, base, plan), False
     if systems := {place: kind for place, kind in classes.items() if issubclass(kind, Actor)}:
-        completed = _with_recorded_events(systems, plan, folder)
+        kept = map(program.module, code.modules if code else ())
+        completed = _with_recorded_events(systems, plan, folder, [*modules.values(), *filter(None, kept)])
         program.is_exact &= completed == systems
         classes |= completed
     try:
@@ -135,7 +136,7 @@ def _any_value() -> Any:
     return kind
 
 
-def _with_recorded_events(systems: dict[str, Any], plan: Plan, folder: Path) -> dict[str, Any]:
+def _with_recorded_events(systems: dict[str, Any], plan: Plan, folder: Path, modules: list[Module]) -> dict[str, Any]:
     """The systems, with a class for each recorded kind of event that they lack or can't read."""
     names = (part.system.name for part in plan.parts if place_of_system(part.system) not in systems)
     built_in = [SYSTEMS[name] for name in names if name in SYSTEMS]
@@ -145,8 +146,8 @@ def _with_recorded_events(systems: dict[str, Any], plan: Plan, folder: Path) -> 
     added = {}
     for tag, fields in _recorded(folder):
         if not _reads(known.get(tag), fields):
-            same = _built_in_events().get(tag)
-            added[tag] = same if _reads(same, fields) else _event_for(tag, fields)
+            same = (*_events_named(tag, modules), _built_in_events().get(tag))
+            added[tag] = next((one for one in same if _reads(one, fields)), None) or _event_for(tag, fields)
     if not added:
         return systems
     kept = {place: [one for one in kind.events if _tag(one) not in added] for place, kind in systems.items()}
@@ -154,6 +155,14 @@ def _with_recorded_events(systems: dict[str, Any], plan: Plan, folder: Path) -> 
         place: type(kind.__name__, (kind,), {"events": (*kept[place], *added.values())})
         for place, kind in systems.items()
     }
+
+
+def _events_named(name: str, modules: Iterable[Module]) -> Iterator[type[Event]]:
+    """The classes of events that these files have under a name."""
+    for module in modules:
+        with suppress(*UNREADABLE):
+            if issubclass(kind := module.named(name), Event):
+                yield kind
 
 
 def _recorded(folder: Path) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -183,7 +192,7 @@ def _reads(kind: type[Event] | None, fields: Mapping[str, Any]) -> bool:
 
 def _event_for(tag: str, fields: Mapping[str, Any]) -> Any:
     typed = [(name, _any_value()) for name in fields if name.isidentifier()]
-    return msgspec.defstruct(tag, typed, bases=(Event,), frozen=True, tag=tag)
+    return msgspec.defstruct(tag.rpartition(".")[2], typed, bases=(Event,), frozen=True, tag=tag)
 
 
 @cache

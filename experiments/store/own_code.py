@@ -1,5 +1,6 @@
 """The user's own classes in a run's folder: copies of their files, to run again, and a description, to read the run."""
 
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -8,9 +9,11 @@ from splitbrain.cluster.own_class import Source, is_current, keep_copy, load_sub
 from splitbrain.cluster.own_modules import imported_beside, keep_modules
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import known_of_services
 from splitbrain.experiments.plan.own_classes import described, own_places
-from splitbrain.experiments.plan.stored import OwnClasses, with_classes
+from splitbrain.experiments.plan.stored import OwnClasses, stand_in, with_classes
 from splitbrain.experiments.store import checksums
+from splitbrain.experiments.store.errors import DamagedRun
 
 CODE, CLASSES = "code.json", "classes.json"
 
@@ -43,11 +46,17 @@ def classes_of(plan: Plan) -> bytes | None:
         return None
     try:
         classes = described(plan, load_subclass)
-        for place, base in own_places(plan).items():
-            classes.stand_in(place, base)
+        _check(with_classes(plan, classes))
         return msgspec.json.format(msgspec.json.encode(classes), indent=2) + b"\n"
     except Exception:  # the run reports an error of the user's code with its line, and readers parse `code.json`
         return None
+
+
+def _check(stored: Plan) -> None:
+    """Raise ValueError, LookupError or TypeError unless each class of a plan has a stand-in that takes its settings."""
+    for place, base in own_places(stored).items():
+        stand_in(stored, place, base)
+    known_of_services(stored)
 
 
 def to_read(plan: Plan, folder: Path) -> Plan:
@@ -57,11 +66,17 @@ def to_read(plan: Plan, folder: Path) -> Plan:
     """
     if not own_places(plan):
         return plan
-    if (classes := checksums.read(folder, CLASSES, checksums.load(folder))) is not None:
-        return with_classes(plan, decode_json(classes, OwnClasses))
-    from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
+    use_copies = partial(use_code, folder)
+    if (text := checksums.read(folder, CLASSES, checksums.load(folder))) is None:
+        from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
 
-    return with_classes(plan, derived(folder, plan, kept_code(folder)))
+        return with_classes(plan, derived(folder, plan, kept_code(folder)), use_copies)
+    try:
+        stored = with_classes(plan, decode_json(text, OwnClasses), use_copies)
+        _check(stored)
+    except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
+        raise DamagedRun(folder / CLASSES, str(error)) from error
+    return stored
 
 
 def kept_code(folder: Path) -> OwnCode | None:

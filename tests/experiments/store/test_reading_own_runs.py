@@ -14,13 +14,15 @@ from support.stores.damage import without_checksums
 
 import splitbrain
 from splitbrain.actors.election import RoleChanged
-from splitbrain.cluster import own_class
+from splitbrain.cluster import own_class, own_modules
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.judge import judge_run
 from splitbrain.experiments.metrics import measure
+from splitbrain.experiments.plan import imported_events
 from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.plan.timeline import describe
+from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.store import folder as folders
 
 OWN = Path(__file__).with_name("own")
@@ -47,7 +49,8 @@ def made(tmp_path_factory):
 
 @pytest.fixture
 def no_loading(monkeypatch):
-    """From its call on, loading a file of the user's own fails the test."""
+    """From its call on, loading a file of the user's own fails the test. Readers see no class that is loaded."""
+    monkeypatch.setattr(imported_events, "with_imported_events", lambda system: system)
     path, finders = list(sys.path), list(sys.meta_path)
     yield lambda: monkeypatch.setattr(own_class, "load_source", lambda source: pytest.fail(f"loaded {source.path}"))
     assert (sys.path, sys.meta_path) == (path, finders)
@@ -210,3 +213,55 @@ def test_a_run_is_repeated_with_its_copies_unless_the_current_code_is_asked_for(
 def test_the_experiment_file_of_a_run_finds_its_copies_from_any_folder(made, tmp_path):
     (again,) = splitbrain.run(made / "experiment.yaml", store=tmp_path).runs
     assert again.stored.summary.digest == splitbrain.load_run(made).stored.summary.digest
+
+
+def noted(run):
+    """How many events of a run are of the class that this process has imported."""
+    return sum(isinstance(one.event, sys.modules["parts"].Noted) for one in run.recording().events)
+
+
+@pytest.mark.parametrize("trust", [False, True])
+def test_events_are_of_the_classes_that_the_program_has_imported_also_after_an_edit(made, trust):
+    parts = made.parents[1] / "files" / "parts.py"
+    text = parts.read_text()
+    parts.write_text(f"{text}\nraise RuntimeError('edited')\n")
+    try:
+        run = splitbrain.load_run(made, trust=trust)
+        assert noted(run) == sum(type(one.event).__name__ == "Noted" for one in run.recording().events) > 0
+        assert own_modules.imported_beside()["parts"].text == text
+    finally:
+        parts.write_text(text)
+
+
+def test_an_imported_class_with_other_fields_is_not_taken_for_an_event(made, tmp_path):
+    folder = copy_of(made, tmp_path)
+    (folder / "classes.json").write_text((made / "classes.json").read_text().replace("raw: bytes", "raw: str"))
+    assert noted(splitbrain.load_run(folder)) == 0
+
+
+def test_the_plan_of_an_opened_run_is_executed_with_its_copies_if_the_files_are_gone(made, tmp_path, monkeypatch):
+    monkeypatch.setattr(own_class, "_copies", {})
+    home = made.parents[1] / "files"
+    stored, away = folders.open_run(made), home.rename(home.with_name("away"))
+    try:
+        again = execute(stored.plan, tmp_path, group="g", watch=lambda _: None)
+    finally:
+        away.rename(home)
+    assert again.summary.digest == stored.summary.digest
+
+
+@pytest.mark.parametrize("change", [("mine.py:Hot", "mine.py:Cold"), ("    writes:", "    reads:"), ("{", "[")])
+def test_a_description_that_does_not_fit_the_plan_is_damage(made, tmp_path, change):
+    folder = copy_of(made, tmp_path)
+    (folder / "classes.json").write_text((made / "classes.json").read_text().replace(*change))
+    said = called("show", folder)
+    assert (said.code, "classes.json is damaged" in said.err) == (2, True)
+
+
+def test_a_computed_list_of_events_is_completed_with_the_classes_in_the_text(made, with_code, tmp_path, no_loading):
+    no_loading()
+    folder = copy_of(made, tmp_path, "classes.json")
+    code = (folder / "code.json").read_text().replace("events = (parts.Noted,", "events = f(parts.Noted,")
+    (folder / "code.json").write_text(code)
+    found = seen(splitbrain.load_run(folder))["events"]
+    assert [one for one in found if "Crowned" in one[0]] == [one for one in with_code["events"] if "Crowned" in one[0]]
