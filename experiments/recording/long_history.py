@@ -34,8 +34,7 @@ FEW_PIECES = 16  # splitting the file takes about as long as so many passes
 
 NUMBERED = f"SELECT * EXCLUDE file_row_number, file_row_number AS place FROM {parquet.NUMBERED_FILE}"
 OF_KEYS = "coalesce(key IN (SELECT unnest(?)), false)"
-"""A look-up for each row; `list_contains` compares it with every key in DuckDB 1. `coalesce` prevents a join that may
-reorder the rows."""
+"""A look-up for each row. `coalesce` prevents a join that may reorder the rows."""
 
 
 class Placed(NamedTuple):
