@@ -5,10 +5,11 @@ and its field ends in `_ns`; in a file the key goes without that ending and the 
 (`election_timeout: 1s..2s` fills `election_timeout_ns`). The markers below select the text that a file must have.
 """
 
-from collections.abc import Iterator
+import math
+from collections.abc import Callable, Iterator
 from enum import Enum
 from functools import cache
-from typing import Annotated, Any, NamedTuple, TypeAlias, get_args, get_origin
+from typing import Annotated, Any, NamedTuple, TypeAlias, TypeVar, get_args, get_origin
 
 import msgspec
 
@@ -66,6 +67,32 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         """Settings that don't fit this number of servers, in the form of `problems`; the run leaves them out."""
         return []
+
+
+Kind = TypeVar("Kind", bound=Settings)
+
+
+def planned_values(settings: Settings) -> dict[str, Any]:
+    """Settings as a plan holds them. JSON has no infinite number and no NaN, so those are texts."""
+    values: dict[str, Any] = _mapped(msgspec.to_builtins(settings), float, lambda x: x if math.isfinite(x) else str(x))
+    return values
+
+
+def settings_from(values: dict[str, Any], kind: type[Kind]) -> Kind:
+    """The inverse of `planned_values`. Raises msgspec.ValidationError."""
+    try:
+        return msgspec.convert(values, kind)
+    except msgspec.ValidationError:
+        return msgspec.convert(_mapped(values, str, lambda x: float(x) if x in ("inf", "-inf", "nan") else x), kind)
+
+
+def _mapped(value: Any, leaf: type, change: Callable[[Any], Any]) -> Any:
+    """A copy of nested builtins, with `change` applied to each value of the type `leaf`."""
+    if isinstance(value, dict):
+        return {key: _mapped(inner, leaf, change) for key, inner in value.items()}
+    if isinstance(value, list | tuple):
+        return type(value)(_mapped(inner, leaf, change) for inner in value)
+    return change(value) if isinstance(value, leaf) else value
 
 
 def targets_in(settings: Settings) -> Iterator[tuple[str, str]]:

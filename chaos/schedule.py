@@ -12,7 +12,7 @@ import msgspec
 from msgspec import Meta
 
 from splitbrain.actors.draws import exponential
-from splitbrain.actors.settings import MS, SECOND, DurationNs, Share
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Share, settings_from
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.user_fault import load
 from splitbrain.cluster.own_class import short_name
@@ -76,7 +76,7 @@ def fault_of(step: Step) -> Fault | None:
         return step.settings
     from splitbrain.chaos.faults import FAULTS  # imported here: reading a plan needs no faults
 
-    return msgspec.convert(step.settings, load(step.fault) if ":" in step.fault else FAULTS[step.fault])
+    return settings_from(step.settings, load(step.fault) if ":" in step.fault else FAULTS[step.fault])
 
 
 class Steady(msgspec.Struct, frozen=True):

@@ -18,6 +18,7 @@ from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Actor, invariant_hooks
+from splitbrain.actors.settings import settings_from
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.checked_values import with_checked_values
@@ -88,7 +89,7 @@ def servers_of(plan: Plan) -> tuple[ActorSpec, ...]:
     specs: list[ActorSpec] = []
     for part in plan.parts:
         kind = _on_fabric(class_of(part.system), plan)
-        specs += [ActorSpec(kind, msgspec.convert(part.system.settings, kind.settings_type))] * part.servers
+        specs += [ActorSpec(kind, settings_from(part.system.settings, kind.settings_type))] * part.servers
     return tuple(specs)
 
 
@@ -99,7 +100,7 @@ def _on_fabric(kind: type[Actor], plan: Plan) -> type[Actor]:
 
 def workload_of(part: WorkloadPlan) -> Workload:
     """The settings of a planned workload."""
-    return msgspec.convert(part.settings, workload_named(part.name))
+    return settings_from(part.settings, workload_named(part.name))
 
 
 def workload_type(plan: Plan, part: WorkloadPlan) -> type[Workload]:
@@ -109,7 +110,7 @@ def workload_type(plan: Plan, part: WorkloadPlan) -> type[Workload]:
 
 def workloads_of(plan: Plan) -> list[Workload]:
     """The settings of a plan's workloads."""
-    return [msgspec.convert(part.settings, workload_type(plan, part)) for part in plan.workloads]
+    return [settings_from(part.settings, workload_type(plan, part)) for part in plan.workloads]
 
 
 def models_of(plan: Plan) -> dict[str, str]:
@@ -142,7 +143,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
     stored = plan.classes.services if isinstance(plan, StoredPlan) else {}
     for part in plan.parts:
         kind = _system_in(plan, part.system)
-        settings = msgspec.convert(part.system.settings, kind.settings_type)
+        settings = settings_from(part.system.settings, kind.settings_type)
         events = recorded_events(kind, plan.record)
         facts = stored.get(part.name) or facts_of(plan, part, kind, workloads)
         found[part.name] = KnownOf(
@@ -162,7 +163,7 @@ def facts_of(plan: Plan, part: ServicePlan, kind: type[Actor], workloads: Sequen
     """What the methods of a service's class say about it, given the settings of all the plan's workloads."""
     first = sum(other.servers for other in takewhile(lambda other: other is not part, plan.services))
     regions = plan.cluster.regions[first : first + part.servers]
-    settings = msgspec.convert(part.system.settings, kind.settings_type)
+    settings = settings_from(part.system.settings, kind.settings_type)
     every = zip(plan.workloads, workloads, _asked_services(plan), strict=True)
     clients: dict[str, Workload | None] = {one.called: workload for one, workload, to in every if to == part.name}
     quorums = {name: kind.quorums_for(settings, one, regions) for name, one in (clients or {"": None}).items()}

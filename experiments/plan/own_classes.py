@@ -3,9 +3,8 @@
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-import msgspec
-
 from splitbrain.actors.node import Actor
+from splitbrain.actors.settings import settings_from
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.schedule import Step
@@ -43,7 +42,7 @@ def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> OwnClasses:
 
     classes = {place: class_at(place, base) for place, base in own_places(plan).items()}
     workloads = [
-        msgspec.convert(part.settings, classes.get(part.name) or WORKLOADS[part.name]) for part in plan.workloads
+        settings_from(part.settings, classes.get(part.name) or WORKLOADS[part.name]) for part in plan.workloads
     ]
     declarations = Declarations()
     names = {place: declarations.defined(kind) for place, kind in classes.items()}

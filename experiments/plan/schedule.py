@@ -3,9 +3,8 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-import msgspec
-
 from splitbrain.actors.draws import one_of
+from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.own_class import place_of
 from splitbrain.cluster.streams import stream
@@ -51,7 +50,7 @@ def plan_of(step: Any, *, key: str, servers: int, seed: int) -> Step:
     fault = names[0] if names else None
     if names or step.fault:
         meant = fault_of_step(step)
-        fault, settings = place_of(type(meant)) or fault, msgspec.to_builtins(meant)
+        fault, settings = place_of(type(meant)) or fault, planned_values(meant)
     return Step(
         fault=fault,
         settings=settings,

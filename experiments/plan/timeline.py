@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from splitbrain.actors.settings import targets_in
+from splitbrain.actors.settings import settings_from, targets_in
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.schedule import Occurrence, fault_of, keyed, occurrences
@@ -116,7 +116,7 @@ def _fault_of(step: Step, plan: Plan | None) -> Fault | None:
         return None
     try:
         kind = stand_in(plan, step.fault or "", Fault)
-        return fault_of(step) if kind is None else msgspec.convert(step.settings, kind)
+        return fault_of(step) if kind is None else settings_from(step.settings, kind)
     except (KeyError, ValueError):
         return None
 

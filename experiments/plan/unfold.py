@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 import msgspec
 
+from splitbrain.actors.settings import planned_values
 from splitbrain.experiments import expect
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
 from splitbrain.experiments.spec import Point, Spec
@@ -85,7 +86,7 @@ def cluster_plan(file: ExperimentFile) -> ClusterSettings:
 
 def system_plan(system: ChosenSystem) -> PartPlan:
     """One system."""
-    return PartPlan(name=system.name, settings=msgspec.to_builtins(system.settings))
+    return PartPlan(name=system.name, settings=planned_values(system.settings))
 
 
 def service_plans(file: ExperimentFile) -> tuple[ServicePlan, ...]:
@@ -104,7 +105,7 @@ def workload_plan(workload: NamedWorkload) -> WorkloadPlan:
     return WorkloadPlan(
         called=workload.called,
         name=workload.name,
-        settings=msgspec.to_builtins(workload.settings),
+        settings=planned_values(workload.settings),
         service=workload.service or "",
     )
 

@@ -11,7 +11,6 @@ from splitbrain.experiments.expect.arithmetic import MAX_LENGTH, MAX_NESTING
 from splitbrain.experiments.spec import document, limits, load, models, points, quantities
 from splitbrain.experiments.spec.fields import MAX_SEED, settings_model
 from splitbrain.experiments.spec.file_model import FileModel, fields_of
-from splitbrain.experiments.spec.kinds import MAX_FLOAT
 from splitbrain.experiments.spec.placement_checks import MAX_SERVICES
 from splitbrain.experiments.spec.schedule import MAX_STEPS, step_model
 from splitbrain.experiments.spec.schedule_checks import MAX_INJECTIONS
@@ -22,8 +21,9 @@ _ABOUT = """\
 A file beyond a limit is refused with its line, also if the value comes from `--set`, a variant, a matrix, a sweep,
 `hunt: vary` or a `configure` fault. The limits on products are about where a simulated run needs more than 24 GB or
 many hours, so a run below them may still be too large for your machine. They don't apply to a setting without effect,
-and those that count over `duration` don't apply with `stop_when`. A plain number that your own class declares has only
-the limits that you give it. Stored runs and plans are read without limits."""
+and those that count over `duration` don't apply with `stop_when` or to a run on Ray (`validate` judges for the
+simulator). A plain number that your own class declares has only the limits that you give it. Stored runs and plans are
+read without limits. A closed loop is not limited where a fault may slow it down."""
 
 
 def limits_md() -> Iterator[str]:
@@ -34,8 +34,9 @@ def limits_md() -> Iterator[str]:
 
 
 def _general() -> Iterator[tuple[str, int | str]]:
-    yield "a whole number, a size in bytes, a bandwidth in B/s, unless listed below", quantities.MAX_WHOLE
-    yield "another number", f"{MAX_FLOAT:.3g}"
+    yield "a whole number, unless listed below", quantities.MAX_WHOLE
+    yield "a size in bytes, a bandwidth in B/s, unless listed below", f"{quantities.MAX_BYTES:.0e}"
+    yield "`beta`, `phi_threshold`, `length` of bursty_loss", "none"
     yield "a time", f"{quantities.LONGEST_NS // quantities.NS['d']}d"
     yield "a rate", f"{quantities.MAX_RATE:,.0f}/s"
     yield "a share", "100%"
@@ -63,7 +64,7 @@ def _own_limits(model: type[FileModel]) -> Mapping[str, int]:
     for field in fields_of(model).values():
         schema = field.kind.schema({})
         most = schema.get("anyOf", [schema])[0].get("maximum")
-        if most not in (None, quantities.MAX_WHOLE, MAX_FLOAT):
+        if most not in (None, quantities.MAX_WHOLE):
             found[field.name] = most
     return found
 
@@ -75,7 +76,10 @@ def _products() -> Iterator[tuple[str, int | str]]:
         yield from ((f"{system}: {product.text}", product.most) for product in products)
     yield "`clients` of all workloads", limits.MAX_ALL_CLIENTS
     yield "operations of a workload: `rate` or `phases` x `duration`", limits.MAX_OPERATIONS
-    yield "rounds of a closed loop: `clients` x `duration` / (`timeout`, or an answer's time)", limits.MAX_ROUNDS
+    yield (
+        "rounds of a closed loop: `clients` x `duration` / (`timeout`, or an answer's time)",
+        limits.MAX_ROUNDS,
+    )
     periods = ", ".join(sorted({f"`{file_key(field)}`" for fields in limits.PERIODS.values() for field in fields}))
     yield f"rounds of a system: servers x `duration` / a period ({periods} of a forwarder)", limits.MAX_ROUNDS
     yield f"rounds of {', '.join(limits.FAULT_PERIODS)} while it lasts; steps of a block", limits.MAX_FAULT_ROUNDS

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 import msgspec
 
-from splitbrain.actors.settings import Settings
+from splitbrain.actors.settings import Settings, settings_from
 from splitbrain.chaos import conditions
 from splitbrain.chaos.schedule import Step, fault_of
 from splitbrain.cluster.models.latency import profile_names, profile_of
@@ -61,7 +61,7 @@ def _parts(plan: Plan) -> Iterator[str]:
     """The systems, the workloads and the schedule, whose settings must go together."""
     for service in plan.parts:
         kind = plan_actors.class_of(service.system).settings_type
-        yield from _wrong(service.system.name, msgspec.convert(service.system.settings, kind))
+        yield from _wrong(service.system.name, settings_from(service.system.settings, kind))
     if not plan.workloads:
         yield "there is no workload"
     for part in plan.workloads:

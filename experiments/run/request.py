@@ -71,7 +71,7 @@ def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
 def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> Wanted:
     """The plans of an experiment that a Python program gives as a mapping, in the words of a file. Raises as above."""
     tree = tree_of(experiment, "<mapping>")
-    spec = spec_of(tree, Path("<mapping>"), overrides(changes), chosen=changes.variant)
+    spec = spec_of(tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or "sim")
     return Wanted(_of_variant(unfold(spec, fabric=changes.fabric or "sim"), changes, "the mapping"), None)
 
 
@@ -117,7 +117,7 @@ def _from_experiment(path: Path, changes: Changes) -> Wanted:
     """Validate a file and unfold it."""
     if path.name == EXPERIMENT:
         _use_code_beside(path)
-    spec = load_spec(path, overrides(changes), chosen=changes.variant)
+    spec = load_spec(path, overrides(changes), chosen=changes.variant, fabric=changes.fabric or "sim")
     unfolded = unfold(spec, fabric=changes.fabric or "sim")
     warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):

@@ -76,7 +76,7 @@ def plan_sweep(path: Path, axes: Sequence[Axis], *, sets: Mapping[str, str], fab
     specs: list[Spec] = []
     for number, values in enumerate(product(*(axis.values for axis in axes)), start=1):
         place = {axis.path: value for axis, value in zip(axes, values, strict=True)}
-        specs.append(load_spec(path, {**sets, **place}))
+        specs.append(load_spec(path, {**sets, **place}, fabric=fabric))
         for plan in unfold(specs[-1], fabric=fabric):
             plans.append(msgspec.structs.replace(plan, matrix={**plan.matrix, **place}))
         in_all = len(plans) * count // number  # estimated from the first point: each has about as many

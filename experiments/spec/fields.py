@@ -19,7 +19,7 @@ from splitbrain.experiments.expect import MalformedExpectation, quantity
 from splitbrain.experiments.spec import quantities
 from splitbrain.experiments.spec.document import scalar
 from splitbrain.experiments.spec.file_model import FileModel, Key, create_model
-from splitbrain.experiments.spec.kinds import MAX_FLOAT, Kind, Text
+from splitbrain.experiments.spec.kinds import Kind, Text
 from splitbrain.experiments.spec.latency import latency
 from splitbrain.experiments.spec.messages import shown
 from splitbrain.experiments.spec.written import default_text, purposes
@@ -222,11 +222,8 @@ UNIT_TYPES: dict[Unit, Any] = {
     Unit.MUTANT: read_as(name, {"type": "string", "description": Unit.MUTANT.value}),
 }
 
-GENERAL: dict[Any, Any] = {
-    int: Annotated[int, msgspec.Meta(ge=-MAX_INT64, le=quantities.MAX_WHOLE)],
-    float: Annotated[float, msgspec.Meta(ge=-MAX_FLOAT, le=MAX_FLOAT)],
-}
-"""The limits of the numbers that cost nothing when they are huge."""
+_WHOLE = Annotated[int, msgspec.Meta(ge=-MAX_INT64, le=quantities.MAX_WHOLE)]
+"""The general limit, for the whole numbers that cost nothing when they are huge."""
 
 
 @cache
@@ -238,7 +235,7 @@ def settings_model(kind: type[Settings]) -> type[FileModel]:
 
 
 def _key_of(kind: type[msgspec.Struct], field: msgspec.structs.FieldInfo) -> tuple[Any, Key]:
-    """`file_field` with the general limits, which a field that a user's class declares does not get."""
+    """`file_field` with the general limit, which a field that a user's class declares does not get."""
     owner = next(base for base in kind.__mro__ if field.name in inspect.get_annotations(base))
     return file_field(field, purposes(kind), limited=owner.__module__.startswith("splitbrain."))
 
@@ -249,7 +246,7 @@ def file_field(
     """The type and `Key` that read a struct's field from a file, for `create_model`.
 
     Args:
-        limited: give a number that declares no limit the general one of its type.
+        limited: give a whole number that declares no limit the general one.
     """
     purpose = purposes.get(field.name)
     return _type(field.type, limited), Key(_default(field), file_key(field.name), purpose, _written_default(field))
@@ -305,4 +302,4 @@ def _type(annotation: Any, limited: bool) -> Any:
         return settings_model(annotation)
     if get_origin(annotation) is tuple and get_args(annotation)[1:] == (Ellipsis,):
         return list[_type(get_args(annotation)[0], limited)]  # type: ignore[misc]
-    return GENERAL.get(annotation, annotation) if limited else annotation
+    return _WHOLE if limited and annotation is int else annotation

@@ -1,11 +1,11 @@
 """Limits on what several values of a file make together: the memory of a run, and the work until its end.
 
-A single number's limit is declared at its field (`Most`), or else is the general one of its type (`fields.GENERAL`).
+A single number's limit is declared at its field (`Most`), or else is the general one of its type (`quantities`).
 Each limit here is about where a simulated run needs more than 24 GB, or many hours; the comments give the measured
 cost of a unit. A setting that has no effect in a file (`setting_needs`) costs nothing, and is not limited here.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
@@ -48,7 +48,7 @@ class Scale(NamedTuple):
     """How large a service and a run are."""
 
     servers: int
-    length_ns: int  # 0 if the run may stop early
+    length_ns: int  # 0 if the work need not grow with it: the run may stop early, or is in real time
 
 
 class Product(NamedTuple):
@@ -114,16 +114,17 @@ FAULT_PERIODS: Mapping[str, tuple[str, ...]] = {
 """Fault -> the times whose sum is the period of what it repeats while it lasts."""
 
 
-def check_limits(file: ExperimentFile) -> Iterator[Finding]:
-    """The limits that an otherwise valid file exceeds."""
+def check_limits(file: ExperimentFile, fabric: str = "sim") -> Iterator[Finding]:
+    """The limits that an otherwise valid file exceeds on a fabric."""
     schedule = schedule_of(file)
     steps = list(every_step(schedule))
-    length_ns = 0 if schedule.stop_when else file.duration
+    length_ns = 0 if schedule.stop_when or fabric != "sim" else file.duration
     for system, regions in zip(systems_of(file).values(), placed(file).values(), strict=True):
         scale = Scale(len(regions), length_ns)
         if ":" not in system.name:
             yield from list(_of_system(file, system, scale)) or _configured(file, system, scale, steps)
     yield from _of_workloads(file, length_ns)
+    yield from _of_closed_loops(file, length_ns, [step for _, step in steps])
     for path, step in steps:
         yield from _of_fault(path, step, length_ns)
     for path, step in schedule.steps:
@@ -184,11 +185,17 @@ def _of_workloads(file: ExperimentFile, length_ns: int) -> Iterator[Finding]:
             made = f"that makes {operations:,} operations in {duration_text(length_ns)}"
             key = "phases" if workload.phases else "rate"
             yield (*path, key), f"{made}; the limit is {MAX_OPERATIONS:,}, so lower the rate, or shorten the run"
-        rounds = 0 if workload.is_open else length_ns // max(1, workload.timeout_ns) * workload.clients
-        if rounds > MAX_ROUNDS:
+
+
+def _of_closed_loops(file: ExperimentFile, length_ns: int, steps: Sequence[Any]) -> Iterator[Finding]:
+    """Closed loops with too many rounds, unless a fault may slow them down."""
+    if any(step.slow_client_ or step.fault for step in steps):
+        return
+    for path, workload in ((one.path, one.settings) for one in workloads_of(file) if not one.settings.is_open):
+        if (rounds := length_ns // max(1, workload.timeout_ns) * workload.clients) > MAX_ROUNDS:
             clients_text = f"{counted(workload.clients, 'client')} in a closed loop"
             yield (*path, "timeout"), _too_short(workload.timeout_ns, rounds, clients_text, MAX_ROUNDS)
-        answer_ns = None if workload.is_open else _answer_ns(file)
+        answer_ns = None if steps else _answer_ns(file)
         if answer_ns is not None and length_ns * workload.clients > MAX_ROUNDS * answer_ns:
             why = f"with round trips and fsync this short, a closed loop makes more than {MAX_ROUNDS:,} rounds"
             yield path, f"{why}, which is the limit; give the workload a rate, or the cluster longer times"

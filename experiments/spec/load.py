@@ -44,19 +44,22 @@ class Spec(msgspec.Struct, frozen=True, kw_only=True):
     idle: tuple[Problem, ...] = ()  # those of the warnings that name a setting without effect
 
 
-def load_spec(path: Path, sets: Mapping[str, str] | None = None, *, chosen: str | None = None) -> Spec:
+def load_spec(
+    path: Path, sets: Mapping[str, str] | None = None, *, chosen: str | None = None, fabric: str = "sim"
+) -> Spec:
     """Read and validate a file.
 
     Args:
         sets: dotted path -> value as the file would write it, overriding the file.
         chosen: the one variant that is to run; `sets` override it too.
+        fabric: where it is to run, which some limits depend on.
 
     Raises: InvalidFile with all errors and their lines.
     """
-    return spec_of(read_extended(path), path, sets or {}, chosen=chosen)
+    return spec_of(read_extended(path), path, sets or {}, chosen=chosen, fabric=fabric)
 
 
-def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None) -> Spec:
+def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None, fabric: str = "sim") -> Spec:
     """Validate the tree of a file. Raises InvalidFile."""
     for where, text in sets.items():
         tree = overrides.merged(tree, overrides.assigned(where, text))
@@ -67,7 +70,7 @@ def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | No
     warnings: list[Problem] = []
     for written in places(tree):
         place = set_again(written, sets) if chosen is not None and written.variant == chosen else written
-        file, found = validate(place.tree, variants)
+        file, found = validate(place.tree, variants, fabric)
         problems += found
         if file is not None:
             params = dict(sets) | place.params
@@ -112,7 +115,7 @@ def _as_written(tree: Tree, path: tuple[str | int, ...]) -> tuple[str | int, ...
     return (*path[:2], "groups") if path[3:] == ("groups",) else (*path[:2], "raft", *path[3:])
 
 
-def validate(tree: Tree, variants: tuple[str, ...]) -> tuple[ExperimentFile | None, list[Problem]]:
+def validate(tree: Tree, variants: tuple[str, ...], fabric: str = "sim") -> tuple[ExperimentFile | None, list[Problem]]:
     """The file read from a tree, or None if it has errors, and those errors."""
     try:
         file = file_model().model_validate(tree.plain())
@@ -122,7 +125,7 @@ def validate(tree: Tree, variants: tuple[str, ...]) -> tuple[ExperimentFile | No
         rest = islice(found_without(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(found))
         both = [tree.problem(_as_written(tree, path), message) for path, message in (*found, *rest)]
         return None, sorted(both, key=lambda problem: problem.line)
-    wrong = list(islice(check_file(file, variants), MAX_PROBLEMS)) or islice(check_limits(file), MAX_PROBLEMS)
+    wrong = list(islice(check_file(file, variants), MAX_PROBLEMS)) or islice(check_limits(file, fabric), MAX_PROBLEMS)
     problems = [tree.problem(_as_written(tree, path), message) for path, message in wrong]
     return (None if problems else file), problems
 

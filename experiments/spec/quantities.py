@@ -37,7 +37,8 @@ BYTES = {
 BITS = {"bit": 1, "kbit": 1_000, "Mbit": 1_000_000, "Gbit": 1_000_000_000}
 LONGEST_NS = 366 * NS["d"]
 MAX_RATE = 10_000_000.0  # a second
-MAX_WHOLE = 10**19 - 1  # also of bytes, and of bytes a second; it fits into 64 bits without a sign
+MAX_WHOLE = 10**19 - 1  # it fits into 64 bits without a sign
+MAX_BYTES = 10**33  # also a second; the most that 18 digits and a unit can give
 _PLAIN = re.compile(r"-?(?:[0-9]{1,18}(?:\.[0-9]{1,18})?|\.[0-9]{1,18})")
 # A number with more digits or an exponent is recognised only to say whether it is beyond a limit.
 _NUMBER = r"(-?(?:(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?|inf(?![a-z])))"
@@ -121,8 +122,8 @@ def size_bytes(text: Any) -> int:
     value = _exact(number) * BYTES[unit]
     if value < 0:
         raise ValueError(f"{text} is negative; a size can't be")
-    if value > MAX_WHOLE:
-        raise ValueError(f"{cut(text)} is more than {MAX_WHOLE:,} B, which is the limit; write a smaller size")
+    if value > MAX_BYTES:
+        raise ValueError(f"{cut(text)} is more than {MAX_BYTES:.0e} B, which is the limit; write a smaller size")
     _require_plain(text, number)
     return round(value)
 
@@ -137,8 +138,8 @@ def bandwidth_bytes_s(text: Any) -> float:
     value = _exact(match[1]) * scale * NS["s"] / NS[match[3]]
     if value <= 0:
         raise ValueError(f"{text} lets nothing through; a bandwidth must be above 0")
-    if value > MAX_WHOLE:
-        raise ValueError(f"{cut(text)} is more than {MAX_WHOLE:,} B/s, which is the limit; write a lower bandwidth")
+    if value > MAX_BYTES:
+        raise ValueError(f"{cut(text)} is more than {MAX_BYTES:.0e} B/s, which is the limit; write a lower bandwidth")
     _require_plain(text, match[1])
     return float(value)
 

@@ -1,7 +1,7 @@
 """The settings of brokers, and the placement of partitions that follows from them."""
 
 from collections.abc import Sequence
-from typing import Annotated
+from typing import Annotated, TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.service import ServiceSettings
@@ -9,6 +9,7 @@ from splitbrain.actors.services.log.removal import Policy
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Size
 
 DAY = 86_400 * SECOND
+_Bytes: TypeAlias = Annotated[Size, Most((1 << 64) - 1)]  # what a message can hold
 
 
 class BrokerSettings(ServiceSettings, frozen=True):
@@ -21,7 +22,7 @@ class BrokerSettings(ServiceSettings, frozen=True):
     fetch_every_ns: DurationNs = 100 * MS  # a follower fetches at least this often
     keeper: str = "keeper"  # the service that picks leaders
     retention_ns: DurationNs | None = None  # how long records are kept; none: for ever
-    retention_size: Size | None = None  # a record is removed once this many bytes follow it in its partition
+    retention_size: _Bytes | None = None  # a record is removed once this many bytes follow it in its partition
     compact: bool = False  # whether only the last record of each key stays
     tombstones_ns: DurationNs = DAY  # with compact, how long a deletion (a record without a value) is kept
     producer_expiry_ns: DurationNs = DAY  # a producer that writes nothing for so long is forgotten

@@ -16,9 +16,9 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.spec import limits, quantities
 from splitbrain.experiments.spec.document import parse, tree_of
-from splitbrain.experiments.spec.kinds import MAX_FLOAT
 from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.parts import WrongSettings, own_settings
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
@@ -26,23 +26,24 @@ from splitbrain.experiments.spec.schema import json_schema
 
 SCHEMA = json_schema()
 BASE = {"name": "t", "cluster": {"nodes": 3}, "system": "raft", "workload": "register", "duration": "2s"}
+NO_TIME = {"nodes": 3, "fsync": "0s", "latency": {"a": {"a": "0ms"}}}
 BEYOND = {
     "150ms": ("367d", "366d"),
     "1s..2s": ("1s..367d", "366d"),
     "30s": ("367d", "366d"),
     "200/s": ("10000001/s", "10,000,000/s"),
     "5%": ("101%", "100%"),
-    "64KiB": ("10000000TB", f"{quantities.MAX_WHOLE:,}"),
-    "1MB/s": ("10000000TB/s", f"{quantities.MAX_WHOLE:,}"),
-    "1Gbit/s": ("10000000TB/s", f"{quantities.MAX_WHOLE:,}"),
+    "64KiB": ("1e22TB", "1e+33 B"),
+    "1MB/s": ("1e22TB/s", "1e+33 B"),
+    "1Gbit/s": ("1e22TB/s", "1e+33 B"),
 }
 """The schema's example of a unit -> a value beyond its limit, and that limit."""
 
 COST_NOTHING = """
-accounts at_once bandwidth batch beta buffer burst checkpoint_every chunk connections cores count customers density
-disk_throughput failures faster in_flight_kb indirect keys learners leavers length max_affected merge_keys messages
-min_in_sync most most_receives page phi_threshold poll_records products promote_lag queue r racks rate replaces
-retention_size rows rows_in_memory session_entries siblings_most siblings_warn snapshot_every spares split_keys stock
+accounts at_once bandwidth batch buffer burst checkpoint_every chunk connections cores count customers density
+disk_throughput failures faster in_flight_kb indirect keys learners leavers max_affected merge_keys messages
+min_in_sync most most_receives page poll_records products promote_lag queue r racks rate replaces
+rows rows_in_memory session_entries siblings_most siblings_warn snapshot_every spares split_keys stock
 suspicion_periods to trailing transfer_bytes_s tries uncommitted_kb voters w waits_for workers writes_per_key
 """
 """The keys that have only the general limit: each is compared, or is the range of a draw. Before adding one, run it at
@@ -72,12 +73,14 @@ def numbers(rule: Any, path: tuple[str | int, ...], seen: set[str]) -> Iterator[
         yield from numbers(rule.get("additionalProperties"), (*path, "some"), seen)
     if path != ("seed",):
         yield from numbers(rule.get("items"), (*path, 0), seen)
+    if rule.get("type") == "number" and path[-1] in ("beta", "length", "phi_threshold"):
+        return  # infinity means always, or never
     if rule.get("type") in ("integer", "number") and "enum" not in rule:
         assert "maximum" in rule, f"{path} has no limit"
         most = rule["maximum"]
-        yield Number(path, math.inf if most == MAX_FLOAT else most + 1, f"{most:,}")
+        yield Number(path, most + 1, f"{most:,}")
     elif "maximum" in rule:  # a size
-        yield Number(path, f"{rule['maximum'] + 1}B", f"{rule['maximum']:,}")
+        yield Number(path, f"{rule['maximum'] // 1000 + 1}kB", f"{rule['maximum']:,}")
     elif rule.get("type") == "string" and rule.get("examples", [""])[0] in BEYOND:
         yield Number(path, *BEYOND[rule["examples"][0]])
     elif "[0-9" in rule.get("pattern", "") and "examples" in rule:
@@ -111,14 +114,14 @@ def test_each_numeric_key_is_refused_beyond_its_limit_with_its_line() -> None:
     found = all_numbers()
     assert len(found) > 500
     for path, beyond, limit in found:
-        text = yaml.dump(nested(path, beyond), Dumper=yaml.CSafeDumper).replace(".inf", "1e400")
+        text = yaml.dump(nested(path, beyond), Dumper=yaml.CSafeDumper)
         (problem,) = (one for one in refused(text) if one.path == path_text(path))
         assert (problem.file, problem.line) == ("f.yaml", text.count("\n"))
         assert limit in problem.message, path
 
 
 def test_a_key_has_only_the_general_limit_if_it_is_known_to_cost_nothing() -> None:
-    general = (f"{quantities.MAX_WHOLE:,}", f"{MAX_FLOAT:,}")
+    general = (f"{quantities.MAX_WHOLE:,}", "1e+33 B")
     in_products = {product.key for products in limits.PRODUCTS.values() for product in products}
     keys = {one.path[-1] for one in all_numbers() if one.limit in general}
     assert keys - in_products == set(COST_NOTHING.split())
@@ -143,8 +146,7 @@ def test_a_key_has_only_the_general_limit_if_it_is_known_to_cost_nothing() -> No
         ({"workload": {"register": {"rate": "1000000/s"}}, "duration": "1d"}, 4, "workload.register.rate",
          "86,400,000,000 operations"),
         ({"workload": {"register": {"timeout": "1ns"}}}, 4, "workload.register.timeout", "in a closed loop"),
-        ({"cluster": {"nodes": 3, "fsync": "0s", "latency": {"a": {"a": "0ms"}}}}, 4, "workload.register",
-         "give the workload a rate"),
+        ({"cluster": NO_TIME}, 4, "workload.register", "give the workload a rate"),
         ({"duration": "1e999999999s"}, 5, "duration", "longer than a year"),
         ({"system": "dynamo", "chaos": [{"at": "1s", "configure": {"nodes": "n1", "setting": "tokens", "to": 10**9}}]},
          6, "chaos[0].configure.to", "tokens: with 1,000,000,000, tokens x servers"),
@@ -169,10 +171,14 @@ def test_what_is_too_large_is_refused_with_its_line(changes: dict[str, Any], lin
         {"system": {"dynamo": {"anti_entropy": "none", "anti_entropy_every": "1ns"}}},
         {"workload": {"register": {"rate": "1000000/s"}}, "duration": "1d", "chaos": {"stop_when": ["open > 5"]}},
         {"chaos": [{"at": "1s", "configure": {"nodes": "n1", "setting": "snapshot_every", "to": 10**18}}]},
+        {"cluster": NO_TIME, "chaos": [{"at": "0s", "delay": {"nodes": "all", "time": "20ms"}}]},
+        {"workload": {"register": {"clients": 1000, "timeout": "20ms"}}, "duration": "6h",
+         "chaos": [{"at": "0s", "slow_client": {"time": "1h"}}]},
+        {"cluster": {"nodes": 3, "bandwidth": "999999999999999999TB/ms"}},
         {"duration": "366d", "workload": {"register": {"rate": "1/s"}}},
         {"chaos": [{"at": "1s", "repeat": 10**5, "one_of": [{"repeat": 10**5, "wait": "1s"}]}]},
     ],
-)
+)  # fmt: skip
 def test_what_a_machine_can_finish_is_valid(changes: dict[str, Any]) -> None:
     assert spec_of(parse(file_with(**changes), "f.yaml"), Path("f.yaml"), {}).points
 
@@ -185,6 +191,22 @@ def test_a_program_that_gives_an_absurd_number_gets_a_problem(path: tuple[str, .
     with pytest.raises(InvalidFile) as error:
         spec_of(tree_of(BASE | nested(path, value), "<mapping>"), Path("<mapping>"), {})
     assert [one.path for one in error.value.problems] == [path_text(path)]
+
+
+@pytest.mark.parametrize("changes", [{"cluster": NO_TIME}, {"system": {"raft": {"heartbeat": "1ns"}}}])
+def test_rounds_are_not_limited_in_real_time(changes: dict[str, Any]) -> None:
+    assert plans_of_mapping(BASE | changes, Changes(fabric="ray")).plans
+    with pytest.raises(InvalidFile, match="rounds"):
+        plans_of_mapping(BASE | changes, Changes())
+
+
+def test_a_run_with_infinite_settings_can_be_replayed(tmp_path: Path) -> None:
+    path = tmp_path / "f.yaml"
+    system = {"dynamo": {"detector": "phi", "phi_threshold": "1e999"}}
+    chaos = [{"at": "1s", "bursty_loss": {"nodes": "n1", "share": "5%", "length": "1e999"}}]
+    path.write_text(file_with(system=system, workload={"register": {"rate": "20/s"}}, chaos=chaos))
+    assert splitbrain("run", path, "--quiet", store=tmp_path).code == 0
+    assert splitbrain("replay", "@last", store=tmp_path).code == 0
 
 
 def test_a_hunt_is_refused_if_its_largest_values_are_too_large_together() -> None:
