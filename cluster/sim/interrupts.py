@@ -29,6 +29,12 @@ class Interrupts:
             self._restore()
             handler(number, None)
 
+    def end(self) -> None:
+        """Restore the handlers, and then pass on a waiting signal, so that none is lost."""
+        self._restore()
+        if self._noted is not None:
+            signal.raise_signal(self._noted[0])
+
     def __enter__(self) -> "Interrupts":
         if threading.current_thread() is threading.main_thread():
             for number in SIGNALS:

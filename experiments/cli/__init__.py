@@ -9,7 +9,9 @@ import gc
 import io
 import json
 import os
+import signal
 import sys
+import threading
 from difflib import get_close_matches
 from importlib import import_module
 
@@ -94,6 +96,7 @@ SECTIONS = {
 """The commands as --help lists them."""
 
 INTERRUPTED = 130
+REPEAT_AFTER_S = 0.05
 AFTER_IMPORTS = 250_000
 """The garbage collector's threshold, in new objects. Most commands end before they reach it."""
 
@@ -153,11 +156,22 @@ def cli() -> None:
     """Run distributed systems, break them on a schedule, and measure what happens."""
 
 
+def repeat_lost_interrupt(unraisable: "sys.UnraisableHookArgs") -> None:
+    """Python discards an exception in a finalizer or a weak reference's callback. If it was Ctrl-C, send that again."""
+    if not isinstance(unraisable.exc_value, KeyboardInterrupt):
+        sys.__unraisablehook__(unraisable)
+        return
+    timer = threading.Timer(REPEAT_AFTER_S, os.kill, (os.getpid(), signal.SIGINT))  # at once it would be raised in here
+    timer.daemon = True
+    timer.start()
+
+
 def main() -> None:
     """The console script. Exits with 0 if everything holds, 1 if not; see `output` for the codes 2, 3 and 130."""
     gc.set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and frees none of them
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # else NumPy starts busy-waiting threads that nothing here needs
     atexit.register(gc.freeze)  # else the interpreter searches all objects for cycles once more at exit
+    sys.unraisablehook = repeat_lost_interrupt
     if isinstance(sys.stdout, io.TextIOWrapper):  # escape characters that the locale can't encode
         sys.stdout.reconfigure(errors="backslashreplace")
     try:

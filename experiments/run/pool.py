@@ -18,6 +18,7 @@ from enum import Enum
 from types import FrameType
 from typing import Any, TypeVar
 
+from splitbrain.cluster.sim.interrupts import Interrupts
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.run.collecting import collect_seldom
 
@@ -73,7 +74,9 @@ def _in_pool(
             while len(going) < AHEAD * workers and (following := next(left, None)) is not None:
                 place, item = following
                 under_way[place] = item
-                going[_submitted(pool, function, item)] = place
+                with Interrupts() as interrupts:  # Python discards a KeyboardInterrupt in the hooks of a fork
+                    going[_submitted(pool, function, item)] = place
+                    interrupts.end()
             if not going:
                 return
             for future in wait(going, return_when=FIRST_COMPLETED).done:

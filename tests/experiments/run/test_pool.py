@@ -1,10 +1,13 @@
 """Processes that work for us end without a word when they are told to, whatever their parent does on a signal."""
 
 import signal
+import subprocess
+import sys
 import threading
 from collections.abc import Iterator
 
 import pytest
+from support.waiting import PATIENCE_S
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.run.pool import in_pools
@@ -35,3 +38,27 @@ def test_where_no_thread_can_start_it_is_told_and_nobody_waits(monkeypatch: pyte
     monkeypatch.setattr(threading.Thread, "start", refuse)
     with pytest.raises(BadRequest, match="is memory short"):
         list(in_pools(handler_of, [signal.SIGTERM], 1))
+
+
+DURING_A_FORK = """
+from splitbrain.experiments.run.pool import in_pools
+os.register_at_fork(after_in_parent=interrupt)
+list(in_pools(abs, [1], 1))
+"""
+IN_A_FINALIZER = """
+from splitbrain.experiments.cli import repeat_lost_interrupt
+sys.unraisablehook = repeat_lost_interrupt
+weakref.finalize(set(), interrupt)
+while True:
+    time.sleep(0.01)
+"""
+
+
+@pytest.mark.parametrize("code", [DURING_A_FORK, IN_A_FINALIZER], ids=["fork", "finalizer"])
+def test_an_interrupt_is_not_lost_where_python_discards_exceptions(code: str) -> None:
+    head = """import os, signal, sys, time, weakref
+signal.signal(signal.SIGINT, signal.default_int_handler)
+interrupt = lambda: signal.raise_signal(signal.SIGINT)
+"""
+    done = subprocess.run([sys.executable, "-c", head + code], capture_output=True, timeout=PATIENCE_S, check=False)
+    assert done.returncode == -signal.SIGINT, done.stderr
