@@ -163,7 +163,7 @@ def _to_the_end(path: Path, stops: Sequence[tuple[int, NodeId]]) -> Iterator[Lin
 
 def flights_of(folder: Path) -> list[Path]:
     """The flight recorder's files of a run, one a process of a host; none if nothing was recorded."""
-    return sorted((folder / FOLDER).glob(f"*{SUFFIX}"))
+    return sorted((folder / FOLDER).glob(f"[!.]*{SUFFIX}"))
 
 
 def typed_start(content: msgspec.Raw, kind: type[Actor]) -> Start:

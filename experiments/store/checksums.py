@@ -153,7 +153,7 @@ def verify_folder(folder: Path, name: str) -> None:
     for path, digest in expected.items():
         _compare(path, digest)
     suffixes = {path.suffix for path in expected}
-    for path in sorted((folder / name).glob("*")):
+    for path in sorted((folder / name).glob("[!.]*")):
         if path.suffix in suffixes and path not in expected:
             raise DamagedRun(path, f"it is not among the files in {CHECKSUMS}")
 

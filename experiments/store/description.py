@@ -76,9 +76,15 @@ def read_description(folder: Path | str) -> Description:
     if summary is not None:
         _check_format(folder, SUMMARY, summary)
     verdicts = None if summary is None else checksums.read(folder, VERDICTS, listed)
-    if listed is None:
-        _compare(folder, plan, summary, verdicts)
-    return Description(plan, summary, listed is not None)
+    # A run that was killed right after its summary has only its first checksums.
+    has_checksums = listed is not None and (summary is None or SUMMARY in listed.files)
+    if not has_checksums:
+        planned = decoded(folder, PLAN, plan, _Plan)
+        if listed is None and planned.origin.checksums:
+            raise DamagedRun(Path(folder, CHECKSUMS), MISSING)
+        if summary is not None:
+            _compare(folder, planned, summary, verdicts)
+    return Description(plan, summary, has_checksums)
 
 
 def _check_format(folder: Path | str, name: str, data: bytes) -> None:
@@ -101,13 +107,8 @@ def decoded(folder: Path | str, name: str, data: bytes, kind: type[T]) -> T:
         raise DamagedRun(Path(folder, name), f"this splitbrain can't read it ({error})") from error
 
 
-def _compare(folder: Path | str, plan: bytes, summary: bytes | None, verdicts: bytes | None) -> None:
+def _compare(folder: Path | str, planned: _Plan, summary: bytes, verdicts: bytes | None) -> None:
     """Compare the files of a run without checksums with each other."""
-    planned = decoded(folder, PLAN, plan, _Plan)
-    if planned.origin.checksums:
-        raise DamagedRun(Path(folder, CHECKSUMS), MISSING)
-    if summary is None:
-        return
     ended = decoded(folder, SUMMARY, summary, _Summary)
     pairs = {name: (getattr(planned, name), getattr(ended, name)) for name in _Repeated.__struct_fields__}
     for name, (one, other) in (pairs | {"run": (planned.origin.run, ended.run)}).items():

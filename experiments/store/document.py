@@ -93,6 +93,7 @@ A damaged run keeps its names, so `@last` does not skip it.
 | `checksums.sha256` | its last line is its own checksum; the plan records that the file must exist |
 | journals of a run that was cut off | CRC-32 of each write; one that is cut short looks like an earlier kill |
 | tables of a run that was cut off | as those of older runs, below |
+| summary and tables of a run that was killed before its last checksums | the same |
 | a hunt's progress | CRC-32; `--resume` refuses a damaged file |
 | results that `tip` has saved | CRC-32 of each; a damaged one is computed again |
 | a counterexample | not checked, since it is meant to be edited; `replay` says if its digest differs |
@@ -105,12 +106,14 @@ Runs of 0.9.5 and earlier have no checksums. They are checked as far as their fi
 - **Tables with zstd**, which DuckDB wrote (all tables of the first releases, and some of long runs): pages that can't
   be read, and integers beyond the file's statistics. Other changed values are not found.
 - **Counts** of operations and messages in the tables are compared with the summary and with `metrics.parquet`. This
-  finds most tables of other runs. `sql`, `compare` and exports of tables don't compare them.
+  finds most tables of other runs. An operation's `return_ns` must equal its `ended_ns`, and not precede its start.
+  `sql`, `compare` and exports of tables make none of these comparisons.
 - **Plan and summary**: broken JSON, a changed key, a name, seed or parameter in which the two differ, and verdicts that
   differ from `verdicts.json`. A changed digit of a metric or a setting is not found. Only `replay` tests the digest.
 - **Flight records** have a CRC-32 for each frame. **Journals** are only decoded.
 
 If `check` finds a violation in such a run that its stored verdict lacks, a note says that damage is one possible cause.
+An unexpected error after reading such a run exits with 2; its message names the run and the line of code.
 
 ## sql
 

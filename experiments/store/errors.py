@@ -2,6 +2,7 @@
 
 import errno
 import os
+import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -41,7 +42,7 @@ def note_unverified(folder: Path) -> None:
 def suspecting_damage() -> Iterator[None]:
     """Turn an error that a bad value can cause into a StoreError, if a run without checksums was opened inside this.
 
-    Damage to such a run may pass all checks, and then fail anywhere. With other runs the error is a bug, and stays.
+    Damage to such a run may pass all checks, and then fail anywhere. So may a bug, and the message names both causes.
     """
     folders: list[Path] = []
     token = _unverified.set(folders)
@@ -53,9 +54,11 @@ def suspecting_damage() -> Iterator[None]:
         if not folders or not (isinstance(error, OF_BAD_VALUES) or is_of_duckdb):
             raise
         others = f" (or another of {count} runs)" if (count := len(set(folders))) > 1 else ""
+        frame = traceback.extract_tb(error.__traceback__)[-1]
         raise StoreError(
-            f"{folders[-1]}{others} is damaged, or can't be read by this splitbrain: {type(error).__name__}: "
-            f"{' '.join(str(error).split())}; it has no checksums, so compare it with its source"
+            f"{folders[-1]}{others} is damaged, or this is a bug: {type(error).__name__} in "
+            f"{frame.filename}:{frame.lineno}: {' '.join(str(error).split())}; "
+            "the run has no checksums, so compare it with its source"
         ) from error
     finally:
         _unverified.reset(token)

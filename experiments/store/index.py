@@ -26,7 +26,7 @@ from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.marks import MARKS, Marks, read_marks
 
 INDEX = ".index"
-FORMAT = 1  # of the index
+FORMAT = 2  # of the index; the entries of format 1 were not verified
 LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
 

@@ -49,7 +49,7 @@ def recording_of(stored: StoredRun) -> Recording:
             common = tables.common_events(folder, kinds)
             rare = tuple(kind for kind in (*kinds, *FABRIC_EVENTS) if common is None or kind not in common.counts)
             entries = tables.read_events(folder, kinds, only=None if common is None else rare)
-            again = Entries(folder, plan)
+            again = Entries(folder, plan, is_sealed=True)
             recording = _recording(plan, entries, again=again, end_ns=until_ns, common=common)
             recording = msgspec.structs.replace(recording, history=tables.read_history(folder))
         else:
@@ -153,7 +153,7 @@ def seal_growing(
     folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None], *, may_grow: Callable[[], bool]
 ) -> Recording:
     """Like `seal`, for the one journal of a simulation that goes on; `may_grow` as in `read_flushes`. It is kept."""
-    (path,) = (folder / JOURNALS).glob("*.msgpack")
+    (path,) = _journals(folder)
     sealing, count = Sealing(folder, plan, follow), 0
     for entries in read_flushes(path, event_types(plan), may_grow=may_grow):
         sealing.take(entries)
@@ -163,8 +163,13 @@ def seal_growing(
     return sealing.told(keep_journals=True)
 
 
+def _journals(folder: Path) -> list[Path]:
+    """By name. macOS adds a file `._NAME` for each one to archives and foreign disks."""
+    return sorted((folder / JOURNALS).glob("[!.]*.msgpack"))
+
+
 def _journal_bytes(folder: Path) -> int:
-    return sum(path.stat().st_size for path in (folder / JOURNALS).glob("*.msgpack"))
+    return sum(path.stat().st_size for path in _journals(folder))
 
 
 def drop_journals(folder: Path) -> None:
@@ -179,9 +184,10 @@ class Entries:
 
     folder: Path
     plan: Plan
+    is_sealed: bool = False  # ignore the journals: those beside the tables may be partly deleted, or of an earlier copy
 
     def __call__(self) -> Iterable[Entry]:
-        if (self.folder / JOURNALS).exists():
+        if not self.is_sealed and (self.folder / JOURNALS).exists():
             return _merged(self.folder, self.plan)
         return tables.read_events(self.folder, event_types(self.plan))
 
@@ -199,7 +205,7 @@ def _explained(folder: Path) -> Iterator[None]:
 
 def _flushes(folder: Path, plan: Plan) -> Iterable[Sequence[Written]]:
     """The entries of all hosts in order of time, many at once."""
-    paths = list((folder / JOURNALS).glob("*.msgpack"))
+    paths = _journals(folder)
     if plan.fabric == "sim" and len(paths) == 1:
         return read_flushes(paths[0], event_types(plan))
     merged = iter(_merged(folder, plan))
@@ -209,7 +215,7 @@ def _flushes(folder: Path, plan: Plan) -> Iterable[Sequence[Written]]:
 def _merged(folder: Path, plan: Plan) -> Iterable[Entry]:
     """The entries of all hosts in order of time; those of one moment in the order of the hosts' names."""
     events = event_types(plan)
-    journals = [read_journal(path, events) for path in sorted((folder / JOURNALS).glob("*.msgpack"))]
+    journals = [read_journal(path, events) for path in _journals(folder)]
     if plan.fabric == "sim":  # each is in order of time by itself
         return heapq.merge(*journals, key=lambda entry: entry.time_ns)
     entries = list(chain.from_iterable(journals))

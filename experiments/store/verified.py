@@ -21,10 +21,12 @@ COLUMNS = {HISTORY: HISTORY_COLUMNS, EVENTS: EVENT_COLUMNS, METRICS: SECOND_COLU
 _SECONDS_DIFFER = f"""
     SELECT count(*) FROM (
         SELECT intended_ns // 1000000000 AS second, region, function, count(*) FILTER (outcome = 'ok') AS ok,
-               count(*) FILTER (outcome = 'fail') AS failed, count(*) FILTER (outcome = 'info') AS unknown
+               count(*) FILTER (outcome = 'fail') AS failed, count(*) FILTER (outcome = 'info') AS unknown,
+               count(*) FILTER (answered) / count(*) AS availability
         FROM {parquet.FILE} GROUP BY ALL
-    ) history ANTI JOIN {parquet.FILE} USING (second, region, function, ok, failed, unknown)
+    ) history ANTI JOIN {parquet.FILE} USING (second, region, function, ok, failed, unknown, availability)
 """
+_TIMES_DIFFER = f"SELECT count(*) FROM {parquet.FILE} WHERE return_ns != ended_ns OR ended_ns < invoke_ns"
 
 
 def table(folder: Path, name: str, state: str) -> Path | None:
@@ -70,7 +72,8 @@ def verify_record(run: StoredRun) -> None:
     gone = [name for name in (HISTORY, EVENTS) if table(run.path, name, run.state) is None]
     if gone:
         checksums.verify_folder(run.path, JOURNALS)
-    if len(gone) == 1 and not (run.path / JOURNALS).exists():
+    # The run may have written the table meanwhile, which it does before it deletes the journals.
+    if len(gone) == 1 and not (run.path / JOURNALS).exists() and not (run.path / gone[0]).exists():
         raise DamagedRun(run.path / gone[0], checksums.MISSING)
     has_seconds = (run.path / METRICS).exists() and table(run.path, METRICS, run.state) is not None
     if not gone and not run.origin.checksums:
@@ -82,6 +85,8 @@ def _compare_counts(run: StoredRun, *, has_seconds: bool) -> None:
     history, events, seconds = (run.path / name for name in (HISTORY, EVENTS, METRICS))
     if has_seconds and _count(_SECONDS_DIFFER, history, seconds):
         raise DamagedRun(run.path, f"{HISTORY} and {METRICS} count different operations")
+    if _count(_TIMES_DIFFER, history):
+        raise DamagedRun(history, "the times of an operation contradict each other")
     counted = f"FROM {parquet.FILE} WHERE intended_ns >= {run.plan.warm_up_ns}"
     sent = "sum(TRY_CAST((fields->>'sent') AS BIGINT))"
     for metric, path, query in (

@@ -13,11 +13,21 @@ from support.command import SMALL, Said, splitbrain, write
 from support.stores.damage import flip, without_checksums
 
 from splitbrain import load_run
+from splitbrain.cluster.engine.flight import flights_of
 from splitbrain.experiments.claims.runs import finished
 from splitbrain.experiments.hunt import memory
 from splitbrain.experiments.hunt.search import Progress
 from splitbrain.experiments.size.measured import groups_of
-from splitbrain.experiments.store import StoreError, checksums, folder, load_recording, open_run, origin
+from splitbrain.experiments.store import (
+    StoreError,
+    checksums,
+    folder,
+    index,
+    load_recording,
+    open_run,
+    origin,
+    verified,
+)
 from splitbrain.experiments.store.checksums import CHECKSUMS
 from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.index import entries
@@ -182,12 +192,49 @@ def test_a_run_that_is_killed_before_its_last_checksums_is_whole(last: Path) -> 
     first = {name: listed.files[name] for name in (PLAN, folder.EXPERIMENT)}
     (last / CHECKSUMS).write_bytes(checksums.Checksums(listed.identity, first).encoded())
     assert open_run(last).state == "complete"
+    replace(last / SUMMARY, '"valid": true', '"valid": false')
+    with pytest.raises(DamagedRun, match="different verdicts"):
+        open_run(last)
     (last / SUMMARY).unlink()
     assert open_run(last).state == "cut off"
     assert load_recording(last).history
     flip(last / HISTORY, 999)
     with pytest.raises(DamagedRun, match=HISTORY):
         load_recording(last)
+
+
+def test_an_index_of_an_earlier_release_is_not_believed(last: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    replace(last / SUMMARY, '"messages": ', '"messages": 1')
+    with monkeypatch.context() as earlier:
+        earlier.setattr(index, "FORMAT", 1)
+        earlier.setattr(index, "SETTLED_NS", 0)
+        earlier.setattr(index, "entry_of", lambda path: index.Entry(folder=Path(path).name, state="complete"))
+        entries(last.parent)
+    assert entries(last.parent)[-1].state == "unreadable"
+
+
+def test_a_run_that_ends_while_it_is_verified_is_whole(last: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(verified, "table", lambda path, name, _: None if name == HISTORY else path / name)
+    verify_record(open_run(last))
+
+
+def test_journals_that_are_left_beside_the_tables_are_not_read(last: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("splitbrain.experiments.recording.recording.MANY", 1)  # so that events are read at each use
+    whole = list(load_recording(last).events)
+    (last / folder.JOURNALS).mkdir()
+    (last / folder.JOURNALS / "sim.msgpack").touch()
+    assert list(load_recording(last).events) == whole != []
+
+
+def test_the_dot_files_of_macos_are_no_damage(last: Path, tmp_path: Path) -> None:
+    flights = released("8c98307", "ray", tmp_path)
+    before = flights_of(flights)
+    with folder.create(last.parent, open_run(last).plan, group="g") as cut_off:
+        (cut_off.path / folder.JOURNALS).mkdir()
+    for path in (flights / "inputs/._n1-0.flight", cut_off.path / folder.JOURNALS / "._sim.msgpack"):
+        path.write_bytes(b"\0\5\x16\7" + bytes(100))
+    assert flights_of(flights) == before
+    assert not load_recording(cut_off.path).history
 
 
 def test_a_file_is_read_once_for_its_checksum_until_it_changes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -281,11 +328,19 @@ class TestWithoutChecksums:
         with pytest.raises(DamagedRun, match=says):
             verify_record(open_run(run))
 
+    def test_a_time_that_contradicts_its_copy_is_damage(self, tmp_path: Path) -> None:
+        run = released("8c98307", "raft", tmp_path)
+        rows = f"SELECT * REPLACE (return_ns - 1 AS return_ns) FROM '{run / HISTORY}'"
+        duckdb.sql(f"COPY ({rows}) TO '{tmp_path / HISTORY}'")
+        shutil.move(tmp_path / HISTORY, run / HISTORY)
+        with pytest.raises(DamagedRun, match="times of an operation"):
+            verify_record(open_run(run))
+
     def test_damage_that_passes_these_checks_ends_in_no_traceback(self, last: Path) -> None:
         replace(without_checksums(last) / PLAN, '"linearizable"', '"linearizabde"')
         said = splitbrain("check", last, "--json", store=last.parent)
         assert said.code == 2
-        assert f"{last} is damaged, or can't be read" in said.document["error"]
+        assert f"{last} is damaged, or this is a bug: KeyError in " in said.document["error"]
 
     def test_a_new_violation_comes_with_a_note(self, last: Path) -> None:
         rows = f"SELECT * REPLACE (if(function = 'read', '-5', result) AS result) FROM '{other(last) / HISTORY}'"
