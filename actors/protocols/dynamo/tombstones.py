@@ -50,7 +50,11 @@ class Tombstones(AntiEntropy):
     def look_later(self) -> None:
         """Check deleted keys again later, if there are any."""
         if self.deleted_ns and self.settings.tombstones != "keep":
-            self.node.set_timer("collect", self.settings.tombstone_grace_ns // LOOKS + 1)
+            every_ns = self.settings.tombstone_grace_ns // LOOKS
+            has_replicas = min(self.settings.n, len(self.node.peers)) > 1
+            if not every_ns and self.settings.tombstones == "confirmed" and has_replicas:
+                every_ns = self.settings.timeout_ns  # each check begins a new round, which must have time to end
+            self.node.set_timer("collect", every_ns + 1)
 
     def index(self, key: str, record: Record) -> Mark:
         """See `Replica.index`; notes since when the key is deleted."""

@@ -257,3 +257,13 @@ def test_a_sum_that_outgrows_64_bits_fails_the_run_in_a_line(tmp_path: Path) -> 
     said = splitbrain("run", path, "--json", store=tmp_path)
     assert said.code == 3
     assert "does not fit into 64 bits" in said.out
+
+
+def test_tombstones_without_a_grace_period_are_confirmed_and_collected(tmp_path: Path) -> None:
+    dynamo = {"tombstones": "confirmed", "tombstone_grace": "0s", "hinted_handoff": "false", "timeout": "100ms"}
+    workload = {"siblings": {"rate": "50/s", "mix": {"put": "50%", "delete": "50%"}}}
+    path = tmp_path / "f.yaml"
+    path.write_text(file_with(system={"dynamo": dynamo}, workload=workload))
+    assert splitbrain("run", path, "--quiet", store=tmp_path).code == 0
+    said = splitbrain("sql", "SELECT 1 FROM events WHERE kind = 'Collected'", "--json", store=tmp_path)
+    assert said.document["rows"]
