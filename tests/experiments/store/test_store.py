@@ -48,7 +48,7 @@ PLAN = Plan(
 KILLED = """
 import os, signal, sys
 from pathlib import Path
-sys.path.insert(0, {tests!r})
+sys.path[:0] = {tests!r}
 from test_store import PLAN, journal, create
 run = create(Path({store!r}), PLAN, group="g1")
 written = journal(run.path)
@@ -117,7 +117,7 @@ def test_the_summary_ends_a_run(tmp_path, ending, state):
 
 
 def test_a_killed_driver_leaves_a_folder_that_is_cut_off_and_can_be_read(tmp_path):
-    code = KILLED.format(tests=str(Path(__file__).parent), store=str(tmp_path))
+    code = KILLED.format(tests=[str(Path(__file__).parent), str(ROOT / "tests")], store=str(tmp_path))
     child = subprocess.Popen([sys.executable, "-c", code], cwd=ROOT, stdout=subprocess.PIPE, text=True)
     assert child.stdout is not None
     path = Path(child.stdout.readline().strip())
@@ -178,7 +178,7 @@ def test_journals_become_parquet_and_go(tmp_path):
     with create(tmp_path, PLAN, group="g1") as run:
         journal(run.path).close()
         before = load_recording(run.path)
-        assert seal(run.path, PLAN) == before
+        assert seal(run.path, PLAN) == msgspec.structs.replace(before, stored_verdicts=None)  # only a reader has them
     assert not (run.path / JOURNALS).exists()
     assert load_recording(run.path) == before
 
