@@ -158,7 +158,9 @@ class _Causes:
         """Whether they explain a suspicion; None if they could explain any."""
         if self.only_outages:
             return doubt.node in self.nodes
-        return None if len(self.links) > 1 or None in self.links else {doubt.observer, doubt.node} in self.links
+        if len(self.links) > 1 or None in self.links:
+            return None
+        return frozenset((doubt.observer, doubt.node)) in self.links
 
 
 def _with_causes(doubts: list[Belief], episodes: list[Episode], topology: Topology) -> Iterator[tuple[Belief, _Causes]]:

@@ -21,7 +21,7 @@ from splitbrain.experiments.recording.services import asked_by
 
 CUTS = ("partition", "region_cut", "half_open")
 """Faults that drop all messages from their nodes to the other side, or back."""
-NEAR_NS = 100 * MS
+NEAR_NS = round(100 * MS)
 """On Ray a server stops up to this long before or after its fault's injection is recorded."""
 
 

@@ -14,6 +14,7 @@ from collections.abc import Container, Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
+from splitbrain.experiments.checkers.components import in_order
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.transactions.observed import (
     Observation,
@@ -21,7 +22,6 @@ from splitbrain.experiments.checkers.transactions.observed import (
     OutOfBudget,
     Pair,
     a_cycle,
-    in_order,
     listed,
     path,
     without_order,
