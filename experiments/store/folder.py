@@ -24,7 +24,7 @@ from splitbrain.experiments.store.errors import StoreError, note_unverified
 from splitbrain.experiments.store.index import LOCK, locked
 from splitbrain.experiments.store.marks import MARKS
 from splitbrain.experiments.store.origin import Origin
-from splitbrain.experiments.store.own_code import CLASSES, CODE, classes_of, code_of, to_read, use_code
+from splitbrain.experiments.store.own_code import CODE, code_of, use_code
 from splitbrain.experiments.store.summary import Summary
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
@@ -124,6 +124,8 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, 
 
 def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tuple[int, Checksums]:
     """Write the first files of a run folder. Returns the descriptor that holds its lock, and their checksums."""
+    from splitbrain.experiments.store.own_classes import CLASSES, classes_of  # here: `list` needs no systems or metrics
+
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
     if (classes := classes_of(plan)) is not None:
@@ -143,6 +145,8 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tup
 
 def open_run(path: Path) -> StoredRun:
     """Read a run's folder, as data alone. Raises DamagedRun, or StoreError if it is not one or can't be read."""
+    from splitbrain.experiments.store.own_classes import to_read  # here: `list` needs no systems or metrics
+
     path = path.absolute()
     try:
         is_locked = locked(path / LOCK)  # first: a run that is not locked has written all that it will

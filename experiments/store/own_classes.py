@@ -1,0 +1,57 @@
+"""`classes.json`: what readers of a run need to know of the classes of the user's own, without their code."""
+
+from functools import partial
+from pathlib import Path
+
+import msgspec
+
+from splitbrain.cluster.own_class import load_subclass
+from splitbrain.experiments.decoding import decode_json
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import known_of_services
+from splitbrain.experiments.plan.own_classes import described, own_places
+from splitbrain.experiments.plan.stored import OwnClasses, stand_in, with_classes
+from splitbrain.experiments.store import checksums
+from splitbrain.experiments.store.errors import DamagedRun
+from splitbrain.experiments.store.own_code import kept_code, use_code
+
+CLASSES = "classes.json"
+
+
+def classes_of(plan: Plan) -> bytes | None:
+    """The content of `classes.json` for a plan that is about to run; None if it names no class of the user's own."""
+    if not own_places(plan):
+        return None
+    try:
+        classes = described(plan, load_subclass)
+        _check(with_classes(plan, classes))
+        return msgspec.json.format(msgspec.json.encode(classes), indent=2) + b"\n"
+    except Exception:  # the run reports an error of the user's code with its line, and readers parse `code.json`
+        return None
+
+
+def _check(stored: Plan) -> None:
+    """Raise ValueError, LookupError or TypeError unless each class of a plan has a stand-in that takes its settings."""
+    for place, base in own_places(stored).items():
+        stand_in(stored, place, base)
+    known_of_services(stored)
+
+
+def to_read(plan: Plan, folder: Path) -> Plan:
+    """The plan of the run in a folder, with stand-ins for the classes of the user's own.
+
+    Raises: StoreError, OSError; ValueError, LookupError or TypeError if what the folder says of them can't be read.
+    """
+    if not own_places(plan):
+        return plan
+    use_copies = partial(use_code, folder)
+    if (text := checksums.read(folder, CLASSES, checksums.load(folder))) is None:
+        from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
+
+        return with_classes(plan, derived(folder, plan, kept_code(folder)), use_copies)
+    try:
+        stored = with_classes(plan, decode_json(text, OwnClasses), use_copies)
+        _check(stored)
+    except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
+        raise DamagedRun(folder / CLASSES, str(error)) from error
+    return stored
