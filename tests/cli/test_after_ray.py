@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from support.command import ended, refused, splitbrain, start, write
+from support.stores.damage import without_checksums
 
 CRASH = """
 name: crash
@@ -21,8 +22,9 @@ def store_with_a_run(folder: Path, fabric: str) -> Path:
     """A store with one simulated run, whose plan names the given fabric."""
     store = folder / "runs"
     assert splitbrain("run", write(folder, CRASH), store=store).code == 0
-    (plan,) = store.glob("*/plan.json")
-    plan.write_text(json.dumps(json.loads(plan.read_text()) | {"fabric": fabric}))
+    without_checksums(*store.glob("2*"))
+    for file in (*store.glob("*/plan.json"), *store.glob("*/summary.json")):
+        file.write_text(json.dumps(json.loads(file.read_text()) | {"fabric": fabric}))
     return store
 
 

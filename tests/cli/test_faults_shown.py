@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 from support.command import splitbrain, write
+from support.stores.damage import without_checksums
 
 
 def test_show_prints_the_faults_that_run_printed(tmp_path: Path) -> None:
@@ -13,6 +14,7 @@ def test_show_prints_the_faults_that_run_printed(tmp_path: Path) -> None:
     assert splitbrain("show", "@last", store=tmp_path / "runs").out.startswith(printed)
 
     (path,) = (tmp_path / "runs").glob("*/summary.json")
+    without_checksums(path.parent)
     summary = json.loads(path.read_text())
     assert summary.pop("effects")["injected"] == 1
     path.write_text(json.dumps(summary))
