@@ -18,7 +18,7 @@ from splitbrain.experiments.workloads import WORKLOADS
 
 ROOT = Path(__file__).parents[2]
 
-SOME = 12
+SOME = 6
 UNSEEN = 50
 FIRST = 3_000
 

@@ -100,7 +100,7 @@ def test_a_successor_believes_that_its_predecessor_has_left_by_itself() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.long), 2])
 def test_a_member_that_missed_a_leave_does_not_stall_the_join_at_that_seat(seed: int) -> None:
     """n3 hears of the join first, and takes it for a replacement. By this layout it has to fetch for the join."""
     steps = (Line(1000, "partition", {"isolate": ("n3", "n8")}, 4000), remove(1100, "n2"), replace(4000, "n2", "n8"))

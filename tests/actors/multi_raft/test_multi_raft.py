@@ -43,7 +43,7 @@ def test_ranges_cover_every_place_once_and_give_each_server_its_share(groups, re
     assert max(held.values()) - min(held[server] for server in range(servers)) <= replicas
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.long), 2, 3])
 def test_each_group_is_a_raft_whatever_fails(seed):
     """Restarts sooner than anybody notices, doubled and overtaken messages, cuts: with snapshots all the time."""
     chaos = [

@@ -26,7 +26,7 @@ def found(folder, rate, attempts, seeds=1):
     return tips_at and float(tips_at.rstrip("ms")) / (1000 if tips_at.endswith("ms") else 1), case["is_late"]
 
 
-@pytest.mark.parametrize("rate", [120, 150])
+@pytest.mark.parametrize("rate", [120, pytest.param(150, marks=pytest.mark.long)])
 def test_with_two_attempts_there_is_no_return_once_requests_wait_for_longer_than_clients(tmp_path, rate):
     """Between the surge that lets the first one wait so long, and the one whose repetitions never let the line end."""
     after_s = 0.5

@@ -29,7 +29,7 @@ long = pytest.mark.long
         (REGISTERS, (2, 1), ("ok",), 177),
         (REGISTERS, (1, 1, 1), ("ok",), 399),
         (PREDICATES, (1, 1), ("ok",), 78),
-        (PREDICATES, (1, 1), ALL, 702),
+        pytest.param(PREDICATES, (1, 1), ALL, 702, marks=long),
         pytest.param(LISTS, (2, 1, 1), ("ok",), 7068, marks=long),
         pytest.param(LISTS, (1, 1, 1), ALL, 11799, marks=long),
         pytest.param(REGISTERS, (2, 1, 1), ("ok",), 4636, marks=long),
