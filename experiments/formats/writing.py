@@ -42,18 +42,20 @@ def _fields(one: Operation) -> dict[str, Any]:
 def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
     """One event a line, in order of time; those of one process in its order."""
     events: list[tuple[int, int, int, str]] = []
-    following: dict[int, int] = {}  # process -> when it invokes next
-    back_ns: list[int | None] = []
-    for one in reversed(history):
-        back_ns.append(following.get(one.process))
-        following[one.process] = one.invoke_ns
-    for number, (one, again_ns) in enumerate(zip(history, reversed(back_ns), strict=True)):
+    unended: dict[int, tuple[int, Operation]] = {}  # by process; each must end before its process invokes again
+
+    def end(number: int, one: Operation, end_ns: int) -> None:
+        events.append((end_ns, number, 1, _event(one, one.outcome, end_ns, told(one))))
+
+    for number, one in enumerate(history):
+        if one.process in unended:
+            end(*unended.pop(one.process), one.invoke_ns)
         events.append((one.invoke_ns, number, 0, _event(one, "invoke", one.invoke_ns, one.value)))
-        end_ns = one.return_ns
-        if one.outcome == "info":  # must end before its process number is used again
-            end_ns = again_ns if one.ended_ns is None else one.ended_ns
+        end_ns = one.ended_ns if one.outcome == "info" else one.return_ns
         if end_ns is not None:
-            events.append((end_ns, number, 1, _event(one, one.outcome, end_ns, told(one))))
+            end(number, one, end_ns)
+        elif one.outcome == "info":
+            unended[one.process] = number, one
     events.sort()
     for _, _, _, line in events:
         yield line

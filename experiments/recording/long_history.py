@@ -60,6 +60,9 @@ class LongHistory(Sequence[Operation]):
     def __iter__(self) -> Iterator[Operation]:
         return (operation for _, operation in self.placed())
 
+    def __reversed__(self) -> Iterator[Operation]:
+        return reversed(list(self))  # the inherited method would read the file once for each operation
+
     @overload
     def __getitem__(self, place: int) -> Operation: ...
     @overload

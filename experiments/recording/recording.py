@@ -224,6 +224,9 @@ class Reread(Sequence[Observed], IndexedEvents):
         }
         return Reread(again, None, rare)
 
+    def __reversed__(self) -> Iterator[Observed]:
+        return reversed(list(self))  # the inherited method would read the journal once for each event
+
     @overload
     def __getitem__(self, place: int) -> Observed: ...
     @overload

@@ -2,6 +2,7 @@
 
 import tempfile
 from pathlib import Path
+from unittest.mock import Mock, patch
 
 import pytest
 from hypothesis import given, settings
@@ -12,6 +13,7 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Invoke, Return, operations
 from splitbrain.cluster.journal import Entry, NodeStarted
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.cli.export import WRITERS
 from splitbrain.experiments.recording import Reread, databases, long_history, of_kinds, record, recording
 from splitbrain.experiments.recording.long_history import LongHistory, by_key
 from splitbrain.experiments.store import tables
@@ -98,3 +100,22 @@ def test_a_history_reads_the_same_before_and_after_its_file_is_copied(tmp_path, 
         assert list(history.only("key = ?", "k1").placed()) == before
     assert [one.place for one in before] == list(range(1, 20, 3))
     assert (file.begin_query() != history.path) is has_room
+
+
+@pytest.mark.parametrize("read", [reversed, *WRITERS.values()], ids=["reversed", *WRITERS])
+def test_a_whole_history_is_read_in_one_pass(tmp_path, read):
+    parts = tables.HistoryParts(tmp_path, TOPOLOGY)
+    for process in range(20):
+        parts.take(process, 3, Invoke(process, "register", "write", "k1", process, process))
+    history = parts.told()
+    expected = list(read(list(history)))
+    with patch.object(LongHistory, "_rows", autospec=True, side_effect=LongHistory._rows) as passes:
+        assert list(read(history)) == expected
+    assert passes.call_count == 1
+
+
+def test_events_are_reversed_in_one_pass():
+    entries = [Entry(time_ns, 0, Committed(1, time_ns)) for time_ns in range(20)]
+    again = Mock(return_value=entries)
+    assert [one.time_ns for one in reversed(Reread(again, len(entries), {}))] == list(reversed(range(20)))
+    assert again.call_count == 1
