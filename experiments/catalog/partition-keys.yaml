@@ -77,4 +77,4 @@ expect:
   - "hash.keys_moved >= 2 * ring.keys_moved"
   # With modulo each server fetches about as much as the one that joins, and they overlap: either move can be the longer one.
   - "modulo.rebalancing_ms >= 0.5 * ring.rebalancing_ms"
-  - "ring: latency_p99_rebalancing_ms <= 20ms" # while keys move; ring-still has the p99 without moves
+  - "ring.latency_p99_rebalancing_ms <= 3 * ring-still.latency_p99_ms" # while keys move, against a run without moves
