@@ -12,12 +12,12 @@
 Other modules are imported only when a function needs them, so that `import splitbrain` is fast.
 """
 
-import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.old_names import MovedModules, MovedParts, OldNames, Shadowed, check_packages
+from splitbrain import old_names
+from splitbrain.old_names import Shadowed, check_packages
 
 if TYPE_CHECKING:
     import duckdb
@@ -34,8 +34,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Run", "Runs", "Shadowed", "check_packages", "hunt", "load_run", "main", "run"]
 
-sys.meta_path[:0] = OldNames(), MovedParts()
-sys.meta_path.append(MovedModules())
+old_names.install()
 
 
 class Run(NamedTuple):
