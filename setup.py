@@ -20,7 +20,7 @@ COMPILED = (
     "splitbrain/actors/protocols/raft/quick_invariants",
     "splitbrain/cluster/live/quick_turn",
     "splitbrain/cluster/sim/quick_steps",
-    "splitbrain/experiments/checkers/quick_replay",
+    "splitbrain/experiments/checkers/internal/quick_replay",
     "splitbrain/experiments/store/quick_rows",
 )
 STAMP = Path("splitbrain", "commit.txt")
@@ -41,7 +41,6 @@ class StampedBuild(build_py):
     """Writes into the package which commit it is."""
 
     def run(self) -> None:
-        """See `build_py.run`."""
         super().run()
         if not self.editable_mode:
             Path(self.build_lib, STAMP).write_text(commit())
@@ -51,7 +50,6 @@ class StampedSource(sdist):
     """Writes into the source distribution which commit it is."""
 
     def make_release_tree(self, base_dir: str, files: list[str]) -> None:
-        """See `sdist.make_release_tree`."""
         super().make_release_tree(base_dir, files)
         Path(base_dir, STAMP).write_text(commit())
 
@@ -60,7 +58,6 @@ class ParallelBuild(build_ext):
     """Compiles the extensions on all cores."""
 
     def build_extensions(self) -> None:
-        """See `build_ext.build_extensions`."""
         from Cython.Build import cythonize
 
         # Cython is not safe in threads, so all C is written before they start.

@@ -226,14 +226,12 @@ class Client(Caller):
         return one_of(self.choices, self.awake(route, route.near) or route.near)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
-        """See `Caller.request_for`."""
         assert slot.open is not None
         if self.settings.any_server:
             return TimedRequest(slot.open, slot.until_ns - now_ns)
         return Request(slot.open)
 
     def asked_again(self, slot: Slot) -> None:
-        """See `Caller.asked_again`."""
         self.node.emit(Retried(slot.process, slot.attempts))
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:

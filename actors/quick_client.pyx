@@ -53,7 +53,7 @@ cdef class Desk:
         self.choices, self.waits_ns, self.jitter = client.choices.getrandbits, client.waits_ns, workload.retry.jitter
 
     cdef bint is_near(self, object function) except -1:
-        """See `Client.reads_near`."""
+        """The compiled `Client.reads_near`."""
         return self.near_reads and function == "read"
 
     cdef int begin(self, object number, object intended_ns, Turn turn, long long now_ns) except -1:
@@ -90,7 +90,7 @@ cdef class Desk:
         return 0
 
     cdef Slot slot_of(self, object process, object serial):
-        """See `Caller.slot_of`."""
+        """The compiled `Caller.slot_of`."""
         number = self.places.get(process)
         if number is None:
             return None
@@ -112,7 +112,7 @@ cdef class Desk:
         return found
 
     cdef int ask(self, Slot slot, object target, Turn turn, long long now_ns) except -1:
-        """See `Caller.ask`."""
+        """The compiled `Caller.ask`."""
         incarnation = self.incarnations.get(target, 0) if self.incarnations else 0
         if incarnation != slot.incarnation:
             slot.incarnation, slot.in_doubt = incarnation, True
@@ -121,14 +121,14 @@ cdef class Desk:
         return 0
 
     cdef int ask_next(self, Slot slot, Turn turn, long long now_ns) except -1:
-        """See `Caller.ask_next`."""
+        """The compiled `Caller.ask_next`."""
         if slot.to == NOBODY and not slot.service:
             return self.ask(slot, self.choose(self.route.servers, now_ns), turn, now_ns)
         self.client.ask_next(slot)
         return 0
 
     cdef int limit(self, Slot slot, Turn turn) except -1:
-        """See `Caller.limit`."""
+        """The compiled `Caller.limit`."""
         cdef list deadlines = self.deadlines
         if deadlines and <long long>(<tuple>deadlines[len(deadlines) - 1])[0] > <long long>slot.until_ns:
             self.client.limit(slot, turn.monotonic_ns())
@@ -154,7 +154,7 @@ cdef class Desk:
         return self.plan_retry(slot, turn, now_ns)
 
     cdef object choose(self, list servers, long long now_ns):
-        """See `Caller.choose`."""
+        """The compiled `Caller.choose`."""
         if self.route.leader is not None:
             return self.route.leader
         if len(<list>self.route.servers) == 1:
@@ -162,14 +162,14 @@ cdef class Desk:
         return self.one_of(self.awake(servers, now_ns) or self.route.servers)
 
     cdef list awake(self, list servers, long long now_ns):
-        """See `Caller.awake`."""
+        """The compiled `Caller.awake`."""
         silent = self.route.silent
         if silent == NOBODY or now_ns - <long long>self.route.silent_ns >= self.timeout_ns:
             return servers
         return [server for server in servers if server != silent]
 
     cdef object one_of(self, list servers):
-        """See `draws.one_of`."""
+        """The compiled `draws.one_of`."""
         cdef Py_ssize_t count = len(servers), drawn
         bits = (<object>count).bit_length()
         drawn = self.choices(bits)
@@ -178,7 +178,7 @@ cdef class Desk:
         return servers[drawn]
 
     cdef int plan_retry(self, Slot slot, Turn turn, long long now_ns) except -1:
-        """See `Caller.plan_retry`."""
+        """The compiled `Caller.plan_retry`."""
         if slot.attempts > len(self.waits_ns):
             return 0
         wait_ns = self.waits_ns[slot.attempts - 1]
@@ -191,7 +191,7 @@ cdef class Desk:
         return 0
 
     cdef double exponential(self) except -1:
-        """See `splitbrain.actors.draws.exponential`."""
+        """The compiled `splitbrain.actors.draws.exponential`."""
         cdef double whole = 0, first, last, draw
         cdef bint accepted
         while True:

@@ -55,7 +55,7 @@ cdef class Desk:
     # calls
 
     def call(self, service, function, key="", value=None, *, to=None, timeout_ns=0) -> Promise:
-        """See `ServiceCaller.call`."""
+        """The compiled `ServiceCaller.call`."""
         cdef Turn turn = self.turn
         cdef Call call
         cdef Route route
@@ -91,7 +91,7 @@ cdef class Desk:
         return promise
 
     cdef int limit(self, Call call, long long until_ns, long long now_ns) except -1:
-        """See `Caller.limit`."""
+        """The compiled `Caller.limit`."""
         cdef list deadlines = self.deadlines
         if deadlines and <long long>(<tuple>deadlines[len(deadlines) - 1])[0] > until_ns:
             self.engine.limit(call, now_ns)
@@ -116,7 +116,7 @@ cdef class Desk:
     # requests
 
     cdef int work(self, tuple function, Asked asked, Command command) except -1:
-        """See `ServiceEngine.work`."""
+        """The compiled `ServiceEngine.work`."""
         cdef Flows flows = self.flows
         cdef Flow flow
         if function[2]:  # it waits
@@ -142,7 +142,7 @@ cdef class Desk:
         return function[0](self.service, command.key)
 
     cdef int answer(self, Asked asked, object value, object error) except -1:
-        """See `ServiceEngine.answer`."""
+        """The compiled `ServiceEngine.answer`."""
         cdef Command command = <Command>asked.command
         cdef Copies copies = <Copies>asked.copies
         if type(value) not in ATOMS:
@@ -158,7 +158,7 @@ cdef class Desk:
     # flows
 
     cdef int go_on(self, Flow flow) except -1:
-        """See `Flows.go_on`."""
+        """The compiled `Flows.go_on`."""
         cdef Flows flows = self.flows
         before = flows.request
         if flows.running is True:

@@ -34,7 +34,6 @@ class ServiceSettings(Settings, frozen=True):
     queue: int | None = None  # requests that may wait for a worker; one more is refused
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [(name, "it must be above 0") for name in ("timeout_ns", "retry_pause_ns") if getattr(self, name) <= 0]
         for name in ("connections", "workers"):
             if (getattr(self, name) or 1) < 1 or getattr(self, name) == 0:
@@ -92,7 +91,6 @@ class ServiceCaller(Caller):
         to: NodeId | None = None,
         timeout_ns: int = 0,
     ) -> Promise:
-        """See `Service.call`."""
         if not isinstance(key, str):
             raise TypeError(f"a key is a text, not {key!r}")
         if service not in self.routes:
@@ -158,12 +156,10 @@ class ServiceCaller(Caller):
         return process
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
-        """See `Caller.request_for`."""
         assert slot.open is not None
         return TimedRequest(slot.open, slot.until_ns - now_ns)
 
     def asked_again(self, slot: Slot) -> None:
-        """See `Caller.asked_again`."""
         self.node.emit(Retried(slot.process, slot.attempts))
 
     def on_reply(self, _: NodeId, reply: Reply) -> None:
@@ -174,7 +170,6 @@ class ServiceCaller(Caller):
             self.end(slot, error if error is None else self.told(slot, error), reply.value)
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
-        """See `Caller.end`."""
         assert isinstance(slot, Call)
         super().end(slot, error, value)
         command = slot.open

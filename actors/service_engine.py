@@ -252,7 +252,6 @@ class ServiceEngine(ServiceCaller):
             promise.end()
 
     def spawn(self, steps: Steps) -> Flow:
-        """See `Service.spawn`."""
         return self.flows.begin(steps, self.flows.request)
 
 

@@ -18,7 +18,6 @@ class SettlingWorkload(Workload, frozen=True):
         raise NotImplementedError
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("settle_ns", "it can't be below 0")] if self.settle_ns < 0 else [])
 
 
@@ -32,7 +31,6 @@ class SettlingClient(Client):
         self.settled = 0
 
     def next_call(self, slot: Slot) -> Call:
-        """See `Client.next_call`."""
         workload = self.settings.workload
         if not isinstance(workload, SettlingWorkload) or not self.settles(workload):
             return super().next_call(slot)

@@ -14,19 +14,19 @@ cdef class Turn:
     """
 
     cdef int send_unsaved(self, object to, object message) except -1:
-        """See `Node.send_unsaved`."""
+        """The compiled `Node.send_unsaved`."""
         raise NotImplementedError
 
     cdef int append(self, object log, tuple items) except -1:
-        """See `Node.append`."""
+        """The compiled `Node.append`."""
         raise NotImplementedError
 
     cdef int set_timer(self, object name, long long after_ns) except -1:
-        """See `Node.set_timer`."""
+        """The compiled `Node.set_timer`."""
         raise NotImplementedError
 
     cdef long long monotonic_ns(self) except? -1:
-        """See `Node.monotonic_ns`."""
+        """The compiled `Node.monotonic_ns`."""
         raise NotImplementedError
 
 

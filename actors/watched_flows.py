@@ -21,7 +21,6 @@ class WatchedFlows(Flows):
         self.clock = clock
 
     def begin(self, steps: Steps, request: Any, *, answers: bool = False) -> Flow:
-        """See `Flows.begin`."""
         watched: Any = WatchedSteps(steps, request, self) if answers else steps
         return super().begin(watched, request, answers=answers)
 

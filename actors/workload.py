@@ -28,7 +28,6 @@ class Phase(Settings, frozen=True):
     rate: Rate
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = []
         if self.for_ns <= 0:
             found.append(("for_ns", "a phase's duration must be above 0"))
@@ -47,7 +46,6 @@ class Retry(Settings, frozen=True):
     budget: Share | None = None  # retries earned per successful operation, plus 10 at first; none: no limit
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = []
         if self.budget is not None and self.budget <= 0:
             found.append(("budget", "it must be above 0; for no retries at all say attempts: 1"))
@@ -79,7 +77,6 @@ class Workload(Settings, frozen=True):
         raise NotImplementedError
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = []
         if not 1 <= self.clients <= MAX_CLIENTS:
             found.append(("clients", f"{self.clients:,} clients; there are from 1 to {MAX_CLIENTS:,}"))

@@ -163,11 +163,9 @@ class KeepingNode(BareNode):
     """Encodes what is saved, as a host's disk does."""
 
     def save(self, **facts: Any) -> None:
-        """See `Node.save`."""
         zlib.crc32(msgspec.msgpack.encode(facts))
 
     def append(self, log: str, items: Sequence[Any]) -> None:
-        """See `Node.append`."""
         zlib.crc32(msgspec.msgpack.encode((log, items)))
 
 

@@ -36,7 +36,6 @@ class Reader(Service):
     logs = {"sums": Rows}
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.done = set[str]()
         streams = Streams(self, "events")
         self.states = States(streams, lambda total, _, data: total + data, first=0)

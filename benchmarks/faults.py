@@ -110,7 +110,7 @@ def entries_of(setup: Setup, folder: Path) -> list[Entry]:
 
 def node_run(cases: Sequence[Case], fabric: str, seed: int) -> tuple[Setup, tuple[Step, ...]]:
     """A prober for each fault, all hit at the same time; one fault's region is its node's alone."""
-    from splitbrain.cluster.live.patience import patient  # here: the simulator needs nothing of Ray
+    from splitbrain.cluster.live.load_factor import patient  # here: the simulator needs nothing of Ray
 
     alone = cases[0] in ALONE
     apart_ns, last_ns = 0, LAST_NS

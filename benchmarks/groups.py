@@ -28,7 +28,6 @@ class Spread(load.Window):
     """Writes many keys, and asks one server after another."""
 
     def write(self) -> None:
-        """See `Window.write`."""
         self.serial += 1
         if self.serial % load.REPORT_EVERY == 0:
             self.asked_ns[self.serial] = self.node.monotonic_ns()
@@ -77,7 +76,7 @@ def idle_groups(progress: Callable[[str], None]) -> dict[str, float]:
 
 def simulated_cpu_s(groups: int, rate: str) -> float:
     """Processor time of a simulated run of 10 s."""
-    from splitbrain.experiments.hunt.trial import try_document
+    from splitbrain.experiments.run.trial import try_document
 
     document: dict[str, Any] = {
         "name": "bench-groups",

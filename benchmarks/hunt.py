@@ -20,13 +20,13 @@ from typing import NamedTuple, TypeVar
 
 from splitbrain.chaos.zoo import huntable
 from splitbrain.cluster.available_cores import cores
-from splitbrain.experiments.hunt.found import keep
+from splitbrain.experiments.hunt.findings import keep
 from splitbrain.experiments.hunt.hunting import target_in
-from splitbrain.experiments.hunt.mystery import HUNTED
 from splitbrain.experiments.hunt.search import Effort, Progress, search
 from splitbrain.experiments.hunt.swarm import Swarm, swarm_of
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.teaching.mystery import HUNTED
 
 T = TypeVar("T")
 

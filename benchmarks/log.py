@@ -22,7 +22,6 @@ class Source(Service):
     """Writes to all partitions at once, one batch after another."""
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.route = Route(self, "log")
         self.written = 0
         for number in range(PARTITIONS):
@@ -46,7 +45,6 @@ class Reader(Service):
     """Reads them all."""
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.consumer = Consumer(self, "log", "readers")
         self.seen = 0
         self.spawn(self.read())
@@ -92,8 +90,8 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
 
 def simulated() -> dict[str, float]:
     """The time to simulate and check the run. Raises RuntimeError if a message was not read or the run failed."""
-    from splitbrain.experiments.hunt.trial import plan_of, run_in_memory, violations
     from splitbrain.experiments.run.runner import controller_of
+    from splitbrain.experiments.run.trial import plan_of, run_in_memory, violations
 
     began_s, began_cpu_s = time.perf_counter(), time.process_time()
     plan = plan_of(document("30s", ["messages of log"]))

@@ -218,7 +218,6 @@ class Sequence(load.Window):
     """A client that has so many writes carried out, one after another, and then is quiet."""
 
     def write(self) -> None:
-        """See `Window.write`."""
         if self.serial < COMMANDS:
             super().write()
 

@@ -44,7 +44,6 @@ class LedAtOnce(load.FirstLeads):
     """Its first election does not wait for promises that a server may have made before it started."""
 
     def start(self) -> None:
-        """See `RaftBase.start`."""
         super().start()
         self.heard_ns = -(1 << 60)
 

@@ -11,13 +11,13 @@ from itertools import count
 from typing import Any, NamedTuple
 
 from splitbrain.chaos.zoo import MUTANTS
+from splitbrain.experiments.counterexample.resolve import explicit_document
+from splitbrain.experiments.counterexample.shrink import Shrunk, shrink
+from splitbrain.experiments.counterexample.shrink.schedule import node_count
+from splitbrain.experiments.counterexample.shrink.still_fails import right_twin
 from splitbrain.experiments.hunt.properties import judges_of
-from splitbrain.experiments.hunt.resolve import explicit_document
-from splitbrain.experiments.hunt.shrink import Shrunk, shrink
-from splitbrain.experiments.hunt.shrink.condemned import right_twin
-from splitbrain.experiments.hunt.shrink.schedule import node_count
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, swarm_of
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.written import duration_text

@@ -57,7 +57,6 @@ class CheckedLoop(SimLoop):
     """A simulator that asserts an actor's invariants after each of its steps."""
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: object) -> bool:
-        """See `Loop.handle`."""
         handled = super().handle(kind, node_id, sender, what)
         if handled and node_id in self.nodes:
             self.nodes[node_id].actor.check()

@@ -60,7 +60,6 @@ class CallbackLoop(SimpyLoop):
         yield self.environment.timeout(0)
 
     def arrived(self, trip: Any) -> None:
-        """See `SimpyLoop.arrived`."""
         to, sender, message = trip.value
         self.delivered += 1
         self.actors[to].handlers[type(message)](self.actors[to], sender, message)

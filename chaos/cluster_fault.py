@@ -35,7 +35,6 @@ class ClusterFault(Fault, kw_only=True, frozen=True):
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         change = control.numbered(self.change(control, resolve))
         back = ChangeMembers(change.leaving, change.coming)
         return_them = control.leave_out(() if change.coming else change.leaving)

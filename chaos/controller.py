@@ -18,8 +18,8 @@ from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.agenda import Agenda, At, Done, Ended, Seen, TaskSteps
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import OF_ROLES, Test, event_of, parse, parted
-from splitbrain.chaos.cures import until_up
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, NotInjected, WrongFault
+from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, fault_of, keyed, occurrences
 from splitbrain.chaos.targets import HOTTEST, Aim
 from splitbrain.cluster.control import Control
@@ -91,7 +91,6 @@ class Controller(Director):
 
     @property
     def stops_nodes(self) -> bool:
-        """See `Director.stops_nodes`."""
         return any(map(_stops, self._steps))
 
     # called by a fabric: see `splitbrain.cluster.director.Director`

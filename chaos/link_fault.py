@@ -31,7 +31,6 @@ class LinkFault(Fault, frozen=True):
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.nodes)
         peers = (*control.topology.servers, *control.topology.clients)
         if self.peers is not None:

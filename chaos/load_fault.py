@@ -22,5 +22,4 @@ class LoadFault(Fault, kw_only=True, frozen=True):
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         return Injected(tuple(control.topology.clients), self.detail(), control.load(self.load()))

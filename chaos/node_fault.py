@@ -28,7 +28,6 @@ class NodeFault(Fault, kw_only=True, frozen=True):
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.nodes)
         lift = control.impair(nodes, self.impairments())
         detail = f"{control.topology.names(nodes)} {self.detail()}"

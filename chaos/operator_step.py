@@ -39,7 +39,6 @@ class OperatorStep(Fault, kw_only=True, frozen=True):
         return control.topology.fellows(node for field in fields for node in meaning(getattr(self, field)))
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         meaning: Meaning = cache(resolve)
         message = self.message(meaning)
         servers = self.told(control, meaning)

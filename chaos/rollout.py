@@ -2,8 +2,8 @@
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import DurationNs
-from splitbrain.chaos.cures import Cures, restart_in_turn
 from splitbrain.chaos.fault import Injected, Resolve
+from splitbrain.chaos.heals import Heals, restart_in_turn
 from splitbrain.cluster.control import Control, Heal
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
@@ -19,7 +19,7 @@ def roll_out(
     detail: str,
 ) -> Injected:
     """Restart nodes in turn with a change that lasts through restarts; the heal takes it back in the same way."""
-    cures = Cures()
+    cures = Heals()
     changed: list[NodeId] = []
 
     def there(node: NodeId) -> Heal:

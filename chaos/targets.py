@@ -62,11 +62,9 @@ class Aim(msgspec.Struct, frozen=True):
         return self.control.topology
 
     def __call__(self, words: tuple[str, ...], /) -> tuple[NodeId, ...]:
-        """See `splitbrain.chaos.fault.Resolve`."""
         return resolve(words, self)
 
     def may_fall(self, nodes: tuple[NodeId, ...], /) -> bool:
-        """See `splitbrain.chaos.fault.Resolve`."""
         try:
             _check_limit(set(nodes), self)
         except TooManyDown:

@@ -1,7 +1,7 @@
 """A class of the user's own, from a file outside the tree: `path/to/file.py:ClassName`.
 
 Its module is named after the file's path and text: an edited file is loaded again, and two files of the same name
-don't clash. Another process needs the module before it can unpickle such a class; see `splitbrain.cluster.live.parcel`.
+don't clash. Another process needs the module before it can unpickle such a class; see `live/payload.py`.
 It uses the file as it was sent, whatever is at the same path on its own machine.
 """
 

@@ -61,15 +61,12 @@ class SentModules(MetaPathFinder, InspectLoader):
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """See `importlib.abc.MetaPathFinder.find_spec`."""
         return spec_from_loader(fullname, self) if fullname in self.sources else None
 
     def is_package(self, fullname: str) -> bool:
-        """See `importlib.abc.InspectLoader.is_package`."""
         return Path(self.sources[fullname].path).name == PACKAGE
 
     def get_source(self, fullname: str) -> str:
-        """See `importlib.abc.InspectLoader.get_source`."""
         return self.sources[fullname].text
 
     def get_code(self, fullname: str) -> CodeType:

@@ -29,7 +29,6 @@ class TextTable(Table):
             column.justify, column.no_wrap = "right", True
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """See rich."""
         ranges = _ranges(console, self)
         gaps = len(self.columns) - 1
         if gaps > 1 and sum(one.minimum for one in ranges) + SMALL_GAP * gaps > options.max_width:

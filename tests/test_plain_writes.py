@@ -16,7 +16,7 @@ ALLOWED = {
     "logs that grow, and are read up to their last whole record": [
         "cluster/engine/flight.py:__init__",
         "cluster/journal.py:__init__",
-        "cluster/live/conductor.py",
+        "cluster/live/coordinator.py",
         "cluster/live/file_disk.py",
         "experiments/tip/probes.py:_keep",
     ],
@@ -28,7 +28,7 @@ ALLOWED = {
         "cluster/sim/trace.py:__init__",
         "experiments/recording/collected.py",
         "experiments/run/twice.py",
-        "experiments/store/parcel.py:pack",
+        "experiments/store/archive.py:pack",
     ],
     "for `make docs`": [f"experiments/reference/{name}.py" for name in ("documents", "picture", "samples")],
 }

@@ -60,7 +60,6 @@ class BullySettings(Settings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = []
         if self.heartbeat_ns <= 0:
             found.append(("heartbeat_ns", "a heartbeat must be above 0"))

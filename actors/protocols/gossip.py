@@ -46,7 +46,6 @@ class GossipSettings(Settings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.interval_ns > 0 else [("interval_ns", "an interval must be above 0")]
 
 

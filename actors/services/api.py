@@ -20,7 +20,6 @@ class ApiSettings(LimitSettings, frozen=True):
     cores: int = 2  # requests that each server works on at once
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + problems_of(self.cores)
 
 
@@ -32,11 +31,9 @@ class Api(ProtectedService):
 
     @classmethod
     def needs_services(cls, settings: ApiSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return ("limiter",) if settings.limit in ("central", "both") else ()
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.cores = Cores(self, self.settings.cores)
         self.whole = Limits(self.settings)
         self.shares = Limits(self.settings, 1 / len(self.node.peers))

@@ -18,7 +18,6 @@ class Balancer(ProtectedService):
 
     @classmethod
     def needs_services(cls, settings: PassingSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.to,)
 
     async def on_page(self, key: str, value: Value = None) -> Value:

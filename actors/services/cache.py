@@ -21,7 +21,6 @@ class CacheSettings(ProtectedSettings, frozen=True):
     lease_ns: DurationNs = 10 * SECOND  # a lock or lease expires after this time; the paper's figure
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [(name, "it must be above 0") for name in ("lifetime_ns", "lease_ns") if getattr(self, name) <= 0]
         return super().problems() + found
 
@@ -54,7 +53,6 @@ class Cache(ProtectedService):
     settings: CacheSettings
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.entries: dict[str, Entry] = {}
         self.tokens: dict[str, tuple[int, int]] = {}  # the token of the key's refiller, and its expiry
         server = self.node.peers.index(self.node.id) << 32  # so that no two servers give the same version

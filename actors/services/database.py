@@ -16,7 +16,6 @@ class DatabaseSettings(ProtectedSettings, frozen=True):
     cores: int = 16  # queries that it works on at once
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + problems_of(self.cores)
 
 
@@ -28,7 +27,6 @@ class Database(ProtectedService):
     logs: ClassVar = {"rows": tuple[str, Value]}
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.values: dict[str, Value] = dict(self.node.load().logs.get("rows", []))
         self.cores = Cores(self, self.settings.cores)
 

@@ -8,7 +8,6 @@ class Edge(Balancer):
     """One edge server. It fetches each file once, and then serves it from memory."""
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.files: dict[str, Value] = {}
 
     async def on_file(self, key: str, value: Value = None) -> Value:

@@ -21,7 +21,6 @@ class Forwarder(Service):
 
     @classmethod
     def needs_services(cls, settings: ForwarderSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.queue_name,)
 
     async def on_send(self, key: str, value: Value) -> Value:

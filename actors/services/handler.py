@@ -20,7 +20,6 @@ class HandlerSettings(ServiceSettings, frozen=True):
     work_ns: DurationNs = 0  # the time that each message takes
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
         return super().problems() + found + ([("work_ns", "it can't be below 0")] if self.work_ns < 0 else [])
 
@@ -33,11 +32,9 @@ class Handler(Service):
 
     @classmethod
     def needs_services(cls, settings: HandlerSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return settings.queue_name, settings.to
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.spawn(self.handle())
 
     async def handle(self) -> None:

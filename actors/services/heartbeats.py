@@ -12,7 +12,6 @@ class HeartbeatSettings(RowsSettings, frozen=True):
     beat_every_ns: DurationNs = 100 * MS  # a server without news is answered after so long
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.beat_every_ns < MS:
             found.append(("beat_every_ns", "it must be 1ms at least"))
@@ -27,7 +26,6 @@ class Heartbeats(RowsService):
     settings: HeartbeatSettings
 
     def start(self) -> None:
-        """See `Actor.start`."""
         super().start()
         self.heard_ns: dict[NodeId, int] = {}
         self.began_ns = self.node.monotonic_ns()

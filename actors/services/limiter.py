@@ -11,7 +11,6 @@ class Limiter(ProtectedService):
     settings: LimitSettings
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.limits = Limits(self.settings)
 
     def on_allow(self, key: str) -> bool:

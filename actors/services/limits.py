@@ -35,7 +35,6 @@ class TokenBucket:
         self.since_ns = 0
 
     def allows(self, now_ns: int) -> bool:
-        """See `Limit.allows`."""
         self.full_ns = min(self.room_ns, self.full_ns + now_ns - self.since_ns)
         self.since_ns = now_ns
         if self.full_ns < self.token_ns:
@@ -56,7 +55,6 @@ class Gcra:
         self.due_ns = 0  # the theoretical arrival time
 
     def allows(self, now_ns: int) -> bool:
-        """See `Limit.allows`."""
         if now_ns < self.due_ns - self.tolerance_ns:
             return False
         self.due_ns = max(now_ns, self.due_ns) + self.increment_ns
@@ -77,7 +75,6 @@ class SlidingWindow:
         self.times_ns: deque[int] = deque()
 
     def allows(self, now_ns: int) -> bool:
-        """See `Limit.allows`."""
         while self.times_ns and self.times_ns[0] <= now_ns - self.window_ns:
             self.times_ns.popleft()
         if len(self.times_ns) >= self.most:
@@ -94,7 +91,6 @@ class FixedWindow:
         self.window = self.count = 0
 
     def allows(self, now_ns: int) -> bool:
-        """See `Limit.allows`."""
         window = now_ns // self.window_ns
         if window != self.window:
             self.window, self.count = window, 0
@@ -118,7 +114,6 @@ class LimitSettings(ProtectedSettings, frozen=True):
     burst: int = 10  # requests at once, for a token bucket and GCRA
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.rate <= 0:
             found.append(("rate", "a rate must be above 0"))

@@ -41,7 +41,6 @@ class QueueSettings(RowsSettings, frozen=True):
     effects: str = "inbox"  # the service that `read` asks
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.most_receives < 1:
             found.append(("most_receives", "there must be 1 at least"))
@@ -67,7 +66,6 @@ class Queue(RowsService):
 
     @classmethod
     def needs_services(cls, settings: QueueSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return () if settings.effects == "inbox" else (settings.effects,)  # the usual one only where clients read
 
     def start(self) -> None:

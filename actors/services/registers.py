@@ -45,7 +45,6 @@ class RegistersSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [(name, "it can't be below 0") for name in ("most_off_ns", "most_ahead_ns") if getattr(self, name) < 0]
         if not 0 <= self.drift_ppm <= _MAX_DRIFT_PPM:
             found.append(("drift_ppm", f"millionths, from 0 to {_MAX_DRIFT_PPM}"))
@@ -100,11 +99,9 @@ class Registers(Service):
 
     @classmethod
     def needs_services(cls, settings: RegistersSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return () if settings.follow is None else (settings.follow,)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.rows: dict[str, Row] = dict(self.node.load().logs.get("rows", []))
         self.clock = self.make_clock()
         self.rounds: dict[int, Round] = {}

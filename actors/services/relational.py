@@ -33,7 +33,6 @@ class RelationalSettings(ServiceSettings, frozen=True):
     slow_query_ns: DurationNs = 50 * MS  # time above which a query is logged
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [("rows_in_memory", "it needs room for one row at least")] if self.rows_in_memory < 1 else []
         return super().problems() + problems_of(self.cores) + found
 
@@ -57,7 +56,6 @@ class Relational(Service):
     logs: ClassVar = {"rows": tuple[str, Value]}
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.values: dict[str, Value] = dict(self.node.load().logs.get("rows", []))
         self.in_memory: dict[str, None] = {}  # keys of rows, the one used last at the end
         self.cores = Cores(self, self.settings.cores)

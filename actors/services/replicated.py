@@ -79,7 +79,6 @@ class ReplicatedSettings(ServiceSettings, frozen=True):
     raft: GroupSettings = GroupSettings()  # Raft's settings, used with several servers
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.raft.mutant is not None:
             found.append(("raft", "a mutant of Raft serves no other system; leave it out"))
@@ -88,7 +87,6 @@ class ReplicatedSettings(ServiceSettings, frozen=True):
         return found
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
         return [("raft", message) for _, message in self.raft.misfits(servers)] if servers > 1 else []
 
 
@@ -102,17 +100,14 @@ class ReplicatedService(Service):
 
     @classmethod
     def made_for(cls, node: Node, settings: Any) -> Actor:
-        """See `Actor.made_for`."""
         return cls(node, settings) if len(node.peers) == 1 else cls.replica_type(node, settings, cls)
 
     @classmethod
     def deciders(cls, settings: ReplicatedSettings, servers: int) -> tuple[NodeId, ...]:
-        """See `Actor.deciders`."""
         return Raft.deciders(settings.raft, servers)
 
     @classmethod
     def bounds(cls, settings: ReplicatedSettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`."""
         return Raft.bounds(settings.raft)
 
     def unanswered(self) -> list[Asked]:
@@ -218,11 +213,9 @@ class Replica(Actor):
         self.leads: LeadersNode | None = None
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.raft.start()
 
     def crashed(self) -> None:
-        """See `Actor.crashed`."""
         if self.service is not None:
             hook_of(self.service, "crashed")()
 
@@ -319,7 +312,6 @@ class Replica(Actor):
         return Raft.quick_check(self.raft, None, look)
 
     def state(self) -> dict[str, Any]:
-        """See `Actor.state`."""
         return {
             "raft": self.raft.state(),
             "service": None if self.service is None else hook_of(self.service, "state")(),

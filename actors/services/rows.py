@@ -52,23 +52,18 @@ class Rows(Records):
     rows: dict[str, Value] = {}
 
     def add(self, record: Record) -> None:
-        """See `Records.add`."""
         change(self.rows, record)
 
     def stored(self) -> Stored:
-        """See `Records.stored`."""
         return Stored(snapshot=Checkpoint(tuple(sorted(self.rows.items()))))
 
     def peek(self, key: str) -> Value:
-        """See `StateMachine.peek`."""
         return self.rows.get(key)
 
     def items(self) -> tuple[Item, ...]:
-        """See `StateMachine.items`."""
         return tuple(KeptValue(key, self.rows[key]) for key in sorted(self.rows))
 
     def load(self, items: Iterable[Item]) -> None:
-        """See `StateMachine.load`."""
         self.rows = {item.key: item.value for item in items if isinstance(item, KeptValue)}
 
 
@@ -79,7 +74,6 @@ class RowsSettings(ReplicatedSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         return found + ([("client_expiry_ns", "it must be 1ms at least")] if self.client_expiry_ns < MS else [])
 

@@ -13,7 +13,6 @@ class SiteSettings(WebSettings, frozen=True):
     page_bytes: Annotated[Size, Most(10_000_000_000)] = 10_000  # the size of each page, and of each file
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("page_bytes", "it must be above 0")] if self.page_bytes < 1 else [])
 
 
@@ -25,7 +24,6 @@ class Site(Web):
 
     @classmethod
     def needs_services(cls, settings: WebSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (*super().needs_services(settings), "queue")
 
     async def on_page(self, key: str) -> Value:

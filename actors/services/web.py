@@ -39,7 +39,6 @@ class WebSettings(ProtectedSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.beta <= 0:
             found.append(("beta", "it must be above 0"))
@@ -57,11 +56,9 @@ class Web(ProtectedService):
 
     @classmethod
     def needs_services(cls, settings: WebSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return ("cache", "db")
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.refills: dict[str, Flow] = {}  # that run on this server, for `local-lock`
         self.draws = self.node.random("early")
 

@@ -39,7 +39,6 @@ class DottedSiblings(Message, frozen=True):
         return sum([1 + len(version.past.vector) + len(version.past.dots) for version in self.versions])
 
     def join(self) -> Context:
-        """See `splitbrain.actors.versions.Siblings.join`."""
         seen = [version.past.plus(version.dot) for version in self.versions]
         return reduce(Context.join, seen) if seen else NOTHING_SEEN
 

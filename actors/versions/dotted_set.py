@@ -55,7 +55,6 @@ class DottedSet(Message, frozen=True):
             yield from entry.siblings()
 
     def join(self) -> Context:
-        """See `splitbrain.actors.versions.Siblings.join`."""
         return Context(tuple((entry.actor, entry.n) for entry in self.actors), self.ahead)
 
     def known(self, actor: ActorId) -> int:

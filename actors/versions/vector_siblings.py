@@ -34,7 +34,6 @@ class VectorSiblings(Message, frozen=True):
         return sum(len(version.vector) for version in self.versions)
 
     def join(self) -> Context:
-        """See `splitbrain.actors.versions.Siblings.join`."""
         vector = EMPTY
         for version in self.versions:
             vector = joined(vector, version.vector)

@@ -16,9 +16,7 @@ class Bandwidth(LinkFault, kw_only=True, frozen=True):
     buffer: Size = 64 * 1024
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, bytes_s=self.rate, buffer_bytes=self.buffer)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"{rate_words(self.rate)} a link"

@@ -17,7 +17,6 @@ class BitRot(Fault, frozen=True):
     nodes: Target
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.nodes)
         restart = control.crash(nodes)
         control.damage(nodes, "rotten")

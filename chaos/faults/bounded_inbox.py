@@ -13,13 +13,10 @@ class BoundedInbox(NodeFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.messages >= 1 else [("messages", "at least 1 message must have room")]
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(inbox=self.messages, cpu_extra_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return f"{self.messages} may wait, {time_words(self.time_ns)} each"

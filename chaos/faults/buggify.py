@@ -16,9 +16,7 @@ class Buggify(NodeFault, kw_only=True, frozen=True):
     share: Share
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(points=((self.point, self.share),))
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return f"{self.point} fails {share_words(self.share)} of the time"

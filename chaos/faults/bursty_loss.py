@@ -16,13 +16,10 @@ class BurstyLoss(LinkFault, kw_only=True, frozen=True):
     length: float = 8.0
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.length >= 1 else [("length", "a burst has at least 1 message")]
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, burst_loss=self.share, burst_length=self.length)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"{share_words(self.share)} lost in bursts of {self.length:g}"

@@ -15,15 +15,12 @@ class ClockDrift(NodeFault, kw_only=True, frozen=True):
     ppm: Annotated[int, Most(_MAX_PPM)]
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         if -1_000_000 < self.ppm <= _MAX_PPM:
             return []
         return [("ppm", f"a clock runs forward, at eleven times its rate at most: from -999999 to {_MAX_PPM}")]
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(clock_ppm=self.ppm)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return f"{self.ppm:+,} ppm"

@@ -8,9 +8,7 @@ class ClockFreeze(NodeFault, kw_only=True, frozen=True):
     """Stop the wall clock of `nodes`. The monotonic clock and timers go on."""
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(clock_stands=True)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return "wall clock stands still"

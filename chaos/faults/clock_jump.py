@@ -15,9 +15,7 @@ class ClockJump(NodeFault, kw_only=True, frozen=True):
     direction: Literal["forward", "back"] = "forward"
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(clock_offset_ns=self.by_ns if self.direction == "forward" else -self.by_ns)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return f"{time_words(self.by_ns)} {self.direction}"

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from random import Random
 
 from splitbrain.actors.settings import MS, DurationNs, Target
-from splitbrain.chaos.cures import Cures
 from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.heals import Heals
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.models.node_impairments import NodeImpairments
@@ -19,16 +19,14 @@ class ClockStrobe(Fault, frozen=True):
     time_ns: DurationNs = 100 * MS
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.time_ns > 0 else [("time_ns", "one jump must come some time after another")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
-        nodes, cures = resolve(self.nodes), Cures()
+        nodes, cures = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} {time_words(self.by_ns)} off and on"
         return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures))
 
-    def moves(self, control: Control, nodes: tuple[int, ...], cures: Cures) -> Iterator[int]:
+    def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
         """Set the clocks off, and right again, in turn."""
         while True:
             right = cures.begin(control.impair(nodes, NodeImpairments(clock_offset_ns=self.by_ns)))

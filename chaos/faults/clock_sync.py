@@ -5,8 +5,8 @@ from random import Random
 from typing import Literal
 
 from splitbrain.actors.settings import SECOND, DurationNs, Target
-from splitbrain.chaos.cures import Cures
 from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.heals import Heals
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.models.node_impairments import NodeImpairments
@@ -26,12 +26,11 @@ class ClockSync(Fault, frozen=True):
     direction: Literal["forward", "back"] = "forward"
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
-        nodes, cures = resolve(self.nodes), Cures()
+        nodes, cures = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} to {time_words(self.by_ns)} {self.direction}"
         return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures))
 
-    def moves(self, control: Control, nodes: tuple[int, ...], cures: Cures) -> Iterator[int]:
+    def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
         """One small step after another; they add up."""
         sign = 1 if self.direction == "forward" else -1
         for _ in range(STEPS):

@@ -30,14 +30,12 @@ class Configure(Fault, kw_only=True, frozen=True):
     pause_ns: DurationNs = 500 * MS
 
     def lacks(self, system: type[Actor]) -> str | None:
-        """See `Fault.lacks`."""
         fields = msgspec.structs.fields(system.settings_type)
         numbers = [field.name for field in fields if _without_limits(field.type) in NUMBERS]
         there = ", ".join(map(file_key, numbers)) or "none"
         return None if self.setting in numbers else f"has no number {self.setting!r} among its settings; it has {there}"
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         change, detail = NodeImpairments(settings=((self.setting, self.to),)), f"with {self.setting}: {self.to}"
         return roll_out(
             control, resolve, resolve(self.nodes), change, down_ns=self.down_ns, pause_ns=self.pause_ns, detail=detail

@@ -15,9 +15,7 @@ class Corrupt(LinkFault, kw_only=True, frozen=True):
     share: Share
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, corrupt=self.share)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"{share_words(self.share)} spoiled"

@@ -21,13 +21,11 @@ class Crash(Fault, frozen=True):
     host_of: Target | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         if (self.nodes is None) != (self.host_of is None):
             return []
         return [("host_of" if self.nodes is not None else "", "a crash takes exactly one of nodes, host_of")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         if self.host_of is not None:
             nodes = control.host_mates(resolve(self.host_of))
         else:

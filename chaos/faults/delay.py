@@ -12,9 +12,7 @@ class Delay(LinkFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, delay_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"+{time_words(self.time_ns)}"

@@ -12,9 +12,7 @@ class DiskFull(NodeFault, kw_only=True, frozen=True):
     cuts: ClassVar = False
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(no_appends=True)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return "no room"

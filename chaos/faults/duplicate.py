@@ -12,9 +12,7 @@ class Duplicate(LinkFault, kw_only=True, frozen=True):
     share: Share
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, duplicate=self.share)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"{share_words(self.share)} twice"

@@ -16,9 +16,7 @@ class FailedFsync(NodeFault, kw_only=True, frozen=True):
     takes_down: ClassVar = True
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(fsync_fails=True)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return "fsync fails"

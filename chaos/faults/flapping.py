@@ -12,13 +12,10 @@ class Flapping(LinkFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.time_ns > 0 else [("time_ns", "the links must stay down for some time")]
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, flap_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"down and up every {time_words(self.time_ns)}"

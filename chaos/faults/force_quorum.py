@@ -17,11 +17,9 @@ class ForceQuorum(OperatorStep, kw_only=True, frozen=True):
     nodes: Target
 
     def message(self, meaning: Meaning) -> Message:
-        """See `OperatorStep.message`."""
         return ForceQuorumMessage(meaning(self.nodes))
 
     def detail(self, control: Control, meaning: Meaning) -> str:
-        """See `OperatorStep.detail`."""
         kept = meaning(self.nodes)
         lost = [node for node in control.topology.fellows(kept) if node not in kept]
         return f"{control.topology.names(kept)} go on; what only {control.topology.names(lost)} held is lost"

@@ -13,7 +13,6 @@ class HalfOpen(Fault, frozen=True):
     nodes: Target
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.nodes)
         everyone = tuple(range(len(control.topology.regions)))
         heal = control.lay((LinkRule(sources=nodes, targets=everyone, drop=True),))

@@ -12,9 +12,7 @@ class HotKey(LoadFault, kw_only=True, frozen=True):
     share: Share
 
     def load(self) -> Load:
-        """See `LoadFault.load`."""
         return Load(hot_key="k1", hot_share=self.share)
 
     def detail(self) -> str:
-        """See `LoadFault.detail`."""
         return f"{share_words(self.share)} of all operations on k1"

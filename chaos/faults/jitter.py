@@ -12,9 +12,7 @@ class Jitter(LinkFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, jitter_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"+0..{time_words(self.time_ns)}"

@@ -5,8 +5,8 @@ from random import Random
 from typing import Literal
 
 from splitbrain.actors.settings import SECOND, DurationNs, Target
-from splitbrain.chaos.cures import Cures
 from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.heals import Heals
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
@@ -24,16 +24,14 @@ class LeapSecond(Fault, frozen=True):
     over_ns: DurationNs = 10 * SECOND
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.over_ns > SECOND else [("over_ns", "a smear takes longer than the second that it inserts")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
-        nodes, cures = resolve(self.nodes), Cures()
+        nodes, cures = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} by {self.by}"
         return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures))
 
-    def moves(self, control: Control, nodes: tuple[int, ...], cures: Cures) -> Iterator[int]:
+    def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
         """Lose a second, at once or little by little; it stays lost until the clocks are set right at the heal."""
         if self.by == "smear":
             slow = cures.begin(control.impair(nodes, NodeImpairments(clock_ppm=-(SECOND * MILLION // self.over_ns))))

@@ -17,9 +17,7 @@ class LeaveJoint(OperatorStep, kw_only=True, frozen=True):
     nodes: Target
 
     def message(self, meaning: Meaning) -> Message:
-        """See `OperatorStep.message`."""
         return LeaveJointMessage()
 
     def detail(self, control: Control, meaning: Meaning) -> str:
-        """See `OperatorStep.detail`."""
         return "only the new voters decide"

@@ -16,9 +16,7 @@ class LessMemory(NodeFault, kw_only=True, frozen=True):
     share: Share
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(memory_taken=self.share)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return f"without {share_words(self.share)} of the memory"

@@ -15,9 +15,7 @@ class LostWrites(NodeFault, kw_only=True, frozen=True):
     stops: ClassVar = True
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(fsync_lies=True)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return "fsync lies"

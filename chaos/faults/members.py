@@ -21,13 +21,11 @@ class Members(OperatorStep, kw_only=True, frozen=True):
     leave: bool = True  # false: a joint configuration stays until `leave_joint`
 
     def message(self, meaning: Meaning) -> Message:
-        """See `OperatorStep.message`."""
         learners = meaning(self.learners) if self.learners else ()
         witnesses = meaning(self.witnesses) if self.witnesses else ()
         return Reconfigure(meaning(self.voters), learners, witnesses, joint=self.joint, leave=self.leave)
 
     def detail(self, control: Control, meaning: Meaning) -> str:
-        """See `OperatorStep.detail`."""
         learners = f", learners {control.topology.names(meaning(self.learners))}" if self.learners else ""
         witnesses = f", witnesses {control.topology.names(meaning(self.witnesses))}" if self.witnesses else ""
         return f"voters {control.topology.names(meaning(self.voters))}{learners}{witnesses}"

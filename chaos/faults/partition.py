@@ -31,7 +31,6 @@ class Partition(Fault, frozen=True):
     clients: bool = False
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         given = [name for name in SHAPES if getattr(self, name) is not None]
         if self.isolate == ("all",):
             return [("isolate", "nobody is left to be cut off from")]
@@ -43,7 +42,6 @@ class Partition(Fault, frozen=True):
         return [(given[1] if given else "", f"a partition takes exactly one of {', '.join(SHAPES)}")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         topology = control.topology
         if self.ring is not None:
             return _ring(control)

@@ -16,6 +16,5 @@ class Pause(Fault, frozen=True):
     nodes: Target
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.nodes)
         return Injected(nodes, control.topology.names(nodes), control.pause(nodes))

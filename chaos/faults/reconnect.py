@@ -12,9 +12,7 @@ class Reconnect(LoadFault, kw_only=True, frozen=True):
     is_momentary: ClassVar = True
 
     def load(self) -> Load:
-        """See `LoadFault.load`."""
         return Load(reconnect=True)
 
     def detail(self) -> str:
-        """See `LoadFault.detail`."""
         return "all at once"

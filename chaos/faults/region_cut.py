@@ -13,7 +13,6 @@ class RegionCut(Fault, frozen=True):
     region: Target
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         topology = control.topology
         regions = {topology.regions[node] for node in resolve(self.region)}
         everyone = range(len(topology.regions))

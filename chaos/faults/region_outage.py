@@ -17,6 +17,5 @@ class RegionOutage(Fault, frozen=True):
     region: Target
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.region)
         return Injected(nodes, f"{control.topology.names(nodes)} without power", control.crash(nodes))

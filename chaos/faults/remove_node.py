@@ -17,9 +17,7 @@ class RemoveNode(ClusterFault, kw_only=True, frozen=True):
     nodes: Target
 
     def change(self, control: Control, resolve: Resolve) -> ChangeMembers:
-        """See `ClusterFault.change`."""
         return ChangeMembers((), resolve(self.nodes))
 
     def detail(self, control: Control, change: ChangeMembers) -> str:
-        """See `ClusterFault.detail`."""
         return f"{control.topology.names(change.leaving)} leaves"

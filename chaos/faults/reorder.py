@@ -13,9 +13,7 @@ class Reorder(LinkFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """See `LinkFault.rule`."""
         return LinkRule(sources=sources, targets=targets, reorder=self.share, reorder_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `LinkFault.detail`."""
         return f"{share_words(self.share)} late by up to {time_words(self.time_ns)}, overtaken"

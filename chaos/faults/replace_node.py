@@ -22,5 +22,4 @@ class ReplaceNode(ClusterFault, kw_only=True, frozen=True):
         return ChangeMembers(coming, leaving)
 
     def detail(self, control: Control, change: ChangeMembers) -> str:
-        """See `ClusterFault.detail`."""
         return f"{control.topology.names(change.leaving)} replaced by {control.topology.names(change.coming)}"

@@ -20,13 +20,11 @@ class Restart(Fault, frozen=True):
     down_ns: DurationNs = 100 * MS
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.nodes)
         start = control.crash(nodes)
         return Injected(nodes, control.topology.names(nodes), start, moves=self.moves(start))
 
     def moves_ns(self, hit: int) -> int:
-        """See `Fault.moves_ns`."""
         return self.down_ns
 
     def moves(self, start: Heal) -> Iterator[int]:

@@ -5,8 +5,8 @@ from random import Random
 from typing import ClassVar
 
 from splitbrain.actors.settings import MS, DurationNs, Target
-from splitbrain.chaos.cures import Cures, until_may_fall, until_up
 from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.heals import Heals, until_may_fall, until_up
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import Control
 
@@ -22,16 +22,14 @@ class RestartLoop(Fault, frozen=True):
     down_ns: DurationNs = 200 * MS
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.up_ns + self.down_ns > 0 else [("up_ns", "a loop must take some time")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
-        nodes, cures = resolve(self.nodes), Cures()
+        nodes, cures = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} {time_words(self.down_ns)} down, {time_words(self.up_ns)} up"
         return Injected(nodes, detail, cures.end, moves=self.moves(control, resolve, nodes, cures))
 
-    def moves(self, control: Control, resolve: Resolve, nodes: tuple[int, ...], cures: Cures) -> Iterator[int]:
+    def moves(self, control: Control, resolve: Resolve, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
         """Crash and restart in turn. A crash waits while too many servers would be down."""
         while True:
             yield from until_may_fall(resolve, nodes)

@@ -12,13 +12,10 @@ class RetryStorm(LoadFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.time_ns > 0 else [("time_ns", "a retry must come some time after the last")]
 
     def load(self) -> Load:
-        """See `LoadFault.load`."""
         return Load(retry_after_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `LoadFault.detail`."""
         return f"all sent again every {time_words(self.time_ns)}"

@@ -5,8 +5,8 @@ from typing import ClassVar
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Target
-from splitbrain.chaos.cures import Cures, restart_in_turn
 from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.heals import Heals, restart_in_turn
 from splitbrain.cluster.control import Control, Heal
 
 
@@ -24,8 +24,7 @@ class RollingRestart(Fault, frozen=True):
     pause_ns: DurationNs = 2 * SECOND
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
-        nodes, cures = resolve(self.nodes), Cures()
+        nodes, cures = resolve(self.nodes), Heals()
 
         def stop(node: NodeId) -> Heal:
             return cures.begin(control.crash((node,)))
@@ -34,5 +33,4 @@ class RollingRestart(Fault, frozen=True):
         return Injected(nodes, f"{control.topology.names(nodes)} one by one", cures.end, moves=moves)
 
     def moves_ns(self, hit: int) -> int:
-        """See `Fault.moves_ns`."""
         return hit * (self.down_ns + self.pause_ns)

@@ -12,9 +12,7 @@ class SlowClient(LoadFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def load(self) -> Load:
-        """See `LoadFault.load`."""
         return Load(pause_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `LoadFault.detail`."""
         return f"{time_words(self.time_ns)} between operations"

@@ -16,9 +16,7 @@ class SlowCpu(NodeFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(cpu_extra_ns=self.time_ns)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return f"{time_words(self.time_ns)} a message"

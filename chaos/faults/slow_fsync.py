@@ -18,7 +18,6 @@ class SlowFsync(Fault, frozen=True):
     time_ns: DurationNs
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         nodes = resolve(self.nodes)
         heal = control.slow_fsync(nodes, self.time_ns)
         return Injected(nodes, f"{control.topology.names(nodes)} +{time_words(self.time_ns)}", heal)

@@ -15,15 +15,12 @@ class Surge(LoadFault, kw_only=True, frozen=True):
     factor: Annotated[float, Most(_MAX_FACTOR)]
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         if 0 < self.factor <= _MAX_FACTOR:
             return []
         return [("factor", f"a rate may grow up to {_MAX_FACTOR} times, and stays above 0")]
 
     def load(self) -> Load:
-        """See `LoadFault.load`."""
         return Load(rate_factor=self.factor)
 
     def detail(self) -> str:
-        """See `LoadFault.detail`."""
         return f"{self.factor:g} times the rate"

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from random import Random
 
 from splitbrain.actors.settings import MS, DurationNs, Target
-from splitbrain.chaos.cures import Cures
 from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.heals import Heals
 from splitbrain.cluster.control import Control, LinkRule
 
 
@@ -19,16 +19,14 @@ class SwizzleClog(Fault, frozen=True):
     time_ns: DurationNs = 200 * MS
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.time_ns > 0 else [("time_ns", "one cut must come some time after another")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
-        nodes, cures = resolve(self.nodes), Cures()
+        nodes, cures = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} clogged one by one"
         return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures, rng))
 
-    def moves(self, control: Control, nodes: tuple[int, ...], cures: Cures, rng: Random) -> Iterator[int]:
+    def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals, rng: Random) -> Iterator[int]:
         """One cut after another, then one heal after another."""
         everyone = range(len(control.topology.regions))
         while True:

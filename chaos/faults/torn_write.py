@@ -13,9 +13,7 @@ class TornWrite(NodeFault, kw_only=True, frozen=True):
     takes_down: ClassVar = True
 
     def impairments(self) -> NodeImpairments:
-        """See `NodeFault.impairments`."""
         return NodeImpairments(tears_write=True)
 
     def detail(self) -> str:
-        """See `NodeFault.detail`."""
         return "next write torn"

@@ -25,5 +25,4 @@ class Transfer(OperatorStep, kw_only=True, frozen=True):
         return TransferLeadership(servers[0])
 
     def detail(self, control: Control, meaning: Meaning) -> str:
-        """See `OperatorStep.detail`."""
         return f"to {control.topology.names(meaning(self.to))}"

@@ -28,17 +28,14 @@ class Upgrade(Fault, kw_only=True, frozen=True):
     pause_ns: DurationNs = 500 * MS
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return [] if self.to >= 1 else [("to", "versions count from 1")]
 
     def lacks(self, system: type[Actor]) -> str | None:
-        """See `Fault.lacks`."""
         if self.to <= system.versions:
             return None
         return "has a single version" if system.versions == 1 else f"has versions 1 to {system.versions}"
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """See `Fault.inject`."""
         change, detail = NodeImpairments(version=self.to), f"to version {self.to}"
         return roll_out(
             control, resolve, resolve(self.nodes), change, down_ns=self.down_ns, pause_ns=self.pause_ns, detail=detail

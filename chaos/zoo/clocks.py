@@ -13,7 +13,6 @@ class WithoutCounter(HybridClock):
     """The clock of the next mutant."""
 
     def tick(self) -> Stamp:
-        """See `HybridClock.tick`."""
         self.latest = super().tick()._replace(counter=0)
         return self.latest
 
@@ -28,7 +27,6 @@ class Credulous(HybridClock):
     """The clock of the next mutant."""
 
     def receive(self, stamp: tuple[int, int, NodeId]) -> Stamp:
-        """See `HybridClock.receive`."""
         return self._later_than(max(self.latest, Stamp(*stamp)))
 
 
@@ -42,7 +40,6 @@ class MeanError(IntervalClock):
     """The clock of the next mutant."""
 
     def now(self) -> Interval:
-        """See `IntervalClock.now`."""
         earliest_ns, latest_ns = super().now()
         off_ns = (latest_ns - earliest_ns) // 4
         return Interval(earliest_ns + off_ns, latest_ns - off_ns)
@@ -58,7 +55,6 @@ class StepsBackClock(SyncedClock):
     """The clock of the next mutant."""
 
     def correction_ns(self, missing_ns: int, passed_ns: int) -> int:
-        """See `SyncedClock.correction_ns`."""
         return missing_ns
 
 

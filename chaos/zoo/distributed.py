@@ -19,7 +19,6 @@ class DecisionForgotten(TwoPhaseCommit):
     """Keeps no record of a commit: after a crash it answers "aborted" to participants that ask."""
 
     def decide(self, transaction: str, places: tuple[str, ...], name: Name) -> None:
-        """See `TwoPhaseCommit.decide`."""
         self.write(answer_row(name))
 
 
@@ -27,7 +26,6 @@ class SilenceIsYes(TwoPhaseCommit):
     """Counts a participant that does not answer as prepared."""
 
     async def promises(self, transaction: str, places: dict[str, Changes]) -> dict[str, int]:
-        """See `TwoPhaseCommit.promises`."""
         if not any(change for changes in places.values() for _, change in changes):
             return await super().promises(transaction, places)  # a read, which needs the answers
         for place, changes in places.items():
@@ -52,7 +50,6 @@ class PromiseInMemory(Accounts):
     """Does not persist that it has prepared: after a crash it takes the commit for a duplicate."""
 
     def vow(self, name: str, promise: tuple[str, Changes]) -> None:
-        """See `Accounts.vow`."""
         self.rows[PROMISE + name] = promise
 
 
@@ -60,7 +57,6 @@ class EndForgotten(Accounts):
     """Forgets which transactions have ended: late copies of `prepare` and `commit` carry one out again."""
 
     def last_ended(self, process: int) -> tuple[int, ...]:
-        """See `Accounts.last_ended`."""
         return ()
 
 
@@ -68,7 +64,6 @@ class UndoneTwice(Accounts):
     """Undoes a step again for each copy of the request to undo it."""
 
     def on_undo(self, key: str, value: tuple[str, int]) -> None:
-        """See `Accounts.on_undo`."""
         if self.step(key) == UNDONE:
             self.write(self.step_row(key, DONE))
         super().on_undo(key, value)
@@ -78,7 +73,6 @@ class UndoneThenDone(Accounts):
     """Forgets an undo that arrived before its step: the late step is still carried out."""
 
     def on_undo(self, key: str, value: tuple[str, int]) -> None:
-        """See `Accounts.on_undo`."""
         if self.step(key) is not None:
             super().on_undo(key, value)
 
@@ -87,7 +81,6 @@ class PivotForgotten(Saga):
     """Does not save the saga's direction: after a crash it may turn back although it had passed the pivot."""
 
     def turn(self, name: Name, direction: str, steps: Changes) -> None:
-        """See `Saga.turn`."""
         if direction == OPEN:
             super().turn(name, direction, steps)
 
@@ -96,7 +89,6 @@ class UnansweredKept(Saga):
     """Compensates only acknowledged steps, though an unanswered one may have been done too."""
 
     async def take_back(self, name: Name, steps: Sequence[tuple[int, Change]]) -> None:
-        """See `Saga.take_back`."""
         await super().take_back(name, steps[:-1])
 
 
@@ -104,7 +96,6 @@ class MarkedFirst(Outbox):
     """Marks events, then publishes them: a crash between loses them."""
 
     async def publish(self, events: Sequence[News], marks: Mapping[str, Value]) -> None:
-        """See `Outbox.publish`."""
         self.write(marks)
         await super().publish(events, {})
 
@@ -113,12 +104,10 @@ class KeyInMemory(Inbox):
     """Keeps its deduplication keys in memory only: after a crash an event takes effect again."""
 
     def start(self) -> None:
-        """See `Inbox.start`."""
         super().start()
         self.keys: set[str] = set()
 
     def on_take(self, key: str, value: Value) -> None:
-        """See `Inbox.on_take`."""
         if key not in self.keys:
             self.keys.add(key)
             self.write({f"taken/{key}/{self.node.incarnation}": value})

@@ -44,7 +44,6 @@ class ContextDropped(Dynamo):
     """Forgets what the client had seen: every write is a sibling (sibling explosion)."""
 
     def context_for(self, context: Context) -> Context:
-        """See `Writes.context_for`."""
         return NOTHING_SEEN
 
 
@@ -52,7 +51,6 @@ class ReplyCoversUnseen(Dynamo):
     """Gives a writer a context that covers all siblings (its next write replaces values that it never saw)."""
 
     def context_after(self, clock: Clock, seen: Context) -> Context:
-        """See `Writes.context_after`."""
         return clock.join()
 
 
@@ -72,7 +70,6 @@ class HintCounts(Dynamo):
         return True
 
     def hint_kept(self, op: Writing, owner: NodeId) -> None:
-        """See `Writes.hint_kept`."""
         op.acked.append(owner)
 
 
@@ -114,7 +111,6 @@ class TreeMissesDeletes(Dynamo):
     """Does not bring the Merkle tree up to date on a delete (replicas stay apart, and anti-entropy sees nothing)."""
 
     def index_change(self, key: str, mark: int) -> None:
-        """See `Replica.index_change`."""
         tree: Any = self.tree(self.partition(key))
         if mark and key in self.deleted_ns and key in set(tree):
             return
@@ -125,7 +121,6 @@ class OperationsNumberedAnew(Dynamo):
     """Numbers its operations from 1 again after a restart (late answers count for other keys' reads and writes)."""
 
     def first_op(self) -> int:
-        """See `Writes.first_op`."""
         return 0
 
 

@@ -37,7 +37,6 @@ class OutageIsInterval(Dynamo):
     """Counts a node's downtime as an ordinary interval between heartbeats (the next crash is noticed late)."""
 
     def start_detector(self) -> None:
-        """See `PhiDetector.start_detector`."""
         super().start_detector()
         for arrivals in self.arrivals.values():
             arrivals.longest_ns = FOR_EVER_NS
@@ -47,7 +46,6 @@ class BurstShortensIntervals(Dynamo):
     """Learns its heartbeat interval from the burst that queued up while it was paused (false deaths)."""
 
     def start_detector(self) -> None:
-        """See `PhiDetector.start_detector`."""
         super().start_detector()
         for arrivals in self.arrivals.values():
             arrivals.period_ns = 0
@@ -57,7 +55,6 @@ class BlamesOthers(Dynamo):
     """Marks the others as dead when it was paused itself (false deaths)."""
 
     def stood_still_ns(self) -> int:
-        """See `Swim.stood_still_ns`."""
         self.due_ns = 0
         return 0
 
@@ -66,7 +63,6 @@ class MissesEarlyPause(Dynamo):
     """Does not notice a pause that begins before its first period (false deaths)."""
 
     def begin_periods(self, timer: str) -> None:
-        """See `Swim.begin_periods`."""
         super().begin_periods(timer)
         self.due_ns = 0
 
@@ -75,7 +71,6 @@ class DeadByHearsay(Dynamo):
     """Believes a rumour of a node's death although it gets its heartbeats (one cut link, and all doubt it)."""
 
     def as_seen_here(self, rumour: Rumour) -> Rumour:
-        """See `PhiDetector.as_seen_here`."""
         return rumour
 
 
@@ -90,7 +85,6 @@ class OldCommandCounts(Dynamo):
     """Obeys whichever copy of a command comes last (a removed node joins again, and the other way round)."""
 
     def is_called_off(self, number: int) -> bool:
-        """See `RingCommands.is_called_off`."""
         return False
 
 
@@ -98,7 +92,6 @@ class WaitsForTheDead(Dynamo):
     """Lets a change wait for a dead member that an operator removes meanwhile (both wait for each other for ever)."""
 
     def dead_to_go(self) -> dict[NodeId, NodeId | None]:
-        """See `RingCommands.dead_to_go`."""
         return {}
 
 
@@ -132,7 +125,6 @@ class ReportsBeforeFetching(Dynamo):
     """Keeps the timer of an earlier change, and reports at once that it has all keys of the next (they are lost)."""
 
     def begin_change(self) -> None:
-        """See `RingChanges.begin_change`."""
         if self.next_ring is self.ring:
             self.change, self.pulls = 0, []
         elif (change := self.present_change()) != self.change:
@@ -154,7 +146,6 @@ class SkipsRingBetween(Dynamo):
     """Drops the keys that it fetched for a change if it hears of the next before that one's end (they are lost)."""
 
     def rings_between(self) -> list[Ring]:
-        """See `RingView.rings_between`."""
         return []
 
 
@@ -169,7 +160,6 @@ class LearnsNoCommands(Dynamo):
     """Takes no command from gossip (a server that has missed the last one removes a member that is to stay)."""
 
     def on_command_exchange(self, peer: NodeId, news: CommandExchange) -> None:
-        """See `CommandGossip.on_command_exchange`."""
         taken = tuple(filter(self.takes, news.commands))
         numbers = {change.command for change in taken}
         done = tuple(number for number in news.done if number in numbers)
@@ -192,7 +182,6 @@ class BelievesAnyRefusal(Dynamo):
     """Adopts the refusal of a server that was cut off and took a live member for dead (that member never leaves)."""
 
     def believes(self, peer: NodeId, refusal: CommandRefused) -> bool:
-        """See `Refusals.believes`."""
         return True
 
     def withdraw(self, refusal: CommandRefused) -> None:
@@ -214,7 +203,6 @@ class HandsNothingOver(EmptiesRing):
     """Leaves without a transfer if no partition gets a new owner (those that stay lack writes, or leave as well)."""
 
     def region_loses(self, partition: int) -> bool:
-        """See `RingChanges.region_loses`."""
         return False
 
 
@@ -222,7 +210,6 @@ class TimerOverrides(Dynamo):
     """Obeys `join_after` and `leave_after` wherever a command has put it (a removed node owns keys that it lacks)."""
 
     def follows_settings(self, place: int) -> bool:
-        """See `RingChanges.follows_settings`."""
         return True
 
 
@@ -230,7 +217,6 @@ class WaitsForTheLeft(Dynamo):
     """Does not believe that a leaving node has left while another joins at its seat (the ring is stuck for ever)."""
 
     def is_being_replaced(self, record: Rumour) -> bool:
-        """See `RingView.is_being_replaced`."""
         others = (other for other in self.records.values() if other.node != record.node)
         return any(other.place == JOINING and seat_of(other) == seat_of(record) for other in others)
 
@@ -239,7 +225,6 @@ class RemovesLastOwner(EmptiesRing):
     """Removes the only member, which is dead, when its successor has just stepped back (all keys are lost)."""
 
     def let_dead_go(self, change: ChangeMembers) -> None:
-        """See `RingCommands.let_dead_go`."""
         for node in change.leaving:
             self.let_go(node, replaced=node in self.successors(change))
 
@@ -248,7 +233,6 @@ class OnlyFirstRepeats(LearnsNoCommands):
     """Leaves it to the first live server to send commands again (one that this server has missed never ends)."""
 
     def executors(self, change: ChangeMembers) -> set[NodeId]:
-        """See `RingCommands.executors`."""
         return super().executors(change) if self.deputy() == self.node.id else set()
 
     def takes(self, change: ChangeMembers) -> bool:
@@ -267,7 +251,6 @@ class AsksTheRemoved(Dynamo):
     """Waits for a dead node's keys while it is removed, if the other owners are fewer than a read quorum (for ever)."""
 
     def is_given_up(self, node: NodeId) -> bool:
-        """See `RingChanges.is_given_up`."""
         return False
 
 
@@ -275,7 +258,6 @@ class ForgetsStepBack(DoneForGood):
     """Does not save that a change was taken back (after a restart an old rumour begins it again)."""
 
     def has_ever_moved(self, record: Rumour) -> bool:
-        """See `RingView.has_ever_moved`."""
         return self.has_moved(record)
 
 
@@ -293,7 +275,6 @@ class ReplacedAnyway(DoneForGood):
     """Goes on replacing a member that a later command keeps (the command is reported as done, and the member goes)."""
 
     def heirs(self, node: NodeId) -> list[NodeId]:
-        """See `RingCommands.heirs`."""
         return []
 
 
@@ -339,7 +320,6 @@ class HintAgesWithFirst(Dynamo):
     """Expires a hint by the age of the first write that it held (a newer one that took its place is lost with it)."""
 
     def joined(self, held: Hint, fresh: Hint) -> Hint:
-        """See `HintedHandoff.joined`."""
         return replace(super().joined(held, fresh), since_ns=min(held.since_ns, fresh.since_ns))
 
 

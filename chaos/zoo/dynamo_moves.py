@@ -21,7 +21,6 @@ class HeartbeatsWithoutRing(Dynamo):
     """Lets a node that was cut off go by its old ring when heartbeats come again (reads miss writes)."""
 
     def all_moved(self) -> list[Rumour]:
-        """See `RingView.all_moved`."""
         return []
 
 
@@ -29,7 +28,6 @@ class DropsHintsEarly(Dynamo):
     """Drops an owner's hints as soon as a change begins (they are lost if it is taken back)."""
 
     def has_lost(self, owner: NodeId, partition: int) -> bool:
-        """See `HintedHandoff.has_lost`."""
         return owner not in self.next_ring.owners(partition)
 
 
@@ -37,7 +35,6 @@ class TakesAnyHint(Dynamo):
     """Takes a hint for a key that it is losing, or does not know that it gains, and forgets it (the write is lost)."""
 
     def takes_hint(self, key: str) -> bool:
-        """See `HintedHandoff.takes_hint`."""
         return True
 
 
@@ -45,7 +42,6 @@ class SendsBeforeHearing(Dynamo):
     """Sends a partition to a node whose join it has not heard of (the writes that it takes next are lost)."""
 
     def writes_to(self, node: NodeId, partition: int) -> bool:
-        """See `RingChanges.writes_to`."""
         return True
 
 
@@ -84,7 +80,6 @@ class HintsByPassingRing(Dynamo):
     """Drops a hint by a ring that it passes through while it catches up, and that never was in force (it is lost)."""
 
     def is_stray(self, owner: NodeId, key: str) -> bool:
-        """See `HintedHandoff.is_stray`."""
         return self.has_lost(owner, self.partition(key))
 
 
@@ -92,7 +87,6 @@ class MissesJoinOfTheDead(Dynamo):
     """Does not notice that it was cut off during a join if the newcomer has died since (deleted values come back)."""
 
     def is_late_news(self, rumour: Rumour) -> bool:
-        """See `RingView.is_late_news`."""
         is_dead_joiner = rumour.health == DEAD and self.record_of(rumour.node).place == JOINING
         return super().is_late_news(rumour) and (rumour.node == self.node.id or not is_dead_joiner)
 
@@ -101,7 +95,6 @@ class MissesStepBack(Dynamo):
     """Keeps what it got for a change that was taken back while it was cut off, for the next (deleted values return)."""
 
     def may_have_missed_end(self, rumour: Rumour) -> bool:
-        """See `RingView.may_have_missed_end`."""
         return False
 
 

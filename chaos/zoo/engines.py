@@ -13,7 +13,6 @@ class RunsEveryCopy(ServiceEngine):
     """Treats each copy of a request as a new request."""
 
     def takes(self, asked: Asked, *, room: bool) -> bool:
-        """See `ServiceEngine.takes`."""
         self.heard.pop(asked.command.process, None)
         return super().takes(asked, room=room)
 
@@ -22,5 +21,4 @@ class IgnoresIncarnations(ServiceEngine):
     """After a restart it takes the copy of a request that an earlier incarnation has had."""
 
     def is_for_another_incarnation(self, client: NodeId, request: Request) -> bool:
-        """See `ServiceEngine.is_for_another_incarnation`."""
         return False

@@ -21,7 +21,6 @@ class VersionOfTheDisk(EventStore):
     """Delays appends for a while, and checks the expected version only against what was written before."""
 
     async def on_append(self, stream: str, value: Any) -> Outcome:  # type: ignore[override]
-        """See `EventStore.on_append`."""
         asked = append_in(value)
         if asked is not None and self.done(stream, asked.name or self.request.name) is None:
             self.refuse_other_version(stream, asked.expected)
@@ -34,7 +33,6 @@ class OffByOneStream(Stream):
     """A stream of the next mutant."""
 
     def snapshot_of(self, state: Value) -> Snapshot:
-        """See `Stream.snapshot_of`."""
         right = super().snapshot_of(state)
         return right._replace(version=right.version - 1)
 
@@ -55,7 +53,6 @@ class RefusalsStream(Stream):
     """A stream of the next mutant."""
 
     def add(self, record: Appended) -> None:
-        """See `Ordered.add`."""
         super().add(record)
         if record.snapshot is not None:
             snapshots = self.snapshots[record.snapshot[0]]
@@ -90,7 +87,6 @@ class RowsLater(Projection):
     late: tuple[tuple[str, Value], ...] = ()
 
     def write(self, record: Rows) -> None:
-        """See `Projection.write`."""
         late, self.late = self.late, record.changed
         super().write(Rows(record.position, late))
 
@@ -107,7 +103,6 @@ class PositionLater(Projection):
     written = 0
 
     def write(self, record: Rows) -> None:
-        """See `Projection.write`."""
         before, self.written = self.written, record.position
         super().write(Rows(before, record.changed))
 
@@ -128,7 +123,6 @@ class HastyProjection(Projection):
     """The read model of the next mutant."""
 
     def is_ready(self, old: Projection) -> bool:
-        """See `Projection.is_ready`."""
         return self.position > 0
 
 
@@ -145,7 +139,6 @@ class RefusesAlone(Ledger):
     quick: ClassVar = {}
 
     async def on_move(self, account: str, amount: int) -> Value:
-        """See `Ledger.on_move`."""
         if self.settings.expects_version:
             return await super().on_move(account, amount)
         if (await self.accounts.load(account)).value + amount < 0:

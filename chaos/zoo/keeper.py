@@ -22,7 +22,6 @@ class OldProposalCounts(Keeper):
     """Accepts a proposal that is based on an outdated state: a replica that fell behind since is in sync again."""
 
     def is_current(self, lead: Lead, version: int) -> bool:
-        """See `Leaders.is_current`."""
         return True
 
 
@@ -30,7 +29,6 @@ class ElectsAnybody(Keeper):
     """Lets any replica lead that is alive, whatever it has missed."""
 
     def without_the_silent(self, log: str, number: int) -> Lead:
-        """See `Leaders.without_the_silent`."""
         lead = self.leads[log][number]
         others = tuple(one for one in self.replicas.get(log, {number: ()})[number] if self.is_alive(one))
         if self.is_alive(lead.leader) or not others:
@@ -42,7 +40,6 @@ class MarksForgotten(Keeper):
     """Does not resume writing transactions' end markers after a restart: readers get stuck."""
 
     def under(self, kind: str) -> list[tuple[str, Any]]:
-        """See `RowsService.under`."""
         return [] if kind == "ending/" else super().under(kind)
 
 
@@ -50,7 +47,6 @@ class AwaitsLastMarks(Keeper):
     """Restarts a producer once its last transaction's markers are written, ignoring earlier ones."""
 
     async def mark(self, identity: int, life: int, committed: bool, partitions: tuple[str, ...], before: Any) -> None:
-        """See `Producers.mark`."""
         await super().mark(identity, life, committed, partitions, None)
 
 
@@ -58,7 +54,6 @@ class CommitsUnfenced(Keeper):
     """Lets a consumer commit offsets of partitions that it has lost: records are duplicated."""
 
     def offsets(self, name: str, member: str, commits: Any, serial: int = 0, epochs: Any = ()) -> dict[str, Value]:
-        """See `Members.offsets`."""
         return {f"offset/{name}/{number}": offset for number, _, offset in commits}
 
 
@@ -66,7 +61,6 @@ class CommitsCopies(Keeper):
     """Commits each transaction of a client's request, though a copy of the request was committed before."""
 
     def only_once(self, request: Name) -> dict[str, Value]:
-        """See `Producers.only_once`."""
         return {}
 
 
@@ -74,7 +68,6 @@ class AbortLiftsFence(Keeper):
     """Answers a replaced producer's abort with the next life, until it shares the transaction of its successor."""
 
     def owns(self, name: str, identity: int, life: int) -> bool:
-        """See `Producers.owns`."""
         known, now, _ = self.producer(name)
         return known == identity and life <= now
 

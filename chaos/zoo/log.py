@@ -22,7 +22,6 @@ class AnswersAloneLeading(Leading):
     """The leader of that mutant."""
 
     def committed(self) -> int:
-        """See `Leading.committed`."""
         return self.partition.end
 
 
@@ -36,7 +35,6 @@ class TrustsLowMarkLeading(Leading):
     """The leader of that mutant."""
 
     def keeps_up(self, follower: NodeId, now_ns: int, lag_ns: int) -> bool:
-        """See `Leading.keeps_up`."""
         self.began = 0
         return super().keeps_up(follower, now_ns, lag_ns)
 
@@ -51,7 +49,6 @@ class CountsProposedLeading(Leading):
     """The leader of that mutant."""
 
     def committed(self) -> int:
-        """See `Leading.committed`."""
         before = self.lead
         if self.proposed:
             self.lead = self.lead._replace(in_sync=tuple(self.proposed))
@@ -70,7 +67,6 @@ class CutsToHighMark(Broker):
     """Truncates its log to its own high watermark when it follows a new leader."""
 
     def change_role(self, number: int, lead: Lead) -> None:
-        """See `Broker.change_role`."""
         partition = self.partitions[number]
         if lead.leader != self.node.id and partition.high < partition.end:
             partition.cut(partition.high)
@@ -82,7 +78,6 @@ class TakesLateAnswers(Broker):
     """Matches a fetch response by its offset alone: a late copy may belong to another log."""
 
     def is_answer(self, leader: NodeId, fetched: Fetched, partition: Partition) -> bool:
-        """See `Broker.is_answer`."""
         lead = self.leads.get(fetched.partition)
         return lead is not None and (lead.epoch, partition.end) == (fetched.epoch, fetched.end)
 
@@ -91,7 +86,6 @@ class ForgetsWriters(Broker):
     """Forgets as a new leader what producers wrote to the last one: a batch that is sent again is duplicated."""
 
     def change_role(self, number: int, lead: Lead) -> None:
-        """See `Broker.change_role`."""
         self.partitions[number].written.clear()
         super().change_role(number, lead)
 
@@ -100,7 +94,6 @@ class LateBatchJoinsPartition(Partition):
     """The partition of that mutant."""
 
     def note(self, batch: Batch) -> None:
-        """See `Partition.note`."""
         super().note(batch)
         if batch.kind in ("commit", "abort"):
             self.written[batch.producer] = self.written[batch.producer]._replace(life=batch.life)
@@ -117,7 +110,6 @@ class ShowsUncommittedPartition(Partition):
 
     @property
     def stable(self) -> int:
-        """See `Partition.stable`."""
         return self.end
 
 
@@ -132,7 +124,6 @@ class ShowsOpenPartition(Partition):
 
     @property
     def stable(self) -> int:
-        """See `Partition.stable`."""
         return self.high
 
 
@@ -146,7 +137,6 @@ class RemovesEarlyCleaner(Cleaner):
     """The cleaner of that mutant."""
 
     def old(self, now_ns: int) -> int:
-        """See `Cleaner.old`."""
         return super().old(now_ns + 9 * (self.policy.retention_ns or 0) // 10)
 
 
@@ -160,7 +150,6 @@ class TellsEarly(Broker):
     """As a new leader, reports its stale high watermark as the partition's end offset."""
 
     async def reached(self, leading: Leading, end: int) -> None:
-        """See `Broker.reached`."""
         if end != leading.began:
             await super().reached(leading, end)
 
@@ -169,7 +158,6 @@ class ReadsPastRemovedPartition(Partition):
     """The partition of that mutant."""
 
     def reaches(self, offset: int) -> bool:
-        """See `Partition.reaches`."""
         return offset <= self.end
 
 
@@ -183,7 +171,6 @@ class CompactsForAbortedPartition(Partition):
     """The partition of that mutant."""
 
     def last_ones(self, batches: Iterable[Batch]) -> dict[str | None, int]:
-        """See `Partition.last_ones`."""
         return {key: offset for batch in batches for offset, key in enumerate(batch.keys, batch.first)}
 
 
@@ -197,7 +184,6 @@ class RevivesDeletedPartition(Partition):
     """The partition of that mutant."""
 
     def has_removed(self, end: int, epoch: int, *, buried: int, settled: int) -> bool:
-        """See `Partition.has_removed`."""
         return super().has_removed(end, epoch, buried=self.removed.buried, settled=settled)
 
 
@@ -211,7 +197,6 @@ class ForgetsProducers(Broker):
     """Forgets producers within the time in which they may write a batch again: it is there twice."""
 
     def start(self) -> None:
-        """See `Broker.start`."""
         super().start()
         self.idle = {number: Idle(50 * MS) for number in self.partitions}
 

@@ -21,7 +21,6 @@ class SplitForgetsAnswersMachine(RangeMachine):
     """The state machine of that mutant."""
 
     def sessions_from_now(self) -> tuple[Item, ...]:
-        """See `RangeMachine.sessions_from_now`."""
         return ()
 
 
@@ -35,7 +34,6 @@ class SplitKeepsKeysMachine(RangeMachine):
     """The state machine of that mutant."""
 
     def split(self, text: str, at: int) -> None:
-        """See `RangeMachine.split`."""
         end, values = self.end, dict(self.values)
         super().split(text, at)
         self.end, self.values = end, values
@@ -51,7 +49,6 @@ class MergesWhileOpenMachine(RangeMachine):
     """The state machine of that mutant."""
 
     def holds(self, key: str) -> bool:
-        """See `RangeMachine.holds`."""
         return self.first <= place_of(key) < self.end
 
 
@@ -65,7 +62,6 @@ class AbsorbsTwiceMachine(RangeMachine):
     """The state machine of that mutant."""
 
     def absorb(self, text: str, at: int) -> None:
-        """See `RangeMachine.absorb`."""
         part = msgspec.json.decode(text, type=Part)
         if part.range.group in self.absorbed and part.range.first < self.end:
             self.values.update({item.key: item.value for item in part.items if isinstance(item, KeptValue)})
@@ -82,7 +78,6 @@ class ReopensFromSnapshotMachine(RangeMachine):
     """The state machine of that mutant."""
 
     def load(self, items: Any) -> None:
-        """See `RangeMachine.load`."""
         super().load(items)
         self.is_closed = False
 
@@ -97,7 +92,6 @@ class ReadsWhatHasMovedReplica(Replica):
     """The replicas of that mutant."""
 
     def read_here(self, client: NodeId, command: Command) -> None:
-        """See `Reads.read_here`."""
         self.node.send(client, Reply(command.process, command.serial, None, self.machine.peek(command.key)))
 
 
@@ -111,7 +105,6 @@ class StrangerStandsReplica(Replica):
     """The replicas of that mutant."""
 
     def is_needed(self) -> bool:
-        """See `Elections.is_needed`."""
         return not self.configuration.voters or super().is_needed()
 
 
@@ -125,7 +118,6 @@ class SplitWithLateMembersReplica(Replica):
     """The replicas of that mutant."""
 
     def configuration_at(self, index: int) -> Configuration:
-        """See `Snapshots.configuration_at`."""
         return self.configuration if self.machine.born or index < self.applied else super().configuration_at(index)
 
 
@@ -139,7 +131,6 @@ class BeginsWithLess(MultiRaft):
     """Some servers leave a key out of a new group's initial data: its replicas differ for ever (log matching)."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        """See `MultiRaft.begin_group`."""
         items = part.items[self.node.id % 2 :]
         super().begin_group(msgspec.structs.replace(part, items=items), configuration, leads=leads)
 
@@ -148,7 +139,6 @@ class NewGroupVotesAnew(MultiRaft):
     """Forgets a vote that it gave before its own copy of the split came: two leaders in one term (election safety)."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        """See `MultiRaft.begin_group`."""
         known = self.replicas.get(part.range.group)
         if known is not None and not known.log.last_index:
             known.term, known.voted_for = 1, None
@@ -159,13 +149,11 @@ class NumberComesAgain(MultiRaft):
     """Numbers new groups by an unsynced counter: after a crash a number is used twice (state machine safety)."""
 
     def parted(self, stored: Stored) -> dict[int, Stored]:
-        """See `MultiRaft.parted`."""
         parts = super().parted(stored)
         self.made = parts.pop(UNKNOWN, Stored()).facts.get("made", 0)
         return parts
 
     def new_group(self) -> int:
-        """See `MultiRaft.new_group`."""
         self.made += 1
         self.node.save(**{own("made", UNKNOWN): self.made})
         return self.settings.groups + (self.made - 1) * len(self.node.peers) + self.node.id + 1
@@ -175,7 +163,6 @@ class SplitHidesRot(MultiRaft):
     """Recreates a group whose whole log is corrupted, and forgets what it acknowledged (leader completeness)."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        """See `MultiRaft.begin_group`."""
         known = self.replicas.get(part.range.group)
         if known is not None and not known.log.last_index:
             known.rotten = None
@@ -186,7 +173,6 @@ class OneSnapshotForAll(MultiRaft):
     """Each group's snapshot overwrites those of the others, whose logs are compacted (durability)."""
 
     def save_snapshot(self, group: int, state: Snapshot, *, log: str, drop: int) -> None:
-        """See `MultiRaft.save_snapshot`."""
         self.node.snapshot(Snapshots(((group, state),)), log=log, drop=drop)
 
 

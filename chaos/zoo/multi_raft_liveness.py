@@ -21,7 +21,6 @@ class LeavesOthersInError(MultiRaft):
     """Does not correct a server that asks the wrong group: a merge is retried for ever (liveness)."""
 
     def set_right(self, asker: NodeId, group: int, place: int) -> Range:
-        """See `Router.set_right`."""
         return self.directory.find(place)
 
 
@@ -29,7 +28,6 @@ class KeepsAllCopies(MultiRaft):
     """Forwards every duplicate of a command in search of a leader: messages flood (availability)."""
 
     def route_later(self, client: NodeId, command: Command) -> None:
-        """See `Router.route_later`."""
         known = self.lost.get((command.process, command.serial))
         super().route_later(client, command)
         if known is not None:
@@ -40,7 +38,6 @@ class SleepsOnOfferReplica(Replica):
     """The replicas of that mutant."""
 
     def is_idle(self) -> bool:
-        """See `Splits.is_idle`."""
         return Sleep.is_idle(self)
 
 
@@ -54,7 +51,6 @@ class AbsorbsWhileClosedReplica(Replica):
     """The replicas of that mutant."""
 
     def may_absorb(self, offer: Absorb) -> bool:
-        """See `Splits.may_absorb`."""
         return self.machine.end == offer.first
 
 
@@ -68,7 +64,6 @@ class LeaderAloneDismissesReplica(Replica):
     """The replicas of that mutant."""
 
     def dismiss(self, candidate: NodeId) -> None:
-        """See `Moves.dismiss`."""
         if self.role == "leader":
             super().dismiss(candidate)
 
@@ -83,7 +78,6 @@ class LateDismissalCountsReplica(Replica):
     """The replicas of that mutant."""
 
     def on_removed(self, sender: NodeId, told: Removed) -> None:
-        """See `Moves.on_removed`."""
         super().on_removed(sender, Removed(self.log.last_id))
 
 
@@ -97,7 +91,6 @@ class LearnerWaitsReplica(Replica):
     """The replicas of that mutant."""
 
     def on_election(self) -> None:
-        """See `Moves.on_election`."""
         Elections.on_election(self)
 
 
@@ -111,7 +104,6 @@ class KeepsReadsReplica(Replica):
     """The replicas of that mutant."""
 
     def leave(self) -> None:
-        """See `Moves.leave`."""
         self.is_removed = True
         self.node.cancel_timer("election")
 
@@ -126,7 +118,6 @@ class RemembersLostOfferReplica(Replica):
     """The replicas of that mutant."""
 
     def begin_leading(self) -> None:
-        """See `Splits.begin_leading`."""
         taking = getattr(self, "taking", {})
         super().begin_leading()
         self.taking = taking
@@ -142,7 +133,6 @@ class WaitsForLostNewcomerReplica(Replica):
     """The replicas of that mutant."""
 
     def replace_missing(self) -> None:
-        """See `Moves.replace_missing`."""
         if self.goal is None:
             super().replace_missing()
 
@@ -157,7 +147,6 @@ class MissesItselfNeighbours(Neighbours):
     """What a server of that mutant knows of the others."""
 
     def hear(self, server: NodeId, incarnation: int, load: Load) -> bool:
-        """See `Neighbours.hear`."""
         if server == self.node.id:
             now_ns = self.node.monotonic_ns()
             self.missing.pop(server, None)
@@ -177,7 +166,6 @@ class SleeperForgetsLeaderReplica(Replica):
     """The replicas of that mutant."""
 
     def wake(self, *, is_led: bool = True) -> None:
-        """See `Sleep.wake`."""
         super().wake(is_led=False)
 
 
@@ -191,7 +179,6 @@ class SleepersDoNotCountReplica(Replica):
     """The replicas of that mutant."""
 
     def on_quorum(self) -> None:
-        """See `Sleep.on_quorum`."""
         Elections.on_quorum(self)
 
 
@@ -205,7 +192,6 @@ class NewGroupWaitsReplica(Replica):
     """The replicas of that mutant."""
 
     def start(self) -> None:
-        """See `ReplicaBase.start`."""
         Raft.start(self)
 
 

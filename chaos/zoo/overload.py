@@ -19,7 +19,6 @@ class StaysOpen(Breaker):
     """The breaker of that mutant."""
 
     def change(self, circuit: Circuit, *, closed: bool, now_ns: int) -> None:
-        """See `Breaker.change`."""
         super().change(circuit, closed=False, now_ns=now_ns)
 
 
@@ -33,7 +32,6 @@ class HalfOpenForAll(Breaker):
     """The breaker of that mutant."""
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
-        """See `Breaker.time_left_ns`."""
         circuit = self.circuits[service]
         return time_ns if circuit.is_closed or now_ns >= circuit.rests_until_ns else 0
 
@@ -48,7 +46,6 @@ class MeasuredAnew(Deadlines):
     """The deadlines of that mutant."""
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
-        """See `Deadlines.time_left_ns`."""
         return time_ns if super().time_left_ns(service, asked, time_ns, now_ns) > 0 else 0
 
 
@@ -64,7 +61,6 @@ class LongestWaitCodel(RequestCodel):
     longest_ns = 0
 
     def drops(self, asked: Asked, now_ns: int) -> bool:
-        """See `RequestCodel.drops`."""
         waited_ns = now_ns - asked.came_ns
         if now_ns >= self.until_ns:
             self.is_overloaded = self.longest_ns > TARGET_NS
@@ -83,7 +79,6 @@ class Undrained(ProtectedEngine):
     """The engine of that mutant."""
 
     def budget_of(self, slot: Slot) -> RetryBudget:
-        """See `Caller.budget_of`."""
         return RetryBudget(1.0)
 
 
@@ -97,7 +92,6 @@ class RefusesCopies(ProtectedEngine):
     """The engine of that mutant."""
 
     def drop(self, asked: Asked) -> None:
-        """See `ProtectedEngine.drop`."""
         asked.copies = None
         self.answer(asked, None, "busy: overloaded")
 
@@ -112,7 +106,6 @@ class SaltedInSilence(Salted):
     """The cure of that mutant."""
 
     async def like(self, key: str) -> None:
-        """See `Salted.like`."""
         if key in self.likes.hot:
             self.salted.add(key)
         await super().like(key)

@@ -13,7 +13,6 @@ class ForgetsClients(Queue):
     """Forgets clients' requests while copies may still arrive: a message is duplicated."""
 
     def start(self) -> None:
-        """See `Queue.start`."""
         super().start()
         self.idle = Idle(10 * MS)
 
@@ -22,7 +21,6 @@ class ForgetsIds(Queue):
     """Forgets the ids of messages long before their time is up."""
 
     def expired(self, now_ns: int) -> dict[str, Value]:
-        """See `Queue.expired`."""
         self.expire_ns = 0
         return super().expired(now_ns + 99 * self.settings.same_for_ns // 100)
 

@@ -23,7 +23,6 @@ class MergeDoubles(Carts):
     """Merges carts by concatenating them: items that both had are duplicated."""
 
     def merge(self, carts: list[Cart]) -> Cart:
-        """See `Carts.merge`."""
         return tuple(item for cart in carts for item in cart)
 
 
@@ -31,8 +30,6 @@ class RemoveForgetsAdds(Carts):
     """Is off by one in the context of a remove: it also removes the next add of each other region."""
 
     def change(self, key: str, operation: Callable[[Any, Stamp], State]) -> None:
-        """See `Replica.change`."""
-
         def covers_too_much(value: Any, now: Stamp) -> State:
             what = operation(value, now)
             if not isinstance(what, Dotted) or what.there:
@@ -47,7 +44,6 @@ class EventsCountedAnew(Carts):
     """Loses its event counter in a crash: others mistake its next adds for old ones."""
 
     def start(self) -> None:
-        """See `Replica.start`."""
         super().start()
         for key, value in self.values.items():
             if isinstance(value, Dotted):
@@ -59,7 +55,6 @@ class BackTooEarly(Carts):
     """Reports itself healthy as soon as it starts: users come back, and their changes from elsewhere are missing."""
 
     def start(self) -> None:
-        """See `Replica.start`."""
         super().start()
         self.tell_caught_up(True)
 
@@ -68,7 +63,6 @@ class CountsAnew(TypedReplica):
     """Restarts its counter from zero after a crash, under its old id: new increments are lost."""
 
     def start(self) -> None:
-        """See `Replica.start`."""
         super().start()
         for key, value in self.values.items():
             if isinstance(value, Counter):

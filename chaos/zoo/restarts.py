@@ -19,7 +19,6 @@ class RoundsForgotten(RoundsShared):
     """Counts terms from 0 again after a restart (after a power cut a term has a second leader)."""
 
     def enter_round(self, election: int) -> None:
-        """See `Bully.enter_round`."""
         self.round = election
 
 
@@ -27,7 +26,6 @@ class VersionsReused(Gossip):
     """Restarts its version numbers from what it has heard since a crash (two rumours get the same version)."""
 
     def begin(self, value: Value) -> None:
-        """See `Gossip.begin`."""
         self.learn((self.version[0] + 1, self.node.id), value)
 
 

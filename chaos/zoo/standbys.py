@@ -18,7 +18,6 @@ class CountsShippedLeading(Leading):
     """The primary's view in that mutant."""
 
     def position_of(self, copies: int, own: int) -> int:
-        """See `Leading.position_of`."""
         return sorted((own, *(one.shipped for one in self.standbys.values())), reverse=True)[copies - 1]
 
 
@@ -32,7 +31,6 @@ class AppliesAfterGap(LogShipping):
     """Appends shipped entries even after a gap: entries are at other positions than in the primary's log."""
 
     def fits(self, shipped: Shipped) -> bool:
-        """See `LogShipping.fits`."""
         return True
 
 
@@ -40,7 +38,6 @@ class GoesOnWithoutLease(LogShipping):
     """Stays the primary until it hears of another one, which may take a long time."""
 
     def may_go_on(self) -> bool:
-        """See `LogShipping.may_go_on`."""
         return self.leading is not None
 
 
@@ -48,7 +45,6 @@ class ReadsTooSoon(LogShipping):
     """Answers as the new primary before it knows which of the old one's writes were confirmed."""
 
     async def on_read(self, key: str) -> Value:
-        """See `LogShipping.on_read`."""
         self.as_primary()
         return self.values.get(key)
 
@@ -57,7 +53,6 @@ class TakesBackOneByOne(LogShipping):
     """Backs up one entry per rejection to find a standby's matching log, which is too slow."""
 
     def take_lacking(self, node: NodeId, lacking: Lacking) -> None:
-        """See `LogShipping.take_lacking`."""
         super().take_lacking(node, msgspec.structs.replace(lacking, last_term=self.term))
 
 
@@ -65,7 +60,6 @@ class PromotesTwice(Monitor):
     """Promotes another standby in the same term: standbys can't distinguish the two primaries."""
 
     def term_after(self, lead: Lead) -> int:
-        """See `Monitor.term_after`."""
         return lead.term
 
 
@@ -73,7 +67,6 @@ class PromotesFirst(Monitor):
     """Promotes the first standby that is heard, though another one may have what this one lacks."""
 
     def is_enough(self, known: Mapping[NodeId, Report], alive: Sequence[NodeId]) -> bool:
-        """See `Monitor.is_enough`."""
         return True
 
 
@@ -81,7 +74,6 @@ class CountsTheDeaf(Monitor):
     """Counts a primary as healthy if its heartbeats arrive, though it gets no answers and has lost its lease."""
 
     async def on_beat(self, database: str, value: Any) -> Value:
-        """See `Monitor.on_beat`."""
         return await super().on_beat(database, Report(*value)._replace(hears=True))
 
 
@@ -89,7 +81,6 @@ class BlamesTheOthers(Monitor):
     """Counts all servers as dead when it was cut off itself, and promotes the first that it hears again."""
 
     def hear(self, database: str, server: NodeId) -> None:
-        """See `Monitor.hear`."""
         self.heard_ns[server] = self.node.monotonic_ns()
 
 

@@ -14,7 +14,6 @@ class ReadLockGivenUp(Transactions):
     """Gives up the lock of a read once it has read: what was read changes before the end (repeatable reads)."""
 
     async def read(self, transaction: Transaction, key: str, value: Value) -> Value:
-        """See `Transactions.read`."""
         found = await super().read(transaction, key, value)
         if self.locks.items.get(key, {}).get(transaction.number) is False:
             self.locks.release_key(transaction.number, key)
@@ -25,7 +24,6 @@ class SnapshotMoves(Transactions):
     """Reads the latest commit instead of its snapshot (snapshot isolation)."""
 
     def sees_until(self, transaction: Transaction) -> int:
-        """See `Transactions.sees_until`."""
         return self.values.last
 
 
@@ -40,7 +38,6 @@ class SkewAllowed(Transactions):
     """Zoo 48. Relies on snapshots alone: two transactions each read what the other replaces (serializability)."""
 
     def is_dangerous(self, transaction: Transaction) -> bool:
-        """See `Transactions.is_dangerous`."""
         return False
 
 
@@ -48,7 +45,6 @@ class ReaderForgotten(Transactions):
     """Forgets a transaction's reads when it commits, though concurrent ones still run (serializability)."""
 
     def end(self, transaction: Transaction, commit: int | None, why: str = "") -> None:
-        """See `Transactions.end`."""
         super().end(transaction, commit, why)
         if transaction.member is not None:
             self.watched.forget_reads(transaction.member)
@@ -58,7 +54,6 @@ class RangeNotWatched(Transactions):
     """Zoo 49. Tracks the keys that a range had, but not those that it may get: phantoms (serializability)."""
 
     def watch_range(self, transaction: Transaction, member: Member, low: str, high: str) -> None:
-        """See `Transactions.watch_range`."""
         for key in self.values.between(low, high):
             if self.seen(transaction, key) is not None:
                 self.watch_key(transaction, key)
@@ -68,7 +63,6 @@ class RangeNotLocked(Transactions):
     """Zoo 49. Locks the keys that a range has, but not those that it may get: phantoms (serializability)."""
 
     async def lock_range(self, transaction: Transaction, low: str, high: str) -> None:
-        """See `Transactions.lock_range`."""
         for key in self.values.between(low, high):
             await self.locks.take(transaction.number, key, exclusive=False)
 
@@ -77,7 +71,6 @@ class UncommittedRead(Transactions):
     """Zoo 50. Returns the latest version, be it committed or not, at every level (no dirty reads)."""
 
     def seen(self, transaction: Transaction, key: str) -> Value:
-        """See `Transactions.seen`."""
         writer = self.writer(key)
         return super().seen(transaction, key) if writer is None else writer.writes[key]
 
@@ -86,7 +79,6 @@ class UndoLost(Transactions):
     """Does not roll back the writes of an aborted transaction (atomicity)."""
 
     def end(self, transaction: Transaction, commit: int | None, why: str = "") -> None:
-        """See `Transactions.end`."""
         if commit is None and transaction.writes and transaction.number in self.open:
             self.values.commit(transaction.writes, self.values.last)
         super().end(transaction, commit, why)
@@ -100,7 +92,6 @@ class LoggedLater(Transactions):
         self.unlogged: list[Commit] = []
 
     def log(self, commit: Commit) -> None:
-        """See `Transactions.log`."""
         self.node.append("commits", self.unlogged)
         self.unlogged = [commit]
 
@@ -109,7 +100,6 @@ class DeadlockUnseen(Transactions):
     """Detects no deadlocks: a transaction in one waits until its client has given up (liveness)."""
 
     def start(self) -> None:
-        """See `Transactions.start`."""
         super().start()
         self.locks.is_deadlock = lambda owner: False  # type: ignore[method-assign]
 
@@ -118,7 +108,6 @@ class SharedForUpdate(Transactions):
     """Gives the lock of `select for update` up at once: two read the same value, and both replace it (lost updates)."""
 
     async def claim(self, transaction: Transaction, key: str, value: Value = None) -> Value:
-        """See `Transactions.claim`."""
         return await self.read(transaction, key, value)
 
 
@@ -126,7 +115,6 @@ class _AnswersAtOnce(LeadersNode):
     """The node of the next mutant's leader."""
 
     def send(self, to: NodeId, message: Message) -> None:
-        """See `LeadersNode.send`."""
         self.node.send(to, message)
 
 
@@ -146,7 +134,6 @@ class _TooSoonReplica(Replica):
     """A server of the next mutant."""
 
     def may_begin(self) -> bool:
-        """See `Replica.may_begin`."""
         return self.raft.role == "leader"
 
 
@@ -160,7 +147,6 @@ class ReadsUnconfirmed(Transactions):
     """With several servers: answers read-only transactions though it may no longer lead (strict serializability)."""
 
     def log(self, commit: Commit) -> None:
-        """See `Transactions.log`."""
         if commit.writes or commit.answer is not None:
             super().log(commit)
 
@@ -169,7 +155,6 @@ class CommitsForgotten(Transactions):
     """With several servers: a new leader refuses a commit that is asked for again, and was done (exactly once)."""
 
     def recover(self) -> None:
-        """See `Transactions.recover`."""
         super().recover()
         self.committed = Ended()
 

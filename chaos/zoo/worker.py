@@ -13,11 +13,9 @@ class LeftoversJoinProducer(Producer):
     """The producer of that mutant."""
 
     def drop(self) -> list[Waiting]:
-        """See `Producer.drop`."""
         return []
 
     async def begin(self, number: int) -> tuple[int, int]:
-        """See `Producer.begin`."""
         while True:
             try:
                 return await super().begin(number)
@@ -30,7 +28,6 @@ class LateSendsJoinProducer(Producer):
     """The producer of that mutant."""
 
     async def send(self, key: str, value: Value, *, partition: int | None = None) -> tuple[int, int]:
-        """See `Producer.send`."""
         await self.route.find()
         return await super().send(key, value, partition=partition)
 
@@ -39,7 +36,6 @@ class OpensTwiceProducer(Producer):
     """The producer of that mutant."""
 
     async def open(self) -> None:
-        """See `Producer.open`."""
         self.opening = None
         await super().open()
 

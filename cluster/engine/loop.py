@@ -80,7 +80,6 @@ class Loop(Mailboxes):
 
     @property
     def services(self) -> Mapping[str, Sequence[NodeId]]:
-        """See `Node.services`."""
         return self.setup.topology.services
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
@@ -188,7 +187,6 @@ class Loop(Mailboxes):
     # what nodes send and emit
 
     def release(self, node: DrivenNode, effects: list[Effect]) -> None:
-        """See `splitbrain.cluster.engine.drive.World`."""
         for effect in effects:
             if isinstance(effect, tuple):
                 self.transmit(node.id, *effect)

@@ -229,22 +229,18 @@ class WitnessedNode:
         return getattr(self._node, name)
 
     def send(self, to: NodeId, message: Message) -> None:
-        """See `Node.send`."""
         self._recorder.asks(self._node, to, message)
         self._node.send(to, message)
 
     def send_unsaved(self, to: NodeId, message: Message) -> None:
-        """See `Node.send_unsaved`."""
         self._recorder.asks(self._node, to, message)
         self._node.send_unsaved(to, message)
 
     def set_timer(self, name: str, after_ns: int) -> None:
-        """See `Node.set_timer`."""
         self._recorder.sets(self.id, name)
         self._node.set_timer(name, after_ns)
 
     def emit(self, event: Event) -> None:
-        """See `Node.emit`."""
         self._recorder.emits(self._node, event)
         self._node.emit(event)
 

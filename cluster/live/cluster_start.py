@@ -21,10 +21,10 @@ import ray
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live.guardian import MARK, dismiss, set_guardian
 from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, TESTED_RAY, lean_start
-from splitbrain.cluster.live.patience import patient
+from splitbrain.cluster.live.load_factor import patient
 from splitbrain.cluster.live.ray_internals import private, replaced
+from splitbrain.cluster.live.reaper import MARK, dismiss, set_guardian
 from splitbrain.cluster.live.socket import LOOPBACK
 
 OUR_PACKAGE = str(Path(__file__).parents[2])

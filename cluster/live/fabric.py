@@ -11,10 +11,10 @@ from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import FabricError, FabricResult, Progress, Setup
 from splitbrain.cluster.live.cluster_start import last_line, ray_cluster
-from splitbrain.cluster.live.conductor import ConductorActor, Finish
+from splitbrain.cluster.live.coordinator import ConductorActor, Finish
+from splitbrain.cluster.live.load_factor import patient
 from splitbrain.cluster.live.memory import refuse_too_large
-from splitbrain.cluster.live.parcel import pack
-from splitbrain.cluster.live.patience import patient
+from splitbrain.cluster.live.payload import pack
 
 START_TIMEOUT_S = 90.0
 CALL_TIMEOUT_S = 30.0

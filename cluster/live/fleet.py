@@ -28,12 +28,12 @@ from splitbrain.cluster.fabric import FabricError, Setup
 from splitbrain.cluster.live.cluster_start import last_line
 from splitbrain.cluster.live.event_forwarder import Watched
 from splitbrain.cluster.live.host import Ending, HostActor
+from splitbrain.cluster.live.host_monitor import HostMonitor
 from splitbrain.cluster.live.host_plan import Home, HostPlan
 from splitbrain.cluster.live.host_slot import HostSlot
-from splitbrain.cluster.live.lookout import Lookout
+from splitbrain.cluster.live.load_factor import patient
 from splitbrain.cluster.live.offset import Offset, offset_of
-from splitbrain.cluster.live.parcel import Parcel, pack
-from splitbrain.cluster.live.patience import patient
+from splitbrain.cluster.live.payload import Payload, pack
 from splitbrain.cluster.live.placement import Layout, options_of
 from splitbrain.cluster.live.socket import Keys
 from splitbrain.cluster.live.spares import Spares
@@ -62,10 +62,10 @@ class Fleet:
         self.slot_of = {node: slot for slot in self.slots.values() for node in slot.place.nodes}
         self.failure: str | None = None
         self.patience_s = START_TIMEOUT_S  # how long a host may take to start, or to carry out a call
-        self.lookout = Lookout(keys)
+        self.lookout = HostMonitor(keys)
         self.unable: Callable[[HostSlot, Exception], None]  # called for a host that failed to carry out a call
         self._setup = setup
-        self._parcel: Parcel = pack((setup, watched))
+        self._parcel: Payload = pack((setup, watched))
         self._layout = layout
         self._home = home
         self._folder = folder

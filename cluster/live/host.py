@@ -17,14 +17,14 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.live.event_forwarder import Watched
 from splitbrain.cluster.live.host_loop import HostLoop
+from splitbrain.cluster.live.host_monitor import AWAY_AFTER_NS, HostMonitor
 from splitbrain.cluster.live.host_plan import HostPlan
 from splitbrain.cluster.live.in_order import InOrder
-from splitbrain.cluster.live.lodging import leave
-from splitbrain.cluster.live.lookout import AWAY_AFTER_NS, Lookout
+from splitbrain.cluster.live.low_latency import freeze_heap
 from splitbrain.cluster.live.offset import ClockServer
-from splitbrain.cluster.live.parcel import Parcel, unpack
-from splitbrain.cluster.live.punctual import freeze_heap
+from splitbrain.cluster.live.payload import Payload, unpack
 from splitbrain.cluster.live.recorded_loop import RecordedLoop
+from splitbrain.cluster.live.remote_folder import leave
 from splitbrain.cluster.live.steered_loop import SteeredLoop
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.latency import profile_of
@@ -55,7 +55,7 @@ class Ending(NamedTuple):
 class Host:
     """Hosts a loop in a thread of its own, and passes commands to it."""
 
-    def __init__(self, what: Parcel) -> None:
+    def __init__(self, what: Payload) -> None:
         self._setup: Setup
         self._watched: Watched
         self._setup, self._watched = unpack(what)
@@ -74,7 +74,7 @@ class Host:
         self._loop = kind(setup, plan, context, self._watched, ip=ip, far=self._far)
         end = partial(os._exit, 1)  # this host, or the run's driver, was killed while it was cut off
         self._clock = ClockServer(context, plan.keys, ip, time.monotonic_ns, end, self._missed) if self._far else None
-        self._lookout = Lookout(plan.keys)  # of other machines; used by one host on each
+        self._lookout = HostMonitor(plan.keys)  # of other machines; used by one host on each
         self._ip = ray.util.get_node_ip_address()
         self._loop.starts = starts
         clock = None if self._clock is None else self._clock.address

@@ -28,8 +28,8 @@ from splitbrain.cluster.live.durable_loop import DurableLoop
 from splitbrain.cluster.live.event_forwarder import JOURNAL, MESSAGES, EventForwarder, Watched
 from splitbrain.cluster.live.file_disk import FileDisk, images
 from splitbrain.cluster.live.host_plan import HostPlan, far_folder
-from splitbrain.cluster.live.lodging import lodge
-from splitbrain.cluster.live.punctual import be_punctual
+from splitbrain.cluster.live.low_latency import be_punctual
+from splitbrain.cluster.live.remote_folder import lodge
 from splitbrain.cluster.live.socket import LARGEST_BYTES, LOOPBACK, Inbox, Outbox, Waker
 from splitbrain.cluster.models.codec import Codec, Letter, MalformedFrame
 from splitbrain.cluster.streams import stream
@@ -355,7 +355,6 @@ class HostLoop(DurableLoop):
     # what differs from the simulator
 
     def forward(self, due_ns: int, source: NodeId, target: NodeId, message: Message) -> None:
-        """See `Loop.forward`."""
         host = self._host_of.get(target)
         if host == self.host:
             self.push(due_ns, DELIVER, target, source, message)
@@ -369,7 +368,6 @@ class HostLoop(DurableLoop):
         return BEFORE_ALL_NS
 
     def due_ns(self) -> int:
-        """See `Loop.due_ns`."""
         return self._due_ns
 
     def _served(self, node: DrivenNode, core: int, *, incarnation: int) -> bool:

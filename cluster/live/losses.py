@@ -15,10 +15,10 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.fabric import FabricError, Setup
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, NodeStopped
 from splitbrain.cluster.live.cluster_start import last_line
+from splitbrain.cluster.live.control import LiveControl
 from splitbrain.cluster.live.fleet import Fleet
+from splitbrain.cluster.live.host_monitor import AWAY_AFTER_NS
 from splitbrain.cluster.live.host_slot import HostSlot
-from splitbrain.cluster.live.levers import LiveControl
-from splitbrain.cluster.live.lookout import AWAY_AFTER_NS
 
 OUTAGE = "outage"
 FIRST_NUMBER = 1_000_000  # the controller counts its own injections from 0

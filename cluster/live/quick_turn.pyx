@@ -55,7 +55,7 @@ cdef class HostTurn(Turn):
         return (<object>self.node).monotonic_ns()
 
     def queue(self, loop: object, list letters) -> None:
-        """See `HostLoop._queue_letters`."""
+        """The compiled `HostLoop._queue_letters`."""
         cdef list heap = loop.heap
         cdef tuple letter
         number = loop.number
@@ -101,7 +101,7 @@ cdef class HostTurn(Turn):
         return 0
 
     def release(self, loop: object, DrivenNode node, list effects) -> None:
-        """See `HostLoop.release`."""
+        """The compiled `HostLoop.release`."""
         cdef Link link
         cdef tuple sent
         cdef unsigned long long bits

@@ -70,24 +70,20 @@ class RecordedLoop(HostLoop):
         return super()._sync_done(node, what)
 
     def change_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
-        """See `Loop.change_impairments`."""
         for node, impaired in impairments.items():
             if node in self.nodes:
                 self._lines.append((AILS, node, self.now_ns, impaired))
         super().change_impairments(impairments)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`."""
         self._record_fault(STOPPED, node_id)
         super().crash(node_id)
 
     def pause(self, node_id: NodeId) -> None:
-        """See `Loop.pause`."""
         self._record_fault(PAUSED, node_id)
         super().pause(node_id)
 
     def resume(self, node_id: NodeId) -> None:
-        """See `Loop.resume`."""
         self._record_fault(RESUMED, node_id)
         super().resume(node_id)
 
@@ -102,11 +98,9 @@ class RecordedLoop(HostLoop):
         super()._carry_out(node)
 
     def release(self, node: DrivenNode, effects: list[Effect]) -> None:
-        """See `Loop.release`."""
         self._lines.append((LEFT, node.id, self.now_ns, written(effects)))
         super().release(node, effects)
 
     def start_sync(self, node: DrivenNode) -> None:
-        """See `Loop.start_sync`."""
         self._lines.append((WROTE, node.id, self.now_ns, node.disk.unsynced()))
         super().start_sync(node)

@@ -16,7 +16,7 @@ from splitbrain.cluster.engine.invariant_checker import InvariantChecker
 from splitbrain.cluster.engine.turns import KINDS, key_of
 from splitbrain.cluster.journal import NOBODY, Steered
 from splitbrain.cluster.live.host_loop import HostLoop
-from splitbrain.cluster.live.patience import patient
+from splitbrain.cluster.live.load_factor import patient
 from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 
 PATIENCE_NS = 5_000_000_000  # for a message or a sync whose turn it is, on an idle machine

@@ -7,7 +7,7 @@ import ray
 
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.live.cluster_start import last_line, ray_cluster
-from splitbrain.cluster.live.parcel import Parcel, pack, unpack
+from splitbrain.cluster.live.payload import Payload, pack, unpack
 
 T = TypeVar("T")
 AHEAD = 2  # tasks submitted for each core, so that none is idle
@@ -45,7 +45,7 @@ def map_tasks(
                 ray.cancel(reference, force=True)
 
 
-def carry_out(parcel: Parcel) -> Any:
+def carry_out(parcel: Payload) -> Any:
     """Call a function with an item; runs on a worker."""
     function, item = unpack(parcel)
     return function(item)

@@ -224,5 +224,4 @@ class Misread(Disk):
         self._misread = Disk(misdirected(super().load(), draw))
 
     def load(self) -> Stored:
-        """See `Disk.load`."""
         return self._misread.load()

@@ -8,7 +8,7 @@ cdef extern from "Python.h":
 
 
 cdef inline unsigned long long draw(Link link) except? 0:
-    """See `Link.draw`."""
+    """The compiled `Link.draw`."""
     cdef array draws = <array>link.draws
     if not Py_SIZE(draws):
         (<object>link).refill()

@@ -27,7 +27,6 @@ class WithInvariants(SimLoop):
             self._peers |= dict.fromkeys(servers, running)
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
-        """See `Loop.start`."""
         super().start(node_id, image, incarnation)
         node = self.nodes.get(node_id)
         if node is not None and self.checks_invariants:
@@ -36,7 +35,6 @@ class WithInvariants(SimLoop):
             self._inspector.attend(node, peers)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`."""
         super().crash(node_id)
         self._peers.get(node_id, {}).pop(node_id, None)
 

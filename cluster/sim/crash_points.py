@@ -61,14 +61,12 @@ class WritesLoop(SimLoop):
         self._to_restart: NodeId | None = None  # after the crash point, unless the schedule stops or starts it first
 
     def start(self, node_id: NodeId, *args: Any, **kwargs: Any) -> None:
-        """See `Loop.start`."""
         if node_id == self._to_restart:
             self._to_restart = None
         super().start(node_id, *args, **kwargs)
         self._look(node_id, 0)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`."""
         if node_id == self._to_restart:
             self._to_restart = None
         super().crash(node_id)
@@ -86,7 +84,6 @@ class WritesLoop(SimLoop):
         return handled
 
     def crash_draw(self, node: DrivenNode) -> Random:
-        """See `Loop.crash_draw`."""
         at_point = self._point is not None and len(self.writes) == self._point.write
         return _Kept(self._point.kept) if at_point and self._point is not None else super().crash_draw(node)
 

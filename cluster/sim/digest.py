@@ -46,7 +46,6 @@ class NoDigest(Digest):
         """See `Digest.add_events`."""
 
     def drain(self) -> None:
-        """See `Digest.drain`."""
         self.steps.clear()
 
 

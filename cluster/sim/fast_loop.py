@@ -44,7 +44,6 @@ class FastLoop(SimLoop):
         self._run_bulk = self._run_in_python if self.quick_steps is None else self.quick_steps(self).run
 
     def run_until(self, end_ns: int, watch: Watch) -> None:
-        """See `SimLoop.run_until`."""
         stop: Due = (end_ns, -1, STOP, NOBODY, NOBODY, None)
         heapq.heappush(self.heap, stop)
         while self._run_bulk(BULK - len(self.digest.steps)):
@@ -147,7 +146,6 @@ class FastLoop(SimLoop):
         return False
 
     def release(self, node: DrivenNode, effects: list[Effect]) -> None:
-        """See `Loop.release`."""
         source, links, now_ns, noted = node.id, node.links, self.now_ns, self._noted
         heap, push, number, log = self.heap, heapq.heappush, self.number, self._journal.pending.append
         sent = 0
@@ -174,7 +172,6 @@ class FastLoop(SimLoop):
         self.sent += sent
 
     def start_sync(self, node: DrivenNode) -> None:
-        """See `Loop.start_sync`."""
         if node.impairments is not HEALTHY or self._fsync_ns is None:
             super().start_sync(node)
             return
@@ -184,27 +181,22 @@ class FastLoop(SimLoop):
     # open nodes
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
-        """See `Loop.start`."""
         super().start(node_id, image, incarnation)
         self._look(node_id)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`."""
         super().crash(node_id)
         self._look(node_id)
 
     def pause(self, node_id: NodeId) -> None:
-        """See `Loop.pause`."""
         super().pause(node_id)
         self._look(node_id)
 
     def resume(self, node_id: NodeId) -> None:
-        """See `Loop.resume`."""
         super().resume(node_id)
         self._look(node_id)
 
     def regate(self, node: DrivenNode) -> None:
-        """See `Loop.regate`."""
         super().regate(node)
         self._look(node.id)
 

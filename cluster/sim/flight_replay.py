@@ -38,7 +38,7 @@ from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.models.corrupted import handlers_of
 from splitbrain.cluster.models.node_impairments import NodeImpairments
-from splitbrain.cluster.sim.replay import Around, Reel, Seen, Watch, Watched
+from splitbrain.cluster.sim.replay import Around, Seen, TraceBuffer, Watch, Watched
 from splitbrain.cluster.sim.trace import TracedNode, TraceLine
 
 
@@ -67,7 +67,7 @@ class FlightLoop(Loop):
     def __init__(self, setup: Setup, *, around: Around | None = None, watched: Watched | None = None) -> None:
         super().__init__(setup, "replay")
         self.touched = {}  # effects are carried out at the same places as in the run, not after each handler
-        self.reel = Reel(around)
+        self.reel = TraceBuffer(around)
         self.watch = Watch(watched)
         self.starts: Counter[NodeId] = Counter()
         self.inputs: Counter[NodeId] = Counter()  # number of inputs of each node
@@ -200,7 +200,6 @@ class FlightLoop(Loop):
     # what a loop does for its nodes
 
     def node_api(self, node: DrivenNode) -> Node:
-        """See `Loop.node_api`."""
         return TracedNode(node, self.reel)
 
     def release(self, node: DrivenNode, effects: list[Effect]) -> None:
@@ -212,7 +211,6 @@ class FlightLoop(Loop):
                 self._under_way[node.id, to, encoded(message)] += 1
 
     def start_sync(self, node: DrivenNode) -> None:
-        """See `Loop.start_sync`."""
         self._made.setdefault(node.id, deque()).append((WROTE, node.disk.unsynced()))
         node.disk.begin_sync()
 

@@ -51,16 +51,13 @@ class SimLoop(Loop):
         self._journal.copy_to = None
 
     def forward(self, due_ns: int, source: NodeId, target: NodeId, message: Message) -> None:
-        """See `Loop.forward`."""
         heapq.heappush(self.heap, (due_ns, self.number(), DELIVER, target, source, message))
 
     def start_sync(self, node: DrivenNode) -> None:
-        """See `Loop.start_sync`."""
         due_ns = self.now_ns + self.sync_ns(node)
         self.push(due_ns, SYNCED, node.id, node.id, (node.incarnation, self.begin_sync(node)))
 
     def publish(self, node: NodeId, event: Event) -> None:
-        """See `Loop.publish`."""
         self._journal.write(self.now_ns, node, event)
         if self._noted is None or type(event) in self._noted:
             self._note(node, event)
@@ -111,7 +108,6 @@ class SimLoop(Loop):
         return self._director.over and not was_over
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
-        """See `Loop.start`."""
         try:
             super().start(node_id, image, incarnation)
         except Exception:

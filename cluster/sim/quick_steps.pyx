@@ -73,7 +73,7 @@ cdef class NodeTurn(Turn):
         return 0
 
     cdef bint fires(self, object name, object scheduled_ns) except -1:
-        """See `DrivenNode.timer_due`."""
+        """The compiled `DrivenNode.timer_due`."""
         cdef DrivenNode node = self.node
         cdef dict scheduled = node._scheduled, deadlines = node._deadlines
         known_ns = scheduled.get(name)
@@ -115,7 +115,7 @@ cdef class QuickSteps:
         self.turn.heap, self.turn.number = self.heap, self.number
 
     def run(self, int count) -> bool:
-        """See `FastLoop._run_in_python`."""
+        """The compiled `FastLoop._run_in_python`."""
         self.steps = self.fast_loop.digest.steps
         self.sent = self.delivered = 0
         try:
@@ -191,7 +191,7 @@ cdef class QuickSteps:
         return quick is not None and (<Quick>quick).run(node.actor, sender, what, self.turn)
 
     cdef int release(self, DrivenNode node, list effects) except -1:
-        """See `FastLoop.release`."""
+        """The compiled `FastLoop.release`."""
         cdef tuple sent
         cdef Link link
         cdef dict links
@@ -221,7 +221,7 @@ cdef class QuickSteps:
         return 0
 
     cdef int transmit(self, object source, object target, object message) except -1:
-        """See `Loop.transmit`."""
+        """The compiled `Loop.transmit`."""
         if source != target or self.loop.recorder is not None:
             self.fast_loop.transmit(source, target, message)
             return 0
@@ -254,7 +254,7 @@ cdef class QuickSteps:
     # what waits for a node's CPU
 
     cdef int wait(self, DrivenNode node, int kind, object sender, object what) except -1:
-        """See `Mailboxes._queue`."""
+        """The compiled `Mailboxes._queue`."""
         cdef int node_id = node.id
         node.mailbox.append((kind, sender, what))
         waiting = len(node.mailbox)
@@ -276,14 +276,14 @@ cdef class QuickSteps:
         return 0
 
     cdef long long service_ns(self, CpuModel cpu, object message) except -1:
-        """See `CpuModel.service_ns`."""
+        """The compiled `CpuModel.service_ns`."""
         cdef long long byte_ns = cpu.byte_ns, request_ns = cpu.request_ns, cost_ns = cpu.message_ns
         if byte_ns:
             cost_ns += byte_ns * len(<bytes>size_of(message))
         return cost_ns + request_ns if request_ns and type(message) in REQUESTS else cost_ns
 
     cdef int served(self, DrivenNode node, object incarnation) except -1:
-        """See `Mailboxes._served`."""
+        """The compiled `Mailboxes._served`."""
         if node.incarnation != incarnation:
             return 0
         node.serving = False
@@ -294,7 +294,7 @@ cdef class QuickSteps:
     # the disk
 
     cdef int settle(self, DrivenNode node) except -1:
-        """See `DrivenNode.settle`."""
+        """The compiled `DrivenNode.settle`."""
         cdef Disk disk = <Disk>node.disk
         self.release(node, node.unsaved)
         if node.instant is True or node.impairments is not HEALTHY or self.fsync_ns is None:
@@ -316,13 +316,13 @@ cdef class QuickSteps:
         return 0
 
     cdef int begin_sync(self, DrivenNode node, Disk disk) except -1:
-        """See `FastLoop.start_sync`."""
+        """The compiled `FastLoop.start_sync`."""
         disk.syncing = True
         mark = (node.incarnation, disk.asked)
         return push(self.heap, (self.turn.now_ns + self.fsync_ns, self.number(), SYNCED_, node.id, node.id, mark))
 
     cdef int synced(self, object found, tuple mark) except -1:
-        """See `Loop._sync_done`."""
+        """The compiled `Loop._sync_done`."""
         cdef DrivenNode node
         cdef Disk disk
         cdef long long durable = mark[1]

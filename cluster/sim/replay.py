@@ -61,7 +61,7 @@ class Seen(Exception):
     """Raised when all requested lines were seen."""
 
 
-class Reel:
+class TraceBuffer:
     """The lines of a trace that a replay keeps: the last ones of each node, and those about one moment."""
 
     def __init__(self, around: Around | None) -> None:
@@ -73,7 +73,6 @@ class Reel:
         self._around = around
 
     def add(self, line: TraceLine) -> None:
-        """See `splitbrain.cluster.sim.trace.Trace.add`."""
         numbered = Numbered(self.count, line)
         self.count += 1
         self.last[line.node].append(numbered)
@@ -104,7 +103,7 @@ class Watch:
         self._watched = watched
         self._value: Any = None
 
-    def look(self, node_id: NodeId, loop: Loop, reel: Reel) -> None:
+    def look(self, node_id: NodeId, loop: Loop, reel: TraceBuffer) -> None:
         """Check the value after a step, a start or a crash of the node."""
         if self._watched is None or node_id != self._watched.node:
             return
@@ -139,7 +138,7 @@ class Rerun(Protocol):
     now_ns: int
     heap: list[Due]  # messages on their way, among other entries
     nodes: dict[NodeId, DrivenNode]
-    reel: Reel
+    reel: TraceBuffer
     watch: Watch
 
     def disk_left(self, node_id: NodeId) -> Stored: ...
@@ -151,23 +150,20 @@ class ReplayLoop(TracedLoop):
     def __init__(
         self, setup: Setup, director: Director, *, around: Around | None = None, watched: Watched | None = None
     ) -> None:
-        self.reel = Reel(around)
+        self.reel = TraceBuffer(around)
         self.watch = Watch(watched)
         journal = Journal(None, host="sim", origin_ns=0)
         super().__init__(setup, journal, director, trace=self.reel)
 
     def start(self, node_id: NodeId, *args: Any, **kwargs: Any) -> None:
-        """See `Loop.start`."""
         super().start(node_id, *args, **kwargs)
         self.watch.look(node_id, self, self.reel)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`."""
         super().crash(node_id)
         self.watch.look(node_id, self, self.reel)
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
-        """See `Loop.handle`."""
         handled = super().handle(kind, node_id, sender, what)
         self.watch.look(node_id, self, self.reel)
         return handled
@@ -197,7 +193,7 @@ def replay(loop: ReplayLoop, director: Director, *, until_ns: int | None) -> Non
         pass
 
 
-class Glimpse(msgspec.Struct, frozen=True, kw_only=True):
+class NodeSnapshot(msgspec.Struct, frozen=True, kw_only=True):
     """The state of one node at a moment."""
 
     node: str
@@ -212,7 +208,7 @@ class Glimpse(msgspec.Struct, frozen=True, kw_only=True):
     last: list[str] = []  # the last lines of the trace about it
 
 
-def glimpse(loop: Rerun, node_id: NodeId) -> Glimpse:
+def glimpse(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
     """Look at a node."""
     name = loop.setup.topology.name
     last = [text(one, name) for one in loop.reel.last[node_id]]
@@ -224,8 +220,8 @@ def glimpse(loop: Rerun, node_id: NodeId) -> Glimpse:
     node = loop.nodes.get(node_id)
     if node is None:
         disk = on_disk(loop.disk_left(node_id), unsynced=0)
-        return Glimpse(node=name(node_id), up=False, coming=on_its_way, disk=disk, last=last)
-    return Glimpse(
+        return NodeSnapshot(node=name(node_id), up=False, coming=on_its_way, disk=disk, last=last)
+    return NodeSnapshot(
         node=name(node_id),
         up=True,
         paused=node.paused,

@@ -16,7 +16,7 @@ from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 
 
-class ScribeLoop(SimLoop):
+class ScriptRecordingLoop(SimLoop):
     """A simulator that records its steps."""
 
     def __init__(self, setup: Setup, journal: Journal, director: Director) -> None:
@@ -24,22 +24,20 @@ class ScribeLoop(SimLoop):
         self.script: list[Turn] = []
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
-        """See `Loop.handle`."""
         word, node, whose, name, detail = key_of(kind, node_id, sender, what)
         content = fingerprint(what) if kind == DELIVER else b""
         self.script.append(Turn(self.now_ns, word, node, sender=whose, name=str(name), what=detail, content=content))
         return super().handle(kind, node_id, sender, what)
 
     def record(self, event: Event) -> None:
-        """See `SimLoop.record`."""
         self.script.append(Turn(self.now_ns, EMIT, NOBODY, what=event))
         super().record(event)
 
 
-class ScribeControl(SimControl):
+class ScriptRecordingControl(SimControl):
     """The simulator's levers; it records each call."""
 
-    def __init__(self, loop: ScribeLoop) -> None:
+    def __init__(self, loop: ScriptRecordingLoop) -> None:
         super().__init__(loop)
         self._script = loop.script
         self._now_ns: Callable[[], int] = lambda: loop.now_ns
@@ -89,8 +87,8 @@ def script_of(setup: Setup, director: Director) -> tuple[Turn, ...]:
 
     If a node's code fails, the script ends before that step, for a host would end there.
     """
-    loop = ScribeLoop(setup, Journal(None, host="sim", origin_ns=0), director)
-    director.begin(ScribeControl(loop), loop.record)
+    loop = ScriptRecordingLoop(setup, Journal(None, host="sim", origin_ns=0), director)
+    director.begin(ScriptRecordingControl(loop), loop.record)
     loop.schedule_director()
     for node in range(len(setup.topology.regions)):
         loop.start(node)

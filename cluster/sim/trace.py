@@ -125,43 +125,35 @@ class TracedLoop(PlainLoop):
         self._trace = trace
 
     def node_api(self, node: DrivenNode) -> Node:
-        """See `Loop.node_api`."""
         return TracedNode(node, self._trace)
 
     def start(self, node_id: NodeId, *args: Any, **kwargs: Any) -> None:
-        """See `Loop.start`."""
         self._trace.add(TraceLine(self.now_ns, node_id, "start", ()))
         super().start(node_id, *args, **kwargs)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`."""
         if node_id in self.nodes:
             self._trace.add(TraceLine(self.now_ns, node_id, "crash", ()))
         super().crash(node_id)
 
     def pause(self, node_id: NodeId) -> None:
-        """See `Loop.pause`."""
         self._trace.add(TraceLine(self.now_ns, node_id, "pause", ()))
         super().pause(node_id)
 
     def resume(self, node_id: NodeId) -> None:
-        """See `Loop.resume`."""
         self._trace.add(TraceLine(self.now_ns, node_id, "resume", ()))
         super().resume(node_id)
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
-        """See `Loop.apply_rules`."""
         self._trace.add(TraceLine(self.now_ns, NOBODY, "rules", tuple(map(_given, rules)), _calling_line()))
         super().apply_rules(rules)
 
     def change_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
-        """See `Loop.change_impairments`."""
         for node, impaired in impairments.items():
             self._trace.add(TraceLine(self.now_ns, node, "ails", (_given(impaired),), _calling_line()))
         super().change_impairments(impairments)
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
-        """See `Loop.handle`."""
         self._trace.add(TraceLine(self.now_ns, node_id, STEPS[kind], (sender, what)))
         return super().handle(kind, node_id, sender, what)
 

@@ -10,7 +10,7 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.journal import Written
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.doubled import with_forgotten_refusals
+from splitbrain.experiments.checkers.duplicated_requests import with_forgotten_refusals
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
 
@@ -58,7 +58,7 @@ class Checker(NamedTuple):
         verdict = self.of_run(msgspec.structs.replace(run, within_ns=default | run.within_ns))
         if verdict.valid != "unknown" or "too soon to tell" not in verdict.reason:
             return verdict
-        from splitbrain.experiments.checkers.stuck_calls import unless_stuck  # here: it imports the faults
+        from splitbrain.experiments.checkers.internal.stuck_calls import unless_stuck  # here: it imports the faults
 
         return unless_stuck(verdict, run)
 

@@ -27,10 +27,10 @@ from splitbrain.experiments.cli.output import (
     text,
     warn,
 )
+from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
+from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.hunt.hunting import Outcome, hunt, idle_in, quarry_of
 from splitbrain.experiments.hunt.search import MAX_JOBS, Effort, Progress
-from splitbrain.experiments.hunt.shrink import Progress as Shrinking
-from splitbrain.experiments.hunt.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near

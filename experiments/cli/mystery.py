@@ -13,13 +13,13 @@ from rich.console import Console
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, console, store_option
-from splitbrain.experiments.hunt.handout import answer as answers
-from splitbrain.experiments.hunt.handout.evidence import failing_run_of
-from splitbrain.experiments.hunt.handout.folder import FACTS, README, hand_out, read_sheet, refuse_taken
-from splitbrain.experiments.hunt.handout.sheet import EXPERIMENT, Sheet
-from splitbrain.experiments.hunt.mystery import LEVELS, failing_run
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.document import read_tree
+from splitbrain.experiments.teaching import answer as answers
+from splitbrain.experiments.teaching.evidence import failing_run_of
+from splitbrain.experiments.teaching.folder import FACTS, README, hand_out, read_sheet, refuse_taken
+from splitbrain.experiments.teaching.mystery import LEVELS, failing_run
+from splitbrain.experiments.teaching.sheet import EXPERIMENT, Sheet
 
 HIDDEN = ("hints", "answers")
 """The fields of a sheet that would give the solution away."""

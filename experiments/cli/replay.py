@@ -14,7 +14,7 @@ from splitbrain.cluster.sim.fabric import code_that_failed
 from splitbrain.cluster.sim.flight_replay import FlightLoop
 from splitbrain.cluster.sim.replay import (
     Around,
-    Glimpse,
+    NodeSnapshot,
     ReplayLoop,
     Rerun,
     UnknownAttribute,
@@ -32,13 +32,13 @@ from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, sto
 from splitbrain.experiments.cli.replay_counterexample import counterexample_again, marks_in
 from splitbrain.experiments.cli.replay_flight import fly_again, recorded_flight, recorded_run, same_flight, was_on_ray
 from splitbrain.experiments.cli.replay_steered import Steer, steer_options, steered_again
-from splitbrain.experiments.hunt.trial import try_plan
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.run.trial import try_plan
 from splitbrain.experiments.store import StoredRun
 
 LONG = 400  # characters
@@ -242,7 +242,7 @@ def _with_texts_as_keys(value: Any) -> Any:
     return [_with_texts_as_keys(one) for one in value] if isinstance(value, list | tuple) else value
 
 
-def _in_a_line(one: Glimpse, state: dict[str, Any]) -> str:
+def _in_a_line(one: NodeSnapshot, state: dict[str, Any]) -> str:
     """A node in one line, with the scalar parts of its state that are not zero, false or empty."""
     if not one.up:
         return f"{one.node}  down, {_messages(one)}"
@@ -253,7 +253,7 @@ def _in_a_line(one: Glimpse, state: dict[str, Any]) -> str:
     return f"{one.node}  {shown}{'; ' if shown else ''}{_messages(one)}"
 
 
-def _messages(one: Glimpse) -> str:
+def _messages(one: NodeSnapshot) -> str:
     return f"{counted(len(one.coming), 'message')} in flight to it"
 
 
@@ -262,7 +262,7 @@ def _short(text: str) -> str:
     return text if len(text) <= LONG else f"{text[: LONG // 2]} ... {text[-LONG // 2 :]}  (all of it: --json)"
 
 
-def _in_full(one: Glimpse, state: dict[str, Any]) -> list[str]:
+def _in_full(one: NodeSnapshot, state: dict[str, Any]) -> list[str]:
     """A node's full state, as lines."""
     known = [f"  {name}: {_short(str(value))}" for name, value in state.items()]
     timers = [f"  {name} at {due_ns / 1e6:.6f} ms" for name, due_ns in one.timers.items()]

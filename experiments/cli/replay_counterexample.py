@@ -5,8 +5,8 @@ from pathlib import Path
 from rich.console import Console
 
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
-from splitbrain.experiments.hunt.counterexample import Marks, marks_of, own_version
-from splitbrain.experiments.hunt.trial import Trial
+from splitbrain.experiments.counterexample.file import Marks, marks_of, own_version
+from splitbrain.experiments.run.trial import Trial
 
 
 def marks_in(target: str) -> Marks | None:

@@ -9,7 +9,7 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
-from splitbrain.experiments.hunt.steer import Steering, run_steered
+from splitbrain.experiments.counterexample.steer import Steering, run_steered
 from splitbrain.experiments.plan import Plan
 
 SHOWN = 5  # turns that could not be kept

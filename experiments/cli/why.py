@@ -11,7 +11,7 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import Answer, answering, console, store_option, warn
 from splitbrain.experiments.cli.replay_flight import was_on_ray
-from splitbrain.experiments.hunt.why import why as find_why
+from splitbrain.experiments.counterexample.why import why as find_why
 from splitbrain.experiments.run.request import Changes, plans_of
 
 

@@ -1,4 +1,4 @@
-"""What earlier releases offered in this package and the diagnosis no longer uses; see `splitbrain/old_names.py`."""
+"""What earlier releases offered in this package and the diagnosis no longer uses; see `splitbrain/moved_names.py`."""
 
 from collections.abc import Iterable, Sequence
 
@@ -97,7 +97,6 @@ class Splitter:
 
 
 def standstills(steps: Iterable[Step]) -> dict[NodeId, list[tuple[int, int]]]:
-    """See `find_standstills`."""
     return find_standstills((step, step.message) for step in steps)
 
 

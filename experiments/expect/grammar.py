@@ -209,15 +209,12 @@ class _Reader(ArithmeticReader[Expression]):
     factor = "a metric or a number"
 
     def number(self, match: re.Match[str]) -> Expression:
-        """See `ArithmeticReader.number`."""
         return _number(match["number"], match["apart"] or match["unit"] or "")
 
     def name(self, match: re.Match[str]) -> Expression:
-        """See `ArithmeticReader.name`."""
         return _reference(match["name"], match["labels"] or "")
 
     def combined(self, sign: str, left: Expression, right: Expression) -> Expression:
-        """See `ArithmeticReader.combined`."""
         if sign in "+-":
             if left.dimension != right.dimension:
                 raise MalformedExpectation(f"{left.dimension} {sign} {right.dimension} means nothing")

@@ -8,7 +8,7 @@ import msgspec
 from splitbrain.actors.errors import meaning_of
 from splitbrain.experiments.checkers.columns import FAIL, INFO, OK
 from splitbrain.experiments.checkers.functions import COMPARES, plain
-from splitbrain.experiments.checkers.queues import DEQUEUES
+from splitbrain.experiments.checkers.history.queues import DEQUEUES
 from splitbrain.experiments.formats.values import Truth
 
 UNSET: Any = msgspec.UNSET

@@ -2,9 +2,8 @@
 
 Read `hunting.py` first: it runs a whole hunt. A "document" is an experiment file as a plain dict.
 
-swarm        draws a document from a seed                 trial           runs one document and checks it
-noise        faults at random times                       search          many trials, on all cores or a Ray cluster
-adversaries  faults that react to events                  resolve         rewrites drawn faults as explicit steps
-shrink/      makes a failing document small               counterexample  writes it as a commented file
-story        a run's events in words                      handout/        turns a failing run into an exercise
+swarm         draws a document from a seed
+adversaries/  draws its faults
+search        runs many documents (`experiments/run/trial.py`), on all cores or a Ray cluster
+findings      stores a failing document as a counterexample
 """

@@ -9,14 +9,14 @@ import msgspec
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.own_class import NoSuchClass, load_class, written_at
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.hunt import memory
-from splitbrain.experiments.hunt.found import Found, keep
+from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
+from splitbrain.experiments.counterexample.shrink.paths import Path as Place
+from splitbrain.experiments.counterexample.shrink.paths import at
+from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
+from splitbrain.experiments.hunt import saved_progress
+from splitbrain.experiments.hunt.findings import Found, keep
 from splitbrain.experiments.hunt.properties import judges_of
 from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, Progress, has_calm, search
-from splitbrain.experiments.hunt.shrink import Progress as Shrinking
-from splitbrain.experiments.hunt.shrink.paths import Path as Place
-from splitbrain.experiments.hunt.shrink.paths import at
-from splitbrain.experiments.hunt.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, judged_by, swarm_of, with_mutant
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import file_model
@@ -155,8 +155,8 @@ def hunt(
 
     Raises: StoreError; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
-    path = memory.path_of(store, target, first)
-    progress = memory.recall(path, first) if resume else Progress(first=first)
+    path = saved_progress.path_of(store, target, first)
+    progress = saved_progress.recall(path, first) if resume else Progress(first=first)
     before, began_s = progress.done, time.monotonic()
     written_s = began_s
 
@@ -165,7 +165,7 @@ def hunt(
         told(now)
         if time.monotonic() - written_s > REMEMBER_EVERY_S:
             written_s = time.monotonic()
-            memory.remember(path, now)
+            saved_progress.remember(path, now)
 
     interrupted = False
     if not (progress.found and effort.until_found):
@@ -173,7 +173,7 @@ def hunt(
             search(target, progress, effort, noted)
         except KeyboardInterrupt:
             interrupted = True
-    memory.remember(path, progress)
+    saved_progress.remember(path, progress)
     took_s = time.monotonic() - began_s
     attempts = progress.found[:1] if effort.until_found else progress.found
     kept: list[Found] = []

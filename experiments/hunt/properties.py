@@ -1,7 +1,7 @@
 """Maps the property that a mutant breaks to the checkers that can detect it."""
 
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.hunt.trial import CRASHED
+from splitbrain.experiments.run.trial import CRASHED
 
 
 def judges_of(system: str, mutant: str) -> frozenset[str]:

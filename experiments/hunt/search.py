@@ -14,11 +14,11 @@ import msgspec
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.hunt.shrink.condemned import right_twin
+from splitbrain.experiments.counterexample.shrink.still_fails import right_twin
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document
-from splitbrain.experiments.hunt.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.run.collecting import collect_last_run, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
+from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.oddities import idle_mutant
 

@@ -18,16 +18,16 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments import expect
-from splitbrain.experiments.checkers.calm import WITHIN_NS
 from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS
+from splitbrain.experiments.counterexample.document_services import parties, server_names
+from splitbrain.experiments.counterexample.shrink.paths import Path as Place
+from splitbrain.experiments.counterexample.shrink.paths import at, replaced
 from splitbrain.experiments.hunt import strength
-from splitbrain.experiments.hunt.adversaries import adversaries_of, is_of_outages
-from splitbrain.experiments.hunt.borne import borne, bounds_of
-from splitbrain.experiments.hunt.noise import noise_of, own_faults_of
-from splitbrain.experiments.hunt.parties import parties, server_names
+from splitbrain.experiments.hunt.adversaries.noise import noise_of, own_faults_of
+from splitbrain.experiments.hunt.adversaries.table import adversaries_of, is_of_outages
+from splitbrain.experiments.hunt.fault_limits import borne, bounds_of
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
-from splitbrain.experiments.hunt.shrink.paths import Path as Place
-from splitbrain.experiments.hunt.shrink.paths import at, replaced
 from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of

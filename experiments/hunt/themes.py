@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.hunt.adversaries import ADVERSARIES
-from splitbrain.experiments.hunt.scene import Scene
+from splitbrain.experiments.hunt.adversaries.context import AdversaryContext
+from splitbrain.experiments.hunt.adversaries.table import ADVERSARIES
 from splitbrain.experiments.hunt.search_space import SearchSpace
 from splitbrain.experiments.near_words import did_you_mean
 
@@ -67,7 +67,9 @@ def problem_of(name: str, space: SearchSpace, clusters: Sequence[tuple[str, ...]
     if name in OF_ONE_SYSTEM and not space.system:
         return f"{name} is for a file with one system, not for services"
     safety_ns = space.duration_ns - space.calm_ns
-    scenes = (Scene(space, stream(seed, "hunt", name), safety_ns, servers) for seed, servers in enumerate(clusters))
+    scenes = (
+        AdversaryContext(space, stream(seed, "hunt", name), safety_ns, servers) for seed, servers in enumerate(clusters)
+    )
     if any(step for scene in scenes for step in ADVERSARIES[name](scene)):
         return None
     return f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; see docs/hunt.md"

@@ -1,6 +1,6 @@
 """Whether a schedule was carried out: its faults hit a server, and its commands were carried out."""
 
-from splitbrain.experiments.checkers.commands import undone_commands
+from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
 

@@ -10,7 +10,7 @@ from splitbrain.actors.events.clocks import Stamped
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.engine.drive import WALL_CLOCK_AT_START_NS
-from splitbrain.experiments.checkers.versions import Step, accesses
+from splitbrain.experiments.checkers.history.versions import Step, accesses
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 from splitbrain.experiments.metrics.stores import by_store
 from splitbrain.experiments.recording import Recording, of_kinds

@@ -66,26 +66,21 @@ class CountedColumns:
 
     @property
     def total(self) -> int:
-        """See `Counted.total`."""
         return len(self._operations)
 
     def count(self, outcome: str) -> int:
-        """See `Counted.count`."""
         return int((self._operations.outcome == OUTCOMES.index(outcome)).sum())
 
     @property
     def answered(self) -> int:
-        """See `Counted.answered`."""
         return int(self._operations.answered.sum())
 
     @property
     def rejected(self) -> int:
-        """See `Counted.rejected`."""
         return int(self._operations.rejected.sum())
 
     @property
     def in_flight_max(self) -> int:
-        """See `Counted.in_flight_max`."""
         import numpy as np
 
         begun, ended = np.sort(self._operations.invoke_ns), np.sort(self._operations.ended_ns)
@@ -94,7 +89,6 @@ class CountedColumns:
 
     @property
     def open_ns(self) -> int:
-        """See `Counted.open_ns`."""
         those = self._operations
         if self._span is not None:
             return int((those.ended_ns.clip(*self._span) - those.invoke_ns.clip(*self._span)).sum())
@@ -111,11 +105,9 @@ class CountedColumns:
 
     @property
     def latency_mean_ns(self) -> float | None:
-        """See `Counted.latency_mean_ns`."""
         return int(self._latencies_ns.sum()) / len(self._latencies_ns) if len(self._latencies_ns) else None
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
-        """See `Counted.latency_ns`."""
         return percentile(self._latencies_ns, per_mille, at_least=at_least)
 
 
@@ -177,28 +169,23 @@ class CountedGroup:
 
     @property
     def total(self) -> int:
-        """See `Counted.total`."""
         return self._ends.total()
 
     def count(self, outcome: str) -> int:
-        """See `Counted.count`."""
         return sum(count for (ended, _, _), count in self._ends.items() if ended == outcome)
 
     @property
     def answered(self) -> int:
-        """See `Counted.answered`."""
         return sum(count for (_, _, answered), count in self._ends.items() if answered)
 
     @property
     def rejected(self) -> int:
-        """See `Counted.rejected`."""
         return sum(
             count for (outcome, error, _), count in self._ends.items() if outcome == "fail" and is_rejection(error)
         )
 
     @cached_property
     def in_flight_max(self) -> int:
-        """See `Counted.in_flight_max`."""
         query = f"""
             SELECT max(open), sum(change) FROM (
                 SELECT change, sum(change) OVER (ORDER BY at_ns, change ROWS UNBOUNDED PRECEDING) AS open FROM (
@@ -213,16 +200,13 @@ class CountedGroup:
 
     @property
     def open_ns(self) -> int:
-        """See `Counted.open_ns`."""
         return self._open_ns
 
     @property
     def latency_mean_ns(self) -> float | None:
-        """See `Counted.latency_mean_ns`."""
         return self._latencies_ns / self.answered if self.answered else None
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
-        """See `Counted.latency_ns`."""
         counts = self._histogram(PARTS_NS[0], 0, None)
         count = sum(counts.values())
         if count < max(1, at_least):

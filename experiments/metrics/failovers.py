@@ -12,7 +12,7 @@ from splitbrain.actors.events.regions import ChangeHeld, RegionMarked
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
-from splitbrain.experiments.checkers.held_up import DELAY_NOTHING, end_of
+from splitbrain.experiments.checkers.final_state.delays import DELAY_NOTHING, end_of
 from splitbrain.experiments.metrics.sample import MS, SECOND, NoValue
 from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.intervals import Intervals

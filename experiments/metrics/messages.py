@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Callable
 
 from splitbrain.actors.events.streams import Evicted, HighWatermark, Lagged, Missed, Rebalanced
-from splitbrain.experiments.checkers.delivered import Effects, effects_in
+from splitbrain.experiments.checkers.final_state.delivered import Effects, effects_in
 from splitbrain.experiments.metrics.consumers import Membership, Reader, membership, progress
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, total
 from splitbrain.experiments.recording import Recording

@@ -173,7 +173,6 @@ class ServedBatches(ABC):
         """The operations of each client node, by ascending node."""
 
     def oks(self, span: Span) -> int:
-        """See `Served.oks`."""
         return self._oks(span)
 
     def _count_oks(self, span: Span) -> int:
@@ -181,22 +180,18 @@ class ServedBatches(ABC):
         return sum(int(one.sum()) for one in found)
 
     def last_begun_ns(self, span: Span) -> int | None:
-        """See `Served.last_begun_ns`."""
         before = (one.intended_ns[one.intended_ns < span.end_ns] for one in self.by_start())
         return max((int(times_ns[-1]) for times_ns in before if len(times_ns)), default=None)
 
     def longest_ns(self, span: Span) -> int | None:
-        """See `Served.longest_ns`."""
         silences = self._silences(span)
         return max([silences.short_ns, *starmap(span.cut, silences.gaps)]) if self.of_node else None
 
     def outages(self, span: Span) -> list[Outage]:
-        """See `Served.outages`."""
         found = [Outage(node, *gap) for node, its in self.of_node.items() for gap in its._silences(span).gaps]
         return sorted((one for one in found if one.end_ns - one.begin_ns >= LONG_NS), key=itemgetter(1, 0))
 
     def unasked(self, span: Span) -> list[Span]:
-        """See `Served.unasked`."""
         import numpy as np
 
         found: list[Span] = []
@@ -209,7 +204,6 @@ class ServedBatches(ABC):
         return [*found, Span(busy_until_ns, span.end_ns)] if span.end_ns - busy_until_ns >= LONG_NS else found
 
     def failing(self, span: Span, unsent: Sequence[Unsent] = ()) -> list[Outage]:
-        """See `Served.failing`."""
         found: list[Outage] = []
         for node, its in self.of_node.items():
             for at_ns in its._bad(span.end_ns, [one.intended_ns for one in unsent if one.node == node]):
@@ -220,7 +214,6 @@ class ServedBatches(ABC):
         return sorted(found, key=itemgetter(1, 0))
 
     def uptime(self, unsent: Sequence[Unsent], span: Span) -> float | None:
-        """See `Served.uptime`."""
         in_vain: dict[NodeId, list[int]] = defaultdict(list)
         for one in unsent:
             in_vain[one.node].append(one.intended_ns)
@@ -329,16 +322,13 @@ class ServedColumns(ServedBatches):
         return made
 
     def by_start(self) -> Iterable[Batch]:
-        """See `ServedBatches.by_start`."""
         return [self._all.sorted_by(self._all.intended_ns)] if len(self._node) else []
 
     def by_end(self) -> Iterable[Batch]:
-        """See `ServedBatches.by_end`."""
         return [self._all.sorted_by(self._all.ended_ns)] if len(self._node) else []
 
     @cached_property
     def of_node(self) -> Mapping[NodeId, ServedBatches]:
-        """See `ServedBatches.of_node`."""
         nodes = sorted(set(self._node.tolist()))  # np.unique imports numpy.ma, which takes longer than a short run
         if len(nodes) == 1:
             return {nodes[0]: self}

@@ -24,13 +24,11 @@ class ServedTable(ServedBatches):
         self._history = history
 
     def by_start(self) -> Iterator[Batch]:
-        """See `ServedBatches.by_start`."""
         for begin_ns, end_ns in self._ranges:
             for batch in self._read(f"intended_ns >= {begin_ns} AND intended_ns < {end_ns}"):
                 yield batch.sorted_by(batch.intended_ns)
 
     def by_end(self) -> Iterator[Batch]:
-        """See `ServedBatches.by_end`."""
         yield from self._read("ended_ns IS NULL")
         for begin_ns, end_ns in reversed(self._ranges):
             for batch in self._read(f"ended_ns >= {begin_ns} AND ended_ns < {end_ns}"):
@@ -38,7 +36,6 @@ class ServedTable(ServedBatches):
 
     @cached_property
     def of_node(self) -> Mapping[NodeId, ServedBatches]:
-        """See `ServedBatches.of_node`."""
         nodes = [node for (node,) in self._history.ask("SELECT DISTINCT node FROM history ORDER BY node")]
         if len(nodes) == 1:
             return {nodes[0]: self}

@@ -9,7 +9,7 @@ from typing import NamedTuple
 import msgspec
 
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.checkers.held_up import DELAY_NOTHING
+from splitbrain.experiments.checkers.final_state.delays import DELAY_NOTHING
 from splitbrain.experiments.metrics import outages
 from splitbrain.experiments.metrics.columns import NEVER
 from splitbrain.experiments.metrics.outages import Served, Span, measured

@@ -8,12 +8,12 @@ from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.fates import Finding, Judged
-from splitbrain.experiments.checkers.held_up import settle_times_in
-from splitbrain.experiments.checkers.membership import detections
-from splitbrain.experiments.checkers.replacements import shown_by
-from splitbrain.experiments.checkers.replicas_apart import of_judged_stores, replicas_apart_in
-from splitbrain.experiments.checkers.siblings import conclusive
+from splitbrain.experiments.checkers.final_state.delays import settle_times_in
+from splitbrain.experiments.checkers.final_state.missed_replicas import of_judged_stores, replicas_apart_in
+from splitbrain.experiments.checkers.final_state.replacements import shown_by
+from splitbrain.experiments.checkers.final_state.siblings import conclusive
+from splitbrain.experiments.checkers.final_state.write_anomalies import Finding, Judged
+from splitbrain.experiments.checkers.internal.membership import detections
 from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.false_conflicts import false_conflicts
 from splitbrain.experiments.metrics.operations import P99_NEEDS

@@ -12,9 +12,9 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import SIBLINGS
-from splitbrain.experiments.checkers.fates import JUDGED, Judged, judge_siblings
-from splitbrain.experiments.checkers.held_up import DELAY_NOTHING
-from splitbrain.experiments.checkers.replicas import final_state, last_disturbance_ns
+from splitbrain.experiments.checkers.final_state.delays import DELAY_NOTHING
+from splitbrain.experiments.checkers.final_state.write_anomalies import JUDGED, Judged, judge_siblings
+from splitbrain.experiments.checkers.internal.replicas import final_state, last_disturbance_ns
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
 from splitbrain.experiments.recording.services import asked_by, calls, of_workloads

@@ -10,7 +10,7 @@ from splitbrain.actors.history import CallBegan, Operation, Retried
 from splitbrain.actors.message import Event
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.experiments.checkers.fates import Judged
+from splitbrain.experiments.checkers.final_state.write_anomalies import Judged
 from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.columns import columns_of
 from splitbrain.experiments.metrics.counted import Counted, CountedColumns, Grid

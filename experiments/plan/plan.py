@@ -100,7 +100,6 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def title(self) -> str:
-        """See `title_of`."""
         return title_of(self.experiment, self.variant, self.matrix)
 
     @property

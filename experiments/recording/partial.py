@@ -37,7 +37,6 @@ class PartialEvents(Sequence[Observed], IndexedEvents):
         return self._events[index]
 
     def of_kinds(self, kinds: tuple[type[Event], ...]) -> Iterator[Observed]:
-        """See `IndexedEvents.of_kinds`."""
         require(kinds, self._unrecorded)
         return of_kinds(self._events, *kinds)
 

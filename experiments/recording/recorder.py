@@ -48,11 +48,9 @@ class HeldHistory:
         self._events: list[tuple[int, NodeId, Invoke | Return]] = []
 
     def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> None:
-        """See `History.take`."""
         self._events.append((time_ns, node, item))
 
     def told(self) -> Sequence[Operation]:
-        """See `History.told`."""
         return operations(self._events)
 
 
@@ -131,7 +129,6 @@ class Recorder:
             self._reach = reach
 
     def hold_less(self) -> None:
-        """See `Events.hold_less`."""
         self._events.hold_less()
 
     def _take_commit(self, time_ns: int, node: NodeId, item: Committed) -> None:

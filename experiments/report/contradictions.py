@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import parted
-from splitbrain.experiments.checkers.election_safety import two_leaders
-from splitbrain.experiments.checkers.fates import seen_by, value_of
+from splitbrain.experiments.checkers.final_state.write_anomalies import seen_by, value_of
+from splitbrain.experiments.checkers.internal.election_safety import two_leaders
 from splitbrain.experiments.recording.leadership import beliefs
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.report.operation_words import in_words

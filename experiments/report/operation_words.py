@@ -3,7 +3,7 @@
 from typing import Any
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.fates import seen_by, value_of
+from splitbrain.experiments.checkers.final_state.write_anomalies import seen_by, value_of
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.recording.error_replies import WITHOUT_REPLY
 

@@ -16,7 +16,7 @@ from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import Progress, fabric_session, map_function, unwatched
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.execute import Finished, execute
-from splitbrain.experiments.store.parcel import pack, unpack
+from splitbrain.experiments.store.archive import pack, unpack
 
 R = TypeVar("R")
 

@@ -6,7 +6,7 @@ from itertools import islice
 
 from splitbrain.actors.flow import failure
 from splitbrain.actors.service_engine import FlowFailed
-from splitbrain.experiments.checkers.commands import undone_commands
+from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.metrics import Recovery, recoveries
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import workloads_of

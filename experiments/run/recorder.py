@@ -7,11 +7,11 @@ from pathlib import Path
 
 from splitbrain.cluster.journal import Written
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.judge.onlookers import Onlookers
+from splitbrain.experiments.judge.streaming_checkers import StreamingCheckers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.second_process import Outcome, SecondProcess, can_fork
-from splitbrain.experiments.store import seal
+from splitbrain.experiments.store import finalise
 from splitbrain.experiments.store.recorded import Sealing
 
 FORK_AFTER = 10_000  # entries; a run with fewer is over before a second process has paid off
@@ -27,7 +27,7 @@ class RunRecorder:
         self._folder, self._plan = folder, plan
         self._first: list[Written] | None = [] if second_core else None  # entries, until the run is known to be long
         self._second: SecondProcess | None = None
-        self._onlookers: Onlookers | None = None
+        self._onlookers: StreamingCheckers | None = None
         self._sealing: Sealing | None = None  # None: it has not seen everything
         self._failed = False
         self.took_s = 0.0  # of the run's time
@@ -50,7 +50,7 @@ class RunRecorder:
         began_s, sealing, self._failed = time.monotonic(), self._sealing, True  # set until all entries are taken
         try:
             if sealing is None:
-                self._onlookers = Onlookers(self._plan)
+                self._onlookers = StreamingCheckers(self._plan)
                 sealing = Sealing(self._folder, self._plan, self._onlookers.follow)
             sealing.take(entries)
         except Exception:
@@ -78,6 +78,6 @@ class RunRecorder:
             self._seal(self._first)
             self._first = None
         if self._failed or self._sealing is None or self._onlookers is None:
-            self._sealing, onlookers = None, Onlookers(self._plan)
-            return seal(self._folder, self._plan, onlookers.follow), onlookers.verdicts()
+            self._sealing, onlookers = None, StreamingCheckers(self._plan)
+            return finalise(self._folder, self._plan, onlookers.follow), onlookers.verdicts()
         return self._sealing.told(), self._onlookers.verdicts()

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.experiments.judge import Judged, judge_run
-from splitbrain.experiments.judge.onlookers import Onlookers
+from splitbrain.experiments.judge.streaming_checkers import StreamingCheckers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.collecting import release_last_run
 from splitbrain.experiments.run.effects import effects_of
@@ -80,7 +80,7 @@ class SecondProcess:
             signal.signal(number, signal.SIG_IGN)  # an interrupted run is judged too
         tempfile.tempdir = str(folder / JOURNALS)  # this process is killed in the end, and that folder is removed
         import_module("numpy")  # while there is time; most metrics need it
-        onlookers = Onlookers(plan)
+        onlookers = StreamingCheckers(plan)
         recording = seal_growing(folder, plan, onlookers.follow, may_grow=self._may_grow)
         return Outcome(judge_run(plan, recording, known=onlookers.verdicts()), effects_of(plan, recording))
 

@@ -84,7 +84,6 @@ class WatchedDirector(Director):
 
     @property
     def watches(self) -> tuple[type[Event], ...] | None:
-        """See `splitbrain.cluster.director.Director`."""
         if self._wanted is None:
             return None
         mine = WATCHED if self._meters is None else (*WATCHED, *PrometheusCollector.watches)
@@ -97,29 +96,23 @@ class WatchedDirector(Director):
 
     @property
     def over(self) -> bool:
-        """See `splitbrain.cluster.director.Director`."""
         return self._director.over
 
     @property
     def stops_nodes(self) -> bool:
-        """See `splitbrain.cluster.director.Director`."""
         return self._director.stops_nodes
 
     def begin(self, control: Control, record: Callable[[Event], None]) -> None:
-        """See `splitbrain.cluster.director.Director`."""
         self._control = control
         self._director.begin(control, record)
 
     def due_ns(self) -> int | None:
-        """See `splitbrain.cluster.director.Director`."""
         return self._director.due_ns()
 
     def advance(self, now_ns: int) -> None:
-        """See `splitbrain.cluster.director.Director`."""
         self._director.advance(now_ns)
 
     def finish(self, now_ns: int) -> None:
-        """See `splitbrain.cluster.director.Director`."""
         self._director.finish(now_ns)
 
     def observe(self, node: NodeId, event: Event, time_ns: int) -> None:

@@ -79,7 +79,6 @@ class _Reader(ArithmeticReader[Quantity]):
         return self.whole()
 
     def number(self, match: re.Match[str]) -> Quantity:
-        """See `ArithmeticReader.number`."""
         unit = match["unit"] or ""
         for word in unit.split("/"):
             if word in self.known and not is_unit(word):
@@ -89,7 +88,6 @@ class _Reader(ArithmeticReader[Quantity]):
         return amount(match["number"], unit)
 
     def name(self, match: re.Match[str]) -> Quantity:
-        """See `ArithmeticReader.name`."""
         name = match["name"]
         if name == CEIL and self.peek() == "(":
             return rounded_up(self._factor())
@@ -99,7 +97,6 @@ class _Reader(ArithmeticReader[Quantity]):
         return self.known[name]
 
     def combined(self, sign: str, left: Quantity, right: Quantity) -> Quantity:
-        """See `ArithmeticReader.combined`."""
         if sign in "+-" and not left.is_compatible_with(right):
             both = f"{text_of(readable(left))} {sign} {text_of(readable(right))}"
             raise MalformedExpectation(f"{both} means nothing: the units differ in kind")

@@ -198,11 +198,9 @@ class Part(Kind):
         self.model = model
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         return self.model().read(value, path, wrong)
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         model = self.model()
         return {"$ref": f"#/$defs/{parts.setdefault(model, _free_name(model.__name__, parts))}"}
 

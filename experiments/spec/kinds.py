@@ -40,11 +40,9 @@ class Anything(Kind):
     """Any value; it is checked elsewhere."""
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         return value
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return {}
 
 
@@ -57,7 +55,6 @@ class Plain(Kind):
         self.kind = kind
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         if type(value) is self.kind:
             return value
         if self.kind is float and type(value) is int and abs(value) <= MAX_FLOAT:
@@ -65,7 +62,6 @@ class Plain(Kind):
         wrong.append(Mistake(path, not_of(self.kind, value)))
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return {"type": self.SCHEMAS[self.kind]}
 
 
@@ -76,14 +72,12 @@ class Words(Kind):
         self.words = words
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         if not any(type(value) is type(word) and value == word for word in self.words):  # 1 is neither 1.0 nor true
             listed = ", ".join(word if isinstance(word, str) else shown(word) for word in self.words)
             wrong.append(Mistake(path, f"{shown(value)} is not one of {listed}"))
         return value
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         types = {Plain.SCHEMAS[type(word)] for word in self.words}
         return ({"type": types.pop()} if len(types) == 1 else {}) | {"enum": list(self.words)}
 
@@ -96,14 +90,12 @@ class Text(Kind):
         self.written = schema
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         try:
             return self.function(value)
         except ValueError as error:
             wrong.append(Mistake(path, str(error)))
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return dict(self.written)
 
 
@@ -114,11 +106,9 @@ class Maybe(Kind):
         self.inner = inner
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         return None if value is None else self.inner.read(value, path, wrong)
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return {"anyOf": [self.inner.schema(parts), {"type": "null"}]}
 
 
@@ -129,14 +119,12 @@ class Several(Kind):
         self.item = item
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         if not isinstance(value, list):
             wrong.append(Mistake(path, not_of(list, value)))
             return []
         return [self.item.read(item, (*path, place), wrong) for place, item in enumerate(value)]
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return {"type": "array", "items": self.item.schema(parts)}
 
 
@@ -147,14 +135,12 @@ class Named(Kind):
         self.value = value
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         if not isinstance(value, dict):
             wrong.append(Mistake(path, not_of(dict, value)))
             return {}
         return {name: self.value.read(inner, (*path, name), wrong) for name, inner in value.items()}
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return {"type": "object", "additionalProperties": self.value.schema(parts) or True}
 
 
@@ -207,7 +193,6 @@ class Limited(Kind):
         self.limits = limits
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         if (message := self.limits.out_of_range(value)) is not None:
             wrong.append(Mistake(path, message))
             return None
@@ -218,7 +203,6 @@ class Limited(Kind):
         return found
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         found = self.inner.schema(parts)
         limited = found["anyOf"][0] if isinstance(self.inner, Maybe) else found
         names = self.LIMITS | self.LENGTHS.get(limited.get("type", ""), {})
@@ -234,11 +218,9 @@ class Prepared(Kind):
         self.inner = inner
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         return self.inner.read(self.prepare(value), path, wrong)
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return self.inner.schema(parts)
 
 
@@ -250,9 +232,7 @@ class OneOf(Kind):
         self.both = first, second
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         return self.both[not self.is_first(value)].read(value, path, wrong)
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return {"oneOf": [kind.schema(parts) for kind in self.both]}

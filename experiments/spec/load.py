@@ -13,9 +13,9 @@ from splitbrain.experiments.spec.checks import check_file
 from splitbrain.experiments.spec.document import Tree, read_tree
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.spec.fitted import every_step, schedule_of
+from splitbrain.experiments.spec.further_errors import found_without
 from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.limits import check_limits
-from splitbrain.experiments.spec.mended import found_without
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.spec.oddities import oddities
 from splitbrain.experiments.spec.points import MAX_UNFOLDED, Place, places, variant_names

@@ -339,11 +339,9 @@ class RaftOfService(Kind):
         self.groups = groups
 
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
-        """See `Kind.read`."""
         return self.alone.read(value, path, wrong)
 
     def schema(self, parts: Parts) -> Schema:
-        """See `Kind.schema`."""
         return {"anyOf": [self.alone.schema(parts), self.groups.schema(parts)]}
 
 

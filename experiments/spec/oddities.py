@@ -10,7 +10,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import parted
-from splitbrain.experiments.checkers.held_up import SETTLE_NS
+from splitbrain.experiments.checkers.final_state.delays import SETTLE_NS
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec.fitted import ON, every_step, schedule_of, why_left_out

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.store.folder import OpenRun, StoredRun, create, open_run, runs, unreadable
     from splitbrain.experiments.store.naming import find_group, find_run, find_runs
     from splitbrain.experiments.store.origin import Origin
-    from splitbrain.experiments.store.recorded import drop_journals, load_recording, seal, tabled
+    from splitbrain.experiments.store.recorded import drop_journals, finalise, load_recording, tabled
     from splitbrain.experiments.store.summary import Expected, Summary
 
 __all__ = [
@@ -35,13 +35,13 @@ __all__ = [
     "Summary",
     "create",
     "drop_journals",
+    "finalise",
     "find_group",
     "find_run",
     "find_runs",
     "load_recording",
     "open_run",
     "runs",
-    "seal",
     "tabled",
     "unreadable",
 ]
@@ -50,7 +50,7 @@ MODULES = {
     "folder": ("OpenRun", "StoredRun", "create", "open_run", "runs", "unreadable"),
     "naming": ("find_group", "find_run", "find_runs"),
     "origin": ("Origin",),
-    "recorded": ("drop_journals", "load_recording", "seal", "tabled"),
+    "recorded": ("drop_journals", "load_recording", "finalise", "tabled"),
     "summary": ("Expected", "Summary"),
 }
 

@@ -69,7 +69,7 @@ cdef class Column:
 
 
 def encoded(str kind, object values):
-    """See `parquet_columns.encoded`."""
+    """The compiled `parquet_columns.encoded`."""
     cdef Column column = Column()
     cdef Py_ssize_t present = 0
     cdef int small
@@ -135,7 +135,7 @@ cdef int put_text(Column column, object text) except -1:
 
 
 cdef class QuickRows:
-    """See `EventRows`."""
+    """The compiled `EventRows`."""
 
     cdef dict names, kinds  # type of events -> its number, its fields, and what stands before each; (): left out
     cdef list tags
@@ -153,7 +153,7 @@ cdef class QuickRows:
         return self.fields.size
 
     def take(self, object entries) -> None:
-        """See `EventRows.take`."""
+        """The compiled `EventRows.take`."""
         cdef tuple written, about
         cdef long long time_ns
         cdef int node
@@ -172,7 +172,7 @@ cdef class QuickRows:
             self.numbers.put(<char*>&number, 1)
 
     def columns(self) -> dict:
-        """See `EventRows.columns`."""
+        """The compiled `EventRows.columns`."""
         which = levels((), self.numbers.size)
         nodes = memoryview((<char*>self.nodes.data)[:self.nodes.size]).cast("i")
         return {

@@ -137,7 +137,7 @@ class Sealing:
             return recording
 
 
-def seal(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] = lambda _: None) -> Recording:
+def finalise(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] = lambda _: None) -> Recording:
     """Turn a run's journals into Parquet files; see `Sealing`.
 
     Raises: StoreError if the journals can't be read; they stay.
@@ -152,7 +152,7 @@ def seal(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] =
 def seal_growing(
     folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None], *, may_grow: Callable[[], bool]
 ) -> Recording:
-    """Like `seal`, for the one journal of a simulation that goes on; `may_grow` as in `read_flushes`. It is kept."""
+    """Like `finalise`, for the one journal of a simulation that goes on; `may_grow` as in `read_flushes`. It is kept."""
     (path,) = _journals(folder)
     sealing, count = Sealing(folder, plan, follow), 0
     for entries in read_flushes(path, event_types(plan), may_grow=may_grow):

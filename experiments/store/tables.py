@@ -125,7 +125,6 @@ class HistoryParts:
             self._most_held = PART
 
     def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> None:
-        """See `splitbrain.experiments.recording.History.take`."""
         if given := self._joiner.take(time_ns, node, item):
             self._add(given)
 

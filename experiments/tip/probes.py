@@ -18,11 +18,11 @@ from splitbrain.cluster.own_class import loaded_sources
 from splitbrain.cluster.own_modules import imported_beside
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.decoding import decode_json
-from splitbrain.experiments.hunt.trial import run_in_memory
 from splitbrain.experiments.plan import Plan, encode
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.pool import ProcessDied, in_pools
+from splitbrain.experiments.run.trial import run_in_memory
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.origin import commit
 from splitbrain.experiments.tip.served import Served, served

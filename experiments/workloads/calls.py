@@ -21,12 +21,10 @@ class Calls(Workload, frozen=True):
     keys: int = 8
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         key = f"k{rng.randrange(self.keys) + 1}"
         return Call(pick(self.mix, rng), key, unique)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if not self.mix:
             found.append(("mix", "name the functions that are called, such as mix: {order: 100%}"))

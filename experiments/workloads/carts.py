@@ -21,7 +21,6 @@ class Carts(SettlingWorkload, frozen=True):
     reads: Share = 0.4  # the share of the operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         key, drawn = f"k{rng.randrange(self.keys) + 1}", rng.random()
         if drawn < self.reads:
             return Call("read", key, None)
@@ -31,11 +30,9 @@ class Carts(SettlingWorkload, frozen=True):
         return Call("add", key, unique)
 
     def settled_call(self, number: int) -> Call:
-        """See `SettlingWorkload.settled_call`."""
         return Call("read", f"k{number % self.keys + 1}", None)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.keys < 1:
             found.append(("keys", "at least 1 cart is needed"))

@@ -24,18 +24,15 @@ class Changes(SettlingWorkload, frozen=True):
     keys: int = 4  # number of keys; fewer give more conflicts
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         key = f"k{rng.randrange(self.keys) + 1}"
         if rng.random() < 0.2:
             return Call("read", key, None)
         return Call("change", key, DRAWN[self.type](rng, unique))
 
     def settled_call(self, number: int) -> Call:
-        """See `SettlingWorkload.settled_call`."""
         return Call("read", f"k{number % self.keys + 1}", None)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("keys", "at least 1 key is needed")] if self.keys < 1 else [])
 
 

@@ -31,7 +31,6 @@ class FlashSale(TransactionWorkload, frozen=True):
         return f"p{draws.randrange(self.products) + 1}"
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
-        """See `TransactionWorkload.steps`."""
         counter = SOLD + plan
         if not done:
             if self.take == "conditional":
@@ -48,7 +47,6 @@ class FlashSale(TransactionWorkload, frozen=True):
         return (("w", counter, count + 1), ("w", order, count + 1))
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         found += [(name, "at least 1 is needed") for name in ("products", "stock") if getattr(self, name) < 1]
         return found
@@ -64,5 +62,4 @@ class Report(TransactionWorkload, frozen=True):
         return None
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
-        """See `TransactionWorkload.steps`."""
         return () if done else (("range", all_of(SOLD), None), ("range", all_of(ORDER), None))

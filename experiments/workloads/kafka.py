@@ -22,7 +22,6 @@ class Kafka(Workload, frozen=True):
     sends: Share = 0.5  # the share of the steps that send; the others poll
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         steps: list[Any] = []
         for place in range(rng.randrange(self.longest) + 1):
             if rng.random() < self.sends:
@@ -32,7 +31,6 @@ class Kafka(Workload, frozen=True):
         return Call("txn", "", tuple(steps))
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         found += [("partitions", "there must be 1 at least")] if self.partitions < 1 else []
         return found + ([("longest", f"from 1 to {_MAX_STEPS} steps")] if not 1 <= self.longest <= _MAX_STEPS else [])

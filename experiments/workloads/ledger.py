@@ -25,7 +25,6 @@ class Ledger(Workload, frozen=True):
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"move": 0.8, "balance": 0.2})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         function, account = pick(self.mix, rng), f"k{rng.randrange(self.accounts) + 1}"
         if function == "move":
             amount = rng.randint(1, self.most)
@@ -33,7 +32,6 @@ class Ledger(Workload, frozen=True):
         return Call(function, account, rng.randrange(self.ago_ns) if function == "past" else None)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         found += [(name, "it must be 1 at least") for name in ("accounts", "most") if getattr(self, name) < 1]
         if self.ago_ns <= 0:

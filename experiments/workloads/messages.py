@@ -18,13 +18,10 @@ class Messages(SettlingWorkload, frozen=True):
     keys: int = 50  # number of keys; messages with the same key keep their order
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         return Call("send", f"k{rng.randrange(self.keys) + 1}", unique)
 
     def settled_call(self, number: int) -> Call:
-        """See `SettlingWorkload.settled_call`."""
         return Call("read", "", None)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("keys", "at least 1 is needed")] if self.keys < 1 else [])

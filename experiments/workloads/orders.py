@@ -16,9 +16,7 @@ class Orders(SettlingWorkload, frozen=True):
     model: ClassVar = "orders"
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         return Call("add", "", unique)
 
     def settled_call(self, number: int) -> Call:
-        """See `SettlingWorkload.settled_call`."""
         return Call("read", "", None)

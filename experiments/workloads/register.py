@@ -21,7 +21,6 @@ class Register(Workload, frozen=True):
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"read": 0.5, "write": 0.5})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         key = f"k{between(rng, 1, self.keys)}"
         function = pick(self.mix, rng)
         value: Value = None if function == "read" else unique
@@ -30,7 +29,6 @@ class Register(Workload, frozen=True):
         return Call(function, key, value)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.keys < 1:
             found.append(("keys", "at least 1 key is needed"))

@@ -37,7 +37,6 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
         return draws.randrange(self.customers), draws.randrange(self.products), draws.randrange(1, 100)
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
-        """See `TransactionWorkload.steps`."""
         customer, product, price = plan
         account, counter = f"{ACCOUNT}{customer}", f"{SOLD}p{product}"
         if not done:
@@ -57,7 +56,6 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
         return ()
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         found += [(name, "at least 1 is needed") for name in ("customers", "products") if getattr(self, name) < 1]
         return found

@@ -22,17 +22,14 @@ class Siblings(ContextWorkload, frozen=True):
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"get": 0.5, "put": 0.5})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         key = f"k{rng.randrange(self.keys) + 1}"
         function = pick(self.mix, rng)
         return Call(function, key, unique if function == "put" else None)
 
     def settled_call(self, number: int) -> Call:
-        """See `ContextWorkload.settled_call`."""
         return Call("get", f"k{number % self.keys + 1}", None)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.keys < 1:
             found.append(("keys", "at least 1 key is needed"))

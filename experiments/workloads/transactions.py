@@ -35,7 +35,6 @@ class _Drawn(TransactionWorkload, frozen=True):
         return f, draws.randrange(self.keys)
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
-        """See `TransactionWorkload.steps`."""
         if done:
             return ()
         generation = unique() // (self.keys * self.writes_per_key)
@@ -48,7 +47,6 @@ class _Drawn(TransactionWorkload, frozen=True):
         return ((f, f"k{key}", unique() if f == "w" else None),)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.keys < 1:
             found.append(("keys", "at least 1 key is needed"))
@@ -71,7 +69,6 @@ class ListAppend(_Drawn, frozen=True):
     model: ClassVar = "list-append"
 
     def asked(self, f: str, key: int, generation: int, unique: Callable[[], int]) -> tuple[Step, ...]:
-        """See `_Drawn.asked`."""
         return (("append", f"k{key}", unique()) if f == "w" else ("r", f"k{key}", None),)
 
 
@@ -85,12 +82,10 @@ class Predicate(_Drawn, frozen=True):
     for_update: bool = False  # a key is locked when it is read to be written (`select for update`)
 
     def drawn_step(self, draws: random.Random) -> tuple[str, int]:
-        """See `_Drawn.drawn_step`."""
         f, place = super().drawn_step(draws)
         return ("range" if f == "r" and draws.random() < self.ranges else f), place
 
     def asked(self, f: str, key: int, generation: int, unique: Callable[[], int]) -> tuple[Step, ...]:
-        """See `_Drawn.asked`."""
         if f == "range":  # all keys in use
             first = generation * self.keys
             return ((f, (_sorted(first), _sorted(first + self.keys)), None),)

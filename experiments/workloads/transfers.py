@@ -25,7 +25,6 @@ class Transfers(SettlingWorkload, frozen=True):
     reads: Share = 0.5  # the share of the operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         key = f"k{rng.randrange(self.customers) + 1}"
         if rng.random() < self.reads:
             return self.read(key)
@@ -38,11 +37,9 @@ class Transfers(SettlingWorkload, frozen=True):
         return Call("read", key, tuple(f"{place}/{key}" for place in self.places))
 
     def settled_call(self, number: int) -> Call:
-        """See `SettlingWorkload.settled_call`."""
         return self.read(f"k{number % self.customers + 1}")
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.customers < 1:
             found.append(("customers", "at least 1 is needed"))

@@ -32,7 +32,6 @@ class Words(ContextWorkload, frozen=True):
     )
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         function = pick(self.mix, rng)
         letter = first_letter(rng)
         if function == "scan":
@@ -42,13 +41,11 @@ class Words(ContextWorkload, frozen=True):
         return Call(function, key, f"{unique:0{self.value_bytes}}" if function == "put" else None)
 
     def settled_call(self, number: int) -> Call:
-        """See `ContextWorkload.settled_call`."""
         letter = list(FIRST_LETTERS)[number % len(FIRST_LETTERS)]
         most = max(1, self.keys * FIRST_LETTERS[letter] // _BOUNDS[-1])
         return Call("get", f"{letter}{number // len(FIRST_LETTERS) % most}", None)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.keys < 1:
             found.append(("keys", "at least 1 key is needed"))

@@ -15,9 +15,9 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.engines import IgnoresIncarnations, RunsEveryCopy
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.models.codec import Codec
-from splitbrain.experiments.hunt.trial import plan_of, run_in_memory
 from splitbrain.experiments.recording import of_kinds
 from splitbrain.experiments.run.runner import controller_of
+from splitbrain.experiments.run.trial import plan_of, run_in_memory
 
 
 class Stock(Kinds):

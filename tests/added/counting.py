@@ -17,5 +17,4 @@ class Counting(Workload, frozen=True):
     most: int = 3  # the greatest number to add
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """See `Workload.call`."""
         return Call("read", "k1", None) if rng.random() < 0.5 else Call("add", "k1", rng.randint(1, self.most))

@@ -27,7 +27,6 @@ class Tally(Actor):
         self.count = 0
 
     def start(self) -> None:
-        """See `Actor.start`."""
         if self.node.id == 0:
             self.node.emit(RoleChanged("leader", self.node.incarnation + 1))
 

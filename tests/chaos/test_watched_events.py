@@ -7,8 +7,8 @@ from splitbrain.actors.protocols.raft.messages import Committed
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.experiments.hunt.hunting import quarry_of
 from splitbrain.experiments.hunt.search import drawn_for
-from splitbrain.experiments.hunt.trial import plan_of_drawn, run_in_memory
 from splitbrain.experiments.run.runner import controller_of
+from splitbrain.experiments.run.trial import plan_of_drawn, run_in_memory
 from splitbrain.experiments.spec.catalogue import CATALOG
 
 KNOWN = (Committed, Invoke)

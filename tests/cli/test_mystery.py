@@ -8,7 +8,7 @@ import pytest
 from support.command import splitbrain
 from support.file_limit import files_of_at_most
 
-from splitbrain.experiments.hunt.handout import evidence
+from splitbrain.experiments.teaching import evidence
 
 TEACHING = Path(__file__).parents[2] / "docs" / "teaching.md"
 RAFT = "{raft: {mutant: wrong.py:AnswersTooSoon}}"

@@ -14,7 +14,7 @@ from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fabric import SimControl, loop_of, run_loop
-from splitbrain.cluster.sim.script import ScribeControl, ScribeLoop, script_of
+from splitbrain.cluster.sim.script import ScriptRecordingControl, ScriptRecordingLoop, script_of
 
 STEPS = (
     Step("partition", Partition(isolate=("n1",)), at_ns=300 * MS, for_ns=400 * MS),
@@ -37,9 +37,9 @@ def test_writing_it_down_changes_nothing_of_the_run(setup):
     loops = []
     for scribe in (False, True):
         whoever, journal = director(), Journal(None, host="sim", origin_ns=0)
-        loop = ScribeLoop(setup, journal, whoever) if scribe else loop_of(setup, journal, whoever)
+        loop = ScriptRecordingLoop(setup, journal, whoever) if scribe else loop_of(setup, journal, whoever)
         if scribe:
-            whoever.begin(ScribeControl(loop), loop.record)
+            whoever.begin(ScriptRecordingControl(loop), loop.record)
             loop.schedule_director()
             for node in range(len(setup.topology.regions)):
                 loop.start(node)
@@ -84,4 +84,4 @@ def test_the_same_setup_has_the_same_script(setup):
 def test_all_levers_of_the_simulator_are_written_down():
     """A lever that nobody writes down would be one that steered hosts never pull."""
     own = {name for name, value in vars(SimControl).items() if callable(value) and not name.startswith("_")}
-    assert own <= set(vars(ScribeControl))
+    assert own <= set(vars(ScriptRecordingControl))

@@ -11,7 +11,7 @@ from splitbrain.actors.services.rows import RowsService
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults.crash import Crash
-from splitbrain.experiments.checkers.transfers import transfers_kept, transfers_whole
+from splitbrain.experiments.checkers.final_state.transfers import transfers_kept, transfers_whole
 from splitbrain.experiments.recording import of_kinds, record
 
 

@@ -17,7 +17,7 @@ from splitbrain.actors.workload import Phase
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults.rolling_restart import RollingRestart
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.experiments.checkers.delivered import effects_in
+from splitbrain.experiments.checkers.final_state.delivered import effects_in
 from splitbrain.experiments.checkers.messages.log import messages
 from splitbrain.experiments.recording import record
 from splitbrain.experiments.recording.services import by_service

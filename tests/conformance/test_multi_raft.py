@@ -10,8 +10,8 @@ from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults.crash import Crash
+from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
 from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.raft_safety import raft_safety
 from splitbrain.experiments.recording import record
 from splitbrain.experiments.recording.in_groups import by_group
 from splitbrain.experiments.workloads.append import Append

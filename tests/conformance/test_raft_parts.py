@@ -14,8 +14,8 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults.crash import Crash
+from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
 from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.raft_safety import raft_safety
 from splitbrain.experiments.recording import Recording, record
 from splitbrain.experiments.workloads.append import Append
 

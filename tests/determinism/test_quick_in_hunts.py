@@ -16,9 +16,9 @@ from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
-from splitbrain.experiments.hunt.trial import plan_of_drawn
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.runner import controller_of, setup_of
+from splitbrain.experiments.run.trial import plan_of_drawn
 from splitbrain.experiments.spec.catalogue import CATALOG
 
 pytestmark = [needs_compiled, pytest.mark.slow]

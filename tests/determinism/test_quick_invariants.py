@@ -19,8 +19,8 @@ from splitbrain.cluster.sim.checked_loop import CheckedLoop
 from splitbrain.cluster.sim.fabric import SimControl
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
-from splitbrain.experiments.hunt.trial import plan_of_drawn
 from splitbrain.experiments.run.runner import controller_of, setup_of
+from splitbrain.experiments.run.trial import plan_of_drawn
 from splitbrain.experiments.spec.catalogue import CATALOG
 
 pytestmark = needs_compiled

@@ -18,17 +18,17 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.all_sessions import all_sessions
-from splitbrain.experiments.checkers.doubled import with_doubts
-from splitbrain.experiments.checkers.failure_detector import failure_detector
-from splitbrain.experiments.checkers.fates import judge_siblings
+from splitbrain.experiments.checkers.duplicated_requests import with_doubts
+from splitbrain.experiments.checkers.final_state.write_anomalies import judge_siblings
+from splitbrain.experiments.checkers.history.all_sessions import all_sessions
+from splitbrain.experiments.checkers.internal.failure_detector import failure_detector
+from splitbrain.experiments.checkers.internal.liveness import stable_leader
+from splitbrain.experiments.checkers.internal.raft_quorums import in_force
+from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
 from splitbrain.experiments.checkers.linearizable import linearizable
 from splitbrain.experiments.checkers.linearizable.models import model_named
 from splitbrain.experiments.checkers.linearizable.objects import object_history
 from splitbrain.experiments.checkers.linearizable.windows import Windows, seen_unknown
-from splitbrain.experiments.checkers.liveness import stable_leader
-from splitbrain.experiments.checkers.raft_quorums import in_force
-from splitbrain.experiments.checkers.raft_safety import raft_safety
 from splitbrain.experiments.diagnosis.spike import Spike
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.metrics.recovery import recoveries

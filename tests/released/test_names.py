@@ -11,7 +11,7 @@ from splitbrain.experiments.metrics.standbys import Database
 HERE = Path(__file__).parent
 NAMES = sorted(HERE.glob("*/names.txt"))
 WITHDRAWN = {line.split()[0] for line in (HERE / "withdrawn.txt").read_text().splitlines() if line[0] != "#"}
-ADVICE = "keep them, or say in splitbrain/old_names.py where they went, or in withdrawn.txt why nobody used them"
+ADVICE = "keep them, or say in splitbrain/moved_names.py where they went, or in withdrawn.txt why nobody used them"
 
 
 @pytest.fixture(scope="module")

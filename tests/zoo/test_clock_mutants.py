@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 SEEDS = (1, 2, 3)
 

@@ -7,7 +7,7 @@ from splitbrain.benchmarks.hunt import CATALOG
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.experiments.hunt.hunting import quarry_of
 from splitbrain.experiments.hunt.search import Effort, Progress, search
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 CAUGHT_BY = {
     ("store", "version-of-the-disk"): "streams of events",

@@ -23,7 +23,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.actors.state.log import Entry, LogId
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.checkers.raft_safety import raft_safety
+from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
 from splitbrain.experiments.recording.in_groups import by_group
 from splitbrain.experiments.workloads.append import Append
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 RUNS = {path.stem: path for path in sorted((Path(__file__).parent / "log_runs").glob("*.json"))}
 """Mutant -> a run that shows it. The mutant stands at the service that `at` names.

@@ -38,8 +38,8 @@ from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.remove_node import RemoveNode
 from splitbrain.chaos.zoo import MUTANTS, dynamo_members
 from splitbrain.cluster.fabric import ActorSpec
-from splitbrain.experiments.checkers.commands import commands
-from splitbrain.experiments.checkers.membership import detections
+from splitbrain.experiments.checkers.internal.commands import commands
+from splitbrain.experiments.checkers.internal.membership import detections
 from splitbrain.experiments.recording import Observed, of_kinds
 from splitbrain.experiments.workloads.siblings import Siblings
 

@@ -14,7 +14,7 @@ from splitbrain.actors.protocols.dynamo.messages import Handoff
 from splitbrain.actors.protocols.dynamo.phi_detector import Heartbeat
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.dynamo_moves import MOVES
-from splitbrain.experiments.hunt.trial import plan_of, try_plan
+from splitbrain.experiments.run.trial import plan_of, try_plan
 from splitbrain.experiments.workloads.siblings import Siblings
 
 pytestmark = pytest.mark.slow

@@ -15,7 +15,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.chaos.zoo.needs import NEEDS
 from splitbrain.chaos.zoo.raft_elections import VoteNotPersisted
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.oddities import idle_mutant
 

@@ -6,7 +6,7 @@ import pytest
 from support.stores.regions import region_store
 
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 SETTINGS: dict[tuple[str, str], dict[str, Any]] = {
     ("carts", "merge-doubles"): {"conflicts": "merge"},

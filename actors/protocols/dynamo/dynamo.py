@@ -138,11 +138,9 @@ class Dynamo(PlainRequests):
             self.node.send(op.client, Answer(op.process, op.serial, None, (op.count, op.shards)))
 
     def is_open(self, number: int) -> bool:
-        """See `Writes.is_open`."""
         return number in self.counting or super().is_open(number)
 
     def expire(self, number: int) -> None:
-        """See `Writes.expire`."""
         super().expire(number)
         op = self.counting.pop(number, None)
         if op is not None:

@@ -66,7 +66,6 @@ class LostPartitions(RingChanges):
         return tuple(self.record_of(node).since for node in self.changers())
 
     def remember_rings(self) -> None:
-        """See `RingView.remember_rings`."""
         super().remember_rings()
         if self.away:
             self.node.save(**{ABSENCE: self.absence})
@@ -95,7 +94,6 @@ class LostPartitions(RingChanges):
         self.dropped = [p for p in every if self.keeps(p) and self.node.id not in self.ring.owners(p)]
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
-        """See `RingView.owners_changed`."""
         super().owners_changed(before)
         self.stop_reading([])
 

@@ -44,7 +44,6 @@ class PhiDetector(Swim):
         self.arrivals: dict[NodeId, Arrivals] = {}
 
     def start_detector(self) -> None:
-        """See `Swim.start_detector`."""
         detector = cast(_Choice, self.settings).detector
         if detector == "swim":
             super().start_detector()

@@ -283,11 +283,9 @@ class Reads(RegionRelay):
             self.node.set_timer("speculate", self.speculations[0][0] - now)
 
     def is_open(self, number: int) -> bool:
-        """See `Writes.is_open`."""
         return number in self.reading or super().is_open(number)
 
     def expire(self, number: int) -> None:
-        """See `Writes.expire`."""
         super().expire(number)
         op = self.reading.pop(number, None)
         if op is not None and not op.answered:

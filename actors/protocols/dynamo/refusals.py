@@ -58,7 +58,6 @@ class Refusals(CommandGossip):
         return self.node.id in change.leaving and change.command not in self.accepted
 
     def undecided(self) -> tuple[int, ...]:
-        """See `CommandGossip.undecided`."""
         unaccepted = (number for number, change in self.commands.items() if self.is_unaccepted(change))
         return tuple(sorted(number for number in unaccepted if number not in self.ended))
 
@@ -71,7 +70,6 @@ class Refusals(CommandGossip):
         return arbiters.get(refusal.reason)
 
     def believes(self, peer: NodeId, refusal: CommandRefused) -> bool:
-        """See `CommandGossip.believes`."""
         me, change = self.node.id, self.commands[refusal.command]
         if refusal.reason == DEAD_OWNER.format(self.name(me)):
             return self.is_unaccepted(change)

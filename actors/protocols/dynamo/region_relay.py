@@ -20,7 +20,6 @@ class RegionRelay(Writes):
     """Writes that cross each border once, with `relay`."""
 
     def send_out(self, number: int, op: Writing, targets: list[Target]) -> None:
-        """See `Writes.send_out`."""
         if not self.settings.relay:
             super().send_out(number, op, targets)
             return

@@ -67,7 +67,6 @@ class DynamoSettings(SwimSettings, frozen=True):
         return Layout(self.n, self.partitions, self.tokens, self.spread, self.partitioner)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [one for one in super().problems() if one[0] != "probe_timeout_ns" or self.detector == "swim"]
         least_one = ("n", "batch", "partitions", "tokens", "racks", "siblings_warn", "siblings_most")
         found += [(field, "at least 1 is needed") for field in least_one if getattr(self, field) < 1]
@@ -89,7 +88,6 @@ class DynamoSettings(SwimSettings, frozen=True):
         return found
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
         members = max(0, servers - self.spares)
         found = []
         if self.n > members:

@@ -51,7 +51,6 @@ class SwimSettings(Settings, frozen=True):
     suspicion_periods: int = 3  # a suspect is declared dead after this many periods times log2(servers)
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = []
         if self.probe_every_ns <= 0:
             found.append(("probe_every_ns", "the time between two probes must be above 0"))

@@ -23,7 +23,6 @@ class Alarms:
         self.next_ns: int | None = None  # when the server's timer fires
 
     def set(self, timer: Timer, after_ns: int) -> None:
-        """See `Node.set_timer`."""
         due_ns = self.due_ns[timer] = self.node.monotonic_ns() + after_ns
         if self.looks.get(timer, due_ns + 1) > due_ns:  # else an earlier check comes, and requeues it
             self._look_at(due_ns, timer)
@@ -32,7 +31,6 @@ class Alarms:
                 self.node.set_timer(TIMER, after_ns)
 
     def cancel(self, timer: Timer) -> None:
-        """See `Node.cancel_timer`."""
         self.due_ns.pop(timer, None)
 
     def run(self, fire: Callable[[Timer], None]) -> None:

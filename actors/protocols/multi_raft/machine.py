@@ -70,7 +70,6 @@ class RangeMachine(KeyValue):
         return self.is_closed and self.first < self.end
 
     def apply(self, command: Command, at: int = 0) -> Answer:
-        """See `StateMachine.apply`."""
         if command.process != OWN:
             return super().apply(command, at) if self.holds(command.key) else (ELSEWHERE, None)
         text = str(command.value)
@@ -152,12 +151,10 @@ class RangeMachine(KeyValue):
         self.values, self.sessions, self.expired = {}, {}, {}
 
     def items(self) -> tuple[Item, ...]:
-        """See `StateMachine.items`."""
         held = Held(self.first, self.end, self.version, self.is_closed, self.absorbed)
         return (KeptValue(HELD, msgspec.json.encode(held).decode()), *super().items())
 
     def load(self, items: Iterable[Item]) -> None:
-        """See `StateMachine.load`."""
         known = tuple(items)
         super().load(known)
         text = self.values.pop(HELD, None)

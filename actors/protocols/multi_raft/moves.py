@@ -24,12 +24,10 @@ class Moves(ReplicaBase):
             self.leave()
 
     def on_pre_vote(self, candidate: NodeId, request: PreVote) -> None:
-        """See `Elections.on_pre_vote`."""
         super().on_pre_vote(candidate, request)
         self.dismiss(candidate)
 
     def on_request_vote(self, candidate: NodeId, request: RequestVote) -> None:
-        """See `Elections.on_request_vote`."""
         super().on_request_vote(candidate, request)
         self.dismiss(candidate)
 
@@ -57,7 +55,6 @@ class Moves(ReplicaBase):
                 self.server.route_later(reading.asker, reading.command)
 
     def follow(self, leader: NodeId, term: int) -> None:
-        """See `Elections.follow`."""
         self.is_removed = False
         super().follow(leader, term)
 

@@ -72,7 +72,6 @@ class MultiRaft(Router):
 
     @classmethod
     def bounds(cls, settings: MultiRaftSettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`."""
         return Raft.bounds(settings)
 
     def __init__(self, node: Node, settings: MultiRaftSettings) -> None:
@@ -90,7 +89,6 @@ class MultiRaft(Router):
         self.tended_ns = 0  # when `tend` last ran
 
     def start(self) -> None:
-        """See `Actor.start`."""
         stored = self.node.load()
         if stored.snapshot is not None:
             self.snapshots = dict(stored.snapshot.latest)
@@ -158,7 +156,6 @@ class MultiRaft(Router):
     # messages between servers
 
     def post(self, group: int, to: NodeId, message: BetweenReplicas, *, unsaved: bool = False) -> None:
-        """See `Server.post`."""
         self.letters[to, unsaved].append((group, message))
 
     def deliver(self) -> None:
@@ -272,25 +269,21 @@ class MultiRaft(Router):
         replica.timers[name](replica)
 
     def save_snapshot(self, group: int, state: Snapshot, *, log: str, drop: int) -> None:
-        """See `Host.save_snapshot`."""
         self.snapshots[group] = state
         self.node.snapshot(Snapshots(tuple(sorted(self.snapshots.items()))), log=log, drop=drop)
 
     # for checks and inspection
 
     def check(self) -> None:
-        """See `Actor.check`."""
         for replica in self.replicas.values():
             replica.check()
 
     def changed_parts(self) -> Mapping[str, Actor]:
-        """See `Actor.changed_parts`."""
         changed: dict[str, Actor] = {f"group {group}": self.replicas[group] for group in sorted(self.touched)}
         self.touched.clear()
         return changed
 
     def state(self) -> dict[str, Any]:
-        """See `Actor.state`."""
         return {own("group", group): replica.state() for group, replica in self.replicas.items()}
 
     handlers: ClassVar[Mapping[type[Message], Any]] = {Request: Router.on_request, ToGroups: on_groups}

@@ -132,7 +132,6 @@ class ReplicaBase(Raft):
             self.post(waiting.client, Reply(command.process, command.serial, error, value))
 
     def read_here(self, client: NodeId, command: Command) -> None:
-        """See `Reads.read_here`."""
         if self.machine.holds(command.key):
             super().read_here(client, command)
         else:
@@ -148,7 +147,6 @@ class ReplicaBase(Raft):
     # the range
 
     def commit_up_to(self, index: int) -> None:
-        """See `Replication.commit_up_to`."""
         super().commit_up_to(index)
         self.tell_range()
 
@@ -158,7 +156,6 @@ class ReplicaBase(Raft):
         super().take_snapshot()
 
     def install(self, snapshot: Any) -> None:
-        """See `Snapshots.install`."""
         super().install(snapshot)
         self.tell_range()
 

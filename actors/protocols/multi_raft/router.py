@@ -55,7 +55,6 @@ class Router(Actor):
         self.choices = node.random("routes")
 
     def post(self, group: int, to: NodeId, message: BetweenReplicas, *, unsaved: bool = False) -> None:
-        """See `Server.post`."""
         raise NotImplementedError
 
     def deliver(self) -> None:
@@ -63,7 +62,6 @@ class Router(Actor):
         raise NotImplementedError
 
     def learn(self, news: Range) -> None:
-        """See `Server.learn`."""
         self.directory.learn(news)
 
     def on_request(self, client: NodeId, request: Request) -> None:
@@ -98,7 +96,6 @@ class Router(Actor):
         return one_of(self.choices, members or alive) if alive else None
 
     def pass_on(self, group: int, client: NodeId, command: Command, leader: NodeId | None) -> None:
-        """See `Server.pass_on`."""
         if leader is None or not self.neighbours.hears(leader):
             self.route_later(client, command)
         else:

@@ -22,7 +22,6 @@ class MultiRaftSettings(RaftSettings, frozen=True):
     check_quorum: bool = True
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         found += [(name, "it must be at least 1") for name in ("groups", "replicas") if getattr(self, name) < 1]
         if self.merge_keys is not None and self.split_keys is not None and 2 * self.merge_keys > self.split_keys:
@@ -35,7 +34,6 @@ class MultiRaftSettings(RaftSettings, frozen=True):
         ]
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
         if self.replicas > servers:
             return [("replicas", f"{self.replicas} replicas of each group, and there are {servers} servers")]
         return super().misfits(servers)

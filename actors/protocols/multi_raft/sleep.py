@@ -21,7 +21,6 @@ class Sleep(ReplicaBase):
         self.resting: set[NodeId] = set()  # followers that rest, as far as this leader knows
 
     def wake(self, *, is_led: bool = True) -> None:
-        """See `ReplicaBase.wake`."""
         self.resting.clear()
         if not self.asleep:
             return

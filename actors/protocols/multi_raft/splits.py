@@ -38,7 +38,6 @@ class Splits(ReplicaBase):
         self.taking: dict[int, int] = {}  # closed groups that it takes over, each with the index of that entry
 
     def propose(self, client: NodeId, command: Command) -> None:
-        """See `Clients.propose`."""
         if self.settings.split_rate is not None:
             self.asked_count += 1
             self.asked_places.append(place_of(command.key))

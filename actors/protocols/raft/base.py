@@ -105,7 +105,6 @@ class RaftBase(Actor):
 
     @classmethod
     def deciders(cls, settings: RaftSettings, servers: int) -> tuple[NodeId, ...]:
-        """See `Actor.deciders`."""
         return first_configuration(settings, servers).voters
 
     def __init__(self, node: Node, settings: RaftSettings, machine: StateMachine | None = None) -> None:

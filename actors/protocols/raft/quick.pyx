@@ -243,7 +243,7 @@ cdef bint takes_read(RaftBase raft, object client, Command command, Turn turn) e
 
 
 cdef object term_at(Log log, long long index):
-    """See `Log.term_at`."""
+    """The compiled `Log.term_at`."""
     cdef list entries = log.entries
     cdef long long place = index - <long long>log.start - 1
     if 0 <= place < PyList_GET_SIZE(entries):
@@ -272,7 +272,7 @@ cdef int send_heartbeats(RaftBase raft, Turn turn) except -1:
 
 
 cdef int post(RaftBase raft, object to, object message, Turn turn) except -1:
-    """See `Replication.post`."""
+    """The compiled `Replication.post`."""
     if <long long>raft.stored:
         return turn.send_unsaved(to, message)
     turn.effects.append((to, message))
@@ -292,7 +292,7 @@ cdef int post_to_all(RaftBase raft, long long previous, Turn turn) except -1:
 
 
 cdef int count_round(RaftBase raft, Turn turn) except -1:
-    """See `Reads.round_answered`."""
+    """The compiled `Reads.round_answered`."""
     cdef long long number, before = raft.answered_round, answered = agreed(raft, turn.node_id, raft.round, ROUND)
     if answered > before:
         for number in range(before, answered):
@@ -304,7 +304,7 @@ cdef int count_round(RaftBase raft, Turn turn) except -1:
 
 
 cdef int advance_commit(RaftBase raft, Turn turn) except -1:
-    """See `Replication.advance_commit`."""
+    """The compiled `Replication.advance_commit`."""
     cdef Log log = <Log>raft.log
     own = raft.stored if (<RaftSettings>raft.settings).parallel_write is True else log.last_index
     cdef long long index = agreed(raft, turn.node_id, own, MATCH)
@@ -316,7 +316,7 @@ cdef int advance_commit(RaftBase raft, Turn turn) except -1:
 
 
 cdef long long agreed(RaftBase raft, object me, long long own, Measure measure) except -2:
-    """See `Configuration.agreed`."""
+    """The compiled `Configuration.agreed`."""
     cdef Configuration configuration = <Configuration>raft.configuration
     cdef long long found = agreed_by(configuration.voters, raft.progress, me, own, measure)
     if configuration.outgoing:
@@ -352,7 +352,7 @@ cdef void sort_in(long long* sorted_, int count, long long one) noexcept:
 
 
 cdef int commit_up_to(RaftBase raft, long long index, Turn turn) except -1:
-    """See `Replication.commit_up_to`."""
+    """The compiled `Replication.commit_up_to`."""
     cdef Log log = <Log>raft.log
     cdef list entries = log.entries
     cdef dict waiting = raft.waiting
@@ -403,7 +403,7 @@ cdef bint are_commands(list entries, long long first, long long end) except -1:
 
 
 cdef bint is_time_to_compact(RaftBase raft) except -1:
-    """See `Replication.after_commit`."""
+    """The compiled `Replication.after_commit`."""
     if raft.compacts is False:
         return False
     cdef long long covered = 0 if raft.snapshot is None else raft.snapshot.last.index

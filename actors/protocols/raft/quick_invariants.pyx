@@ -32,7 +32,7 @@ def fits(kind: type) -> bool:
 
 
 def quick_check(actor: object, peers: dict | None, look: object) -> object:
-    """See `Actor.quick_check`."""
+    """The compiled `Actor.quick_check`."""
     return QuickCheck(actor, peers, look) if fits(type(actor)) else look
 
 
@@ -112,7 +112,7 @@ cdef class QuickCheck:
 
 
 cdef bint is_sound(RaftBase raft) except -1:
-    """See `Invariants.check`."""
+    """The compiled `Invariants.check`."""
     cdef Log log = log_of(raft)
     cdef Configuration configuration = members_of(raft.configuration)
     cdef long long commit = raft.commit, start = log.start
@@ -140,7 +140,7 @@ cdef bint is_sound(RaftBase raft) except -1:
 
 
 cdef bint leads_soundly(RaftBase raft, Configuration configuration) except -1:
-    """See `Invariants.check_leader`."""
+    """The compiled `Invariants.check_leader`."""
     cdef Progress follower
     cdef long long last = log_of(raft).last_index, match
     cdef unsigned long long followed = 0, members
@@ -159,7 +159,7 @@ cdef bint leads_soundly(RaftBase raft, Configuration configuration) except -1:
 
 
 cdef bint is_needed(RaftBase raft) except -1:
-    """See `Elections.is_needed`."""
+    """The compiled `Elections.is_needed`."""
     cdef unsigned long long me = bit(raft.node.id)
     if may_lead(members_of(raft.configuration)) & me:
         return True
@@ -174,7 +174,7 @@ cdef bint is_needed(RaftBase raft) except -1:
 
 
 cdef bint is_witness(RaftBase raft) except -1:
-    """See `RaftBase.is_witness`."""
+    """The compiled `RaftBase.is_witness`."""
     return (bits(members_of(raft.configuration).witnesses) & bit(raft.node.id)) != 0
 
 
@@ -182,7 +182,7 @@ cdef bint is_witness(RaftBase raft) except -1:
 
 
 cdef bint agrees_with(RaftBase raft, dict peers) except -1:
-    """See `Invariants.check_with_peers`."""
+    """The compiled `Invariants.check_with_peers`."""
     if peers is None or raft.role != "leader":
         return True
     cdef RaftBase peer
@@ -212,7 +212,7 @@ cdef bint agrees_with(RaftBase raft, dict peers) except -1:
 
 
 cdef bint can_win(RaftBase raft, dict peers) except -1:
-    """See `Invariants.can_win`."""
+    """The compiled `Invariants.can_win`."""
     cdef RaftBase peer
     cdef Configuration configuration = members_of(raft.configuration)
     cdef Place last = last_id(log_of(raft)), other
@@ -231,7 +231,7 @@ cdef bint can_win(RaftBase raft, dict peers) except -1:
 
 
 cdef Place last_on_disk(RaftBase raft) except *:
-    """See `Invariants.last_on_disk`."""
+    """The compiled `Invariants.last_on_disk`."""
     cdef Log log = log_of(raft)
     cdef long long stored = raft.stored
     if (<RaftSettings?>raft.settings).parallel_write and stored > <long long>log.start:
@@ -240,12 +240,12 @@ cdef Place last_on_disk(RaftBase raft) except *:
 
 
 cdef long long era(RaftBase raft) except? -1:
-    """See `Invariants.era`."""
+    """The compiled `Invariants.era`."""
     return <long long>members_of(raft.configuration).forced // FORCED_TERMS
 
 
 cdef bint matches(Log mine, Log its, long long match) except -1:
-    """See `Invariants.check_match`."""
+    """The compiled `Invariants.check_match`."""
     if <long long>mine.start <= match and <long long>its.start <= match <= <long long>its.last_index:
         return term_at(mine, match) == term_at(its, match)
     return True
@@ -266,7 +266,7 @@ cdef Log log_of(RaftBase raft):
 
 
 cdef long long term_at(Log log, long long index) except? -1:
-    """See `Log.term_at`."""
+    """The compiled `Log.term_at`."""
     cdef long long place = index - <long long>log.start - 1
     if place < -1:
         raise IndexError
@@ -274,12 +274,12 @@ cdef long long term_at(Log log, long long index) except? -1:
 
 
 cdef Place last_id(Log log) except *:
-    """See `Log.last_id`."""
+    """The compiled `Log.last_id`."""
     return Place((<Entry?>(<list?>log.entries)[-1]).term if log.entries else log.start_term, log.last_index)
 
 
 cdef bint holds(Log log, Place place) except -1:
-    """See `Log.holds`."""
+    """The compiled `Log.holds`."""
     return -1 <= place.index - <long long>log.start - 1 < len(log.entries) and term_at(log, place.index) == place.term
 
 

@@ -43,7 +43,6 @@ class RaftSettings(Settings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         shortest, longest = self.election_timeout_ns
         found = []
         if shortest <= 0:
@@ -68,7 +67,6 @@ class RaftSettings(Settings, frozen=True):
         return found
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
         voters, found = self.voters or servers, []
         if voters + self.learners > servers:
             field = "voters" if voters > servers else "learners"

@@ -32,7 +32,6 @@ class AccountsSettings(RowsSettings, frozen=True):
     ask_after_ns: DurationNs = 500 * MS  # a prepared participant without a decision asks after this time
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.ask_after_ns < MS:
             found.append(("ask_after_ns", "it must be 1ms at least"))

@@ -24,7 +24,6 @@ class Inbox(RowsService):
     events: ClassVar[tuple[type[Event], ...]] = (*RowsService.events, EventTaken)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         super().start()
         rows = [row for kind in (TAKEN, BLANK) for row, _ in self.under(kind)]
         # The keys of the events that had their effect. Without `knows_copies` a row's name ends in a number of its own.

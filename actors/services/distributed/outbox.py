@@ -36,7 +36,6 @@ class OutboxSettings(RowsSettings, frozen=True):
     poll_ns: DurationNs = 100 * MS  # how often the polling relay polls
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("poll_ns", "it must be 1ms at least")] if self.poll_ns < MS else [])
 
 
@@ -49,7 +48,6 @@ class Outbox(RowsService):
 
     @classmethod
     def needs_services(cls, settings: OutboxSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.to,)
 
     @classmethod

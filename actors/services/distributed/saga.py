@@ -28,7 +28,6 @@ class SagaSettings(RowsSettings, frozen=True):
     tries: int = 3  # how often a step is asked for before the saga turns back
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("tries", "there must be 1 at least")] if self.tries < 1 else [])
 
 

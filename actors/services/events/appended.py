@@ -128,7 +128,6 @@ class Stream(Ordered):
         self.outcomes: dict[str, tuple[int, Outcome]] = {}  # process -> the serial and outcome of its last request
 
     def add(self, record: Appended) -> None:
-        """See `Ordered.add`."""
         if record.kinds:
             super().add(record)
         process, _, serial = record.name.partition(".")

@@ -28,7 +28,6 @@ class BalancesSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [(name, "it can't be below 0") for name in ("row_ns", "look_ns") if getattr(self, name) < 0]
         return super().problems() + found + problems_of(self.cores)
 
@@ -46,11 +45,9 @@ class Balances(Service):
 
     @classmethod
     def needs_services(cls, settings: BalancesSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.store,)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         streams, stored = Streams(self, self.settings.store, self.forms), self.node.load()
         self.cores = Cores(self, self.settings.cores)
         self.model = self.projection_type(streams, stored, "balances", balances, work=self.change)
@@ -73,10 +70,8 @@ class Balances(Service):
         return row or (0, 0, 0)
 
     def grows(self) -> dict[Growing, int]:
-        """See `Actor.grows`."""
         return {"position": self.model.answering.position}
 
     def state(self) -> dict[str, Any]:
-        """See `Actor.state`."""
         answers = self.model.answering
         return {"log": answers.log, "position": answers.position, "rows": dict(answers.rows)}

@@ -51,12 +51,10 @@ class Log(Records):
     records: list[Appended] = []
 
     def add(self, record: Appended) -> None:
-        """See `Records.add`."""
         if record != NOTHING:
             self.records.append(record)
 
     def stored(self) -> Stored:
-        """See `Records.stored`."""
         return Stored(logs={"events": list(self.records)})
 
     def peek(self, key: str) -> Value:
@@ -64,11 +62,9 @@ class Log(Records):
         return sum(len(one.kinds) for one in self.records if one.stream == key)
 
     def items(self) -> tuple[Item, ...]:
-        """See `StateMachine.items`."""
         return tuple(KeptValue("", msgspec.json.encode(one).decode()) for one in self.records)
 
     def load(self, items: Iterable[Item]) -> None:
-        """See `StateMachine.load`."""
         values = (str(item.value) for item in items if isinstance(item, KeptValue))
         self.records = [msgspec.json.decode(value, type=Appended) for value in values]
 
@@ -80,7 +76,6 @@ class EventStoreSettings(ReplicatedSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("page", "it must be 1 at least")] if self.page < 1 else [])
 
 
@@ -97,7 +92,6 @@ class EventStore(ReplicatedService):
     streams_type: ClassVar[type[StoredStreams]] = StoredStreams
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.streams = self.streams_type()
         for record in self.node.load().logs.get("events", []):
             self.streams.add(record)
@@ -189,7 +183,6 @@ class EventStore(ReplicatedService):
         return self.streams.all.read(since, self.settings.page)
 
     def grows(self) -> dict[Growing, int]:
-        """See `Actor.grows`."""
         return {"number of events": self.streams.all.end}
 
     def state(self) -> dict[str, Any]:

@@ -26,7 +26,6 @@ class LedgerSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.snapshot_every is not None and self.snapshot_every < 1:
             found.append(("snapshot_every", "after 1 event at least; none: never"))
@@ -44,11 +43,9 @@ class Ledger(Service):
 
     @classmethod
     def needs_services(cls, settings: LedgerSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.store,)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.streams = Streams(self, self.settings.store, FORMS, writes=self.settings.form)
         self.accounts = States(self.streams, balance, first=0, snapshot_every=self.settings.snapshot_every)
 

@@ -25,7 +25,6 @@ class LikesSettings(ProtectedSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.hot <= 0:
             found.append(("hot", "it must be above 0"))
@@ -58,11 +57,9 @@ class Counter:
             return await self.likes.call("shard", function, key, value, to=self.home(key))
 
     async def like(self, key: str) -> None:
-        """See `Likes.on_like`."""
         await self.ask("add", key, 1)
 
     async def read(self, key: str) -> int:
-        """See `Likes.on_read`."""
         count, _ = await self.ask("count", key)
         return int(count)
 
@@ -76,7 +73,6 @@ class Salted(Counter):
         self.draws = likes.node.random("salts")
 
     async def like(self, key: str) -> None:
-        """See `Likes.on_like`."""
         if key not in self.salted and key in self.likes.hot:
             await self.ask("salt", key, timeout_ns=PATIENCE_NS)  # readers ask there first
             self.salted.add(key)
@@ -86,7 +82,6 @@ class Salted(Counter):
             await super().like(key)
 
     async def read(self, key: str) -> int:
-        """See `Likes.on_read`."""
         count, is_salted = await self.ask("count", key)
         if is_salted:
             others = [shard for shard in self.shards if shard != self.home(key)]
@@ -99,7 +94,6 @@ class Split(Counter):
     """A hot key moves to the spare server. That helps its former neighbours, and itself if one server is enough."""
 
     async def like(self, key: str) -> None:
-        """See `Likes.on_like`."""
         if key in self.likes.hot and key not in self.moved:
             self.moved[key] = self.home(key)  # so that this server asks for the move only once
             self.moved[key] = await self.ask("move", key, self.spare, timeout_ns=PATIENCE_NS)
@@ -114,7 +108,6 @@ class Cached(Counter):
         self.kept: dict[str, tuple[int, int]] = {}  # key -> (its count, when that expires)
 
     async def read(self, key: str) -> int:
-        """See `Likes.on_read`."""
         if key not in self.likes.hot:
             return await super().read(key)
         count, until_ns = self.kept.get(key, (0, 0))
@@ -132,7 +125,6 @@ class Coalesced(Counter):
         self.asking: dict[str, Flow] = {}
 
     async def read(self, key: str) -> int:
-        """See `Likes.on_read`."""
         flow = self.asking.get(key)
         if flow is None or flow.done:
             flow = self.asking[key] = self.likes.spawn(super().read(key))
@@ -158,11 +150,9 @@ class Likes(ProtectedService):
 
     @classmethod
     def needs_services(cls, settings: LikesSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return ("shard",)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.hitters = HeavyHitters(COUNTERS)
         self.hot: list[str] = []
         self.counter = self.hot_key_cures[self.settings.cure](self)

@@ -17,7 +17,6 @@ class Shard(ProtectedService):
     logs: ClassVar = {"rows": tuple[str, int]}
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.rows: dict[str, int] = dict(self.node.load().logs.get("rows", []))
         self.moving: dict[str, Promise] = {}
 

@@ -48,7 +48,6 @@ class Broker(Service):
 
     @classmethod
     def needs_services(cls, settings: BrokerSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.keeper,)
 
     def start(self) -> None:

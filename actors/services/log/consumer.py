@@ -44,7 +44,6 @@ class GroupSettings(Settings, frozen=True):
     reset: Literal["earliest", "latest"] = "earliest"  # where to start, also if the next record was removed
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [(name, "there must be 1 at least") for name in ("poll_records", "faster") if getattr(self, name) < 1]
         if self.heartbeat_ns < self.faster * MS:
             found.append(("heartbeat_ns", "divided by `faster` it must be 1ms at least"))

@@ -41,7 +41,6 @@ class Leaders(Heartbeats):
     settings: KeeperSettings
 
     def start(self) -> None:
-        """See `Actor.start`."""
         super().start()
         self.leads: dict[str, dict[int, Lead]] = defaultdict(dict)  # of each log
         for name, lead in self.under(LEAD):

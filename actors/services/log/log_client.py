@@ -28,7 +28,6 @@ class LogClientSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [(f"group.{field}", why) for field, why in self.group.problems()]
         found += [("wait_ns", "it must be above 0")] if self.wait_ns <= 0 else []
         return super().problems() + found
@@ -45,11 +44,9 @@ class LogClient(Service):
 
     @classmethod
     def needs_services(cls, settings: LogClientSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return settings.log, KEEPER
 
     def start(self) -> None:
-        """See `Actor.start`."""
         settings = self.settings
         self.consumer = Consumer(self, settings.log, f"clients of {settings.log}", settings.group)
         self.producer = Producer(self, settings.log, name=f"client {self.node.id}", patience_ns=settings.patience_ns)

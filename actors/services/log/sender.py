@@ -30,13 +30,11 @@ class Sender(Service):
 
     @classmethod
     def needs_services(cls, settings: SenderSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         keeper = (KEEPER,) if settings.idempotent and settings.acks == "all" else ()
         effects = () if settings.effects == "inbox" else (settings.effects,)  # the usual one only where clients read
         return settings.log, *keeper, *effects
 
     def start(self) -> None:
-        """See `Actor.start`."""
         settings = self.settings
         self.producer = Producer(
             self, settings.log, acks=settings.acks, idempotent=settings.idempotent, patience_ns=settings.patience_ns

@@ -29,7 +29,6 @@ class BrokerSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         found += [(name, "there must be 1 at least") for name in ("partitions", "replicas") if getattr(self, name) < 1]
         names = ("lag_ns", "fetch_every_ns", "producer_expiry_ns", "retention_ns")
@@ -42,7 +41,6 @@ class BrokerSettings(ServiceSettings, frozen=True):
         return found
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
         if self.replicas > servers:
             return [("replicas", f"{self.replicas} replicas of each partition, and there are {servers} brokers")]
         return super().misfits(servers)

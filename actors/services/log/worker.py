@@ -40,7 +40,6 @@ class WorkerSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = [(f"group.{field}", why) for field, why in self.group.problems()]
         times = ("work_ns", "commit_every_ns")
         found += [(name, "a time from 0 on") for name in times if getattr(self, name) < 0]
@@ -58,11 +57,9 @@ class Worker(Service):
 
     @classmethod
     def needs_services(cls, settings: WorkerSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return settings.log, settings.to, KEEPER
 
     def start(self) -> None:
-        """See `Actor.start`."""
         log, commit = self.settings.log, self.settings.commit
         self.consumer = Consumer(
             self, log, f"readers of {log}", self.settings.group, commit_on_revoke=commit == "after"

@@ -39,7 +39,6 @@ class Breaker(Cure):
         self.circuits = defaultdict[str, Circuit](lambda: Circuit(latest))
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
-        """See `Cure.time_left_ns`."""
         circuit = self.circuits[service]
         if circuit.is_closed:
             return time_ns
@@ -49,7 +48,6 @@ class Breaker(Cure):
         return time_ns
 
     def heard(self, service: str, *, well: bool, took_ns: int, now_ns: int) -> None:
-        """See `Cure.heard`."""
         circuit = self.circuits[service]
         if now_ns - took_ns <= circuit.since_ns:  # it began before the last change, and says nothing of the time since
             return

@@ -27,7 +27,6 @@ class RequestCodel(Cure):
         self.is_overloaded = False
 
     def drops(self, asked: Asked, now_ns: int) -> bool:
-        """See `Cure.drops`."""
         waited_ns = now_ns - asked.came_ns
         if now_ns >= self.until_ns:
             # The interval may be long past. If this request did not wait, the queue has drained since.
@@ -47,7 +46,6 @@ class PacketCodel(Cure):
         self.next_drop_ns = 0
 
     def drops(self, asked: Asked, now_ns: int) -> bool:
-        """See `Cure.drops`."""
         if now_ns - asked.came_ns < TARGET_NS:
             self.long_from_ns, self.is_dropping = 0, False
             return False

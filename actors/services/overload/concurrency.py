@@ -38,7 +38,6 @@ class VegasLimit(Cure):
         self.was_waiting = False  # whether the last probe sped requests up
 
     def admits(self, asked: Asked, working: int, waiting: int, now_ns: int) -> bool:
-        """See `Cure.admits`."""
         if working + waiting >= (int(self.limit) if self.probe is None else self.probe.limit):
             self.refused_ns = now_ns
             return False
@@ -52,11 +51,9 @@ class VegasLimit(Cure):
         return self.refused_ns is None or now_ns - self.refused_ns > MEMORY * self.usual.ns > 0
 
     def heard(self, service: str, *, well: bool, took_ns: int, now_ns: int) -> None:
-        """See `Cure.heard`."""
         self.failing += ((not well) - self.failing) / MEMORY
 
     def worked(self, asked: Asked, working: int, now_ns: int) -> None:
-        """See `Cure.worked`."""
         function, took_ns = asked.command.function, max(1, now_ns - asked.came_ns)
         met, is_calm = self.admitted.pop(asked.came_ns, (working, False))
         is_failing = self.failing >= FAILING  # a time-out or a refusal ends a request early, and hides the wait

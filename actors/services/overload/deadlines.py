@@ -16,9 +16,7 @@ class Deadlines(Cure):
     refusal = "too-late"
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
-        """See `Cure.time_left_ns`."""
         return time_ns if asked is None else min(time_ns, asked.until_ns - now_ns)
 
     def drops(self, asked: Asked, now_ns: int) -> bool:
-        """See `Cure.drops`."""
         return asked.until_ns <= now_ns

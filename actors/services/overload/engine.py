@@ -19,7 +19,6 @@ class Over(First, eq=False):
     """Ends when the first of several promises does, by success or failure."""
 
     def hear(self, _: Promise) -> None:
-        """See `First.hear`."""
         self.end()
 
 
@@ -39,21 +38,18 @@ class ProtectedEngine(ServiceEngine):
     # before the queue
 
     def has_room(self, asked: Asked) -> bool:
-        """See `ServiceEngine.has_room`."""
         if not super().has_room(asked):
             return False
         working, waiting, now_ns = self.working, len(self.queued), self.node.monotonic_ns()
         return all(cure.admits(asked, working, waiting, now_ns) for cure in self.cures)
 
     def next_queued(self) -> Asked:
-        """See `ServiceEngine.next_queued`."""
         for cure in self.cures:
             if (asked := cure.choose(self.queued)) is not None:
                 return asked
         return super().next_queued()
 
     def work(self, asked: Asked, now_ns: int) -> None:
-        """See `ServiceEngine.work`."""
         if any(cure.drops(asked, now_ns) for cure in self.cures):
             self.drop(asked)
         else:
@@ -64,7 +60,6 @@ class ProtectedEngine(ServiceEngine):
         self.shed(asked)
 
     def flow_ended(self, flow: Flow) -> None:
-        """See `ServiceEngine.flow_ended`."""
         if flow.answers:
             for cure in self.cures:
                 cure.worked(flow.request, self.working, self.node.monotonic_ns())
@@ -82,7 +77,6 @@ class ProtectedEngine(ServiceEngine):
         to: NodeId | None = None,
         timeout_ns: int = 0,
     ) -> Promise:
-        """See `ServiceCaller.call`."""
         timeout_ns = timeout_ns or self.settings.timeout_ns
         for cure in self.cures:
             timeout_ns = cure.time_left_ns(service, self.flows.request, timeout_ns, self.node.monotonic_ns())
@@ -147,7 +141,6 @@ class ProtectedEngine(ServiceEngine):
             raise (indefinite[0] if indefinite else last) from None
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
-        """See `Caller.end`."""
         assert isinstance(slot, Call)
         assert slot.open is not None
         meaning, now_ns = meaning_of(error), self.node.monotonic_ns()

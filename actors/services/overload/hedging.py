@@ -25,7 +25,6 @@ class Hedging(Cure):
         self.took_ns = defaultdict[tuple[str, str], deque[int]](lambda: deque(maxlen=LATEST))  # by service and function
 
     def call_ended(self, service: str, function: str, *, well: bool, took_ns: int, now_ns: int) -> None:
-        """See `Cure.call_ended`."""
         if function in self.functions:
             self.took_ns[service, function].append(took_ns)
 
@@ -35,7 +34,6 @@ class Hedging(Cure):
             self.call_ended(service, function, well=well, took_ns=took_ns, now_ns=now_ns)
 
     def hedge_ns(self, service: str, function: str) -> int | None:
-        """See `Cure.hedge_ns`."""
         took_ns = self.took_ns.get((service, function), ())
         if len(took_ns) < LATEST // 2:
             return None

@@ -17,5 +17,4 @@ class LastIn(Cure):
     """Last in, first out."""
 
     def choose(self, queued: deque[Asked]) -> Asked:
-        """See `Cure.choose`."""
         return queued.pop()

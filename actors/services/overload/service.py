@@ -28,7 +28,6 @@ class ProtectedSettings(ServiceSettings, frozen=True):
     hedged: tuple[str, ...] = ()  # functions of others that are asked of a second server if the first one is slow
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.important and self.queue is None:
             found.append(("important", "without `queue` no request is refused; set how many may wait"))

@@ -25,6 +25,5 @@ class Shedding(Cure):
         self.is_important = is_important
 
     def admits(self, asked: Asked, working: int, waiting: int, now_ns: int) -> bool:
-        """See `Cure.admits`."""
         starts_now = not waiting and (self.workers is None or working < self.workers)
         return starts_now or waiting < self.half or self.is_important(asked)

@@ -25,11 +25,9 @@ class Browser(Service):
 
     @classmethod
     def needs_services(cls, settings: BrowserSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return ("resolver", settings.of)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.places = by_region(self.node, self.settings.of)
         self.region, self.until_ns = "", 0
         self.number = self.node.peers.index(self.node.id)

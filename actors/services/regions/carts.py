@@ -39,7 +39,6 @@ class Carts(Replica):
     calls_model: ClassVar = "carts"
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.kind = KINDS.get(self.settings.conflicts, MultiValue)
         super().start()
 

@@ -8,7 +8,6 @@ class RegionClient(SettlingClient):
     """Sends a change again only to the server that it asked first: another one may not have it yet, and do it twice."""
 
     def ask_next(self, slot: Slot) -> None:
-        """See `Caller.ask_next`."""
         if slot.open is None or slot.open.function == "read" or slot.target == NOBODY:
             super().ask_next(slot)
         else:

@@ -27,7 +27,6 @@ class DirectorySettings(ServiceSettings, frozen=True):
     failures: int = 3  # checks in a row that must fail before a region is down
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         times = ("lifetime_ns", "check_every_ns", "check_timeout_ns")
         found = [(name, "it must be above 0") for name in times if getattr(self, name) <= 0]
         return super().problems() + found + ([("failures", "at least 1 is needed")] if self.failures < 1 else [])
@@ -42,11 +41,9 @@ class Directory(Service):
 
     @classmethod
     def needs_services(cls, settings: DirectorySettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.of,)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         places = by_region(self.node, self.settings.of)
         kept = self.node.load().facts.get("states") or {}
         self.states = {region: str(kept.get(region, READY)) for region in places}

@@ -46,7 +46,6 @@ class ReplicaSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.waits_for < 0:
             found.append(("waits_for", "it can't be below 0"))
@@ -59,7 +58,6 @@ class ReplicaSettings(ServiceSettings, frozen=True):
         return found
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """See `Settings.misfits`."""
         too_many = self.waits_for >= max(servers, 1)
         return [("waits_for", f"there are {servers - 1} other servers, at most")] if too_many else []
 
@@ -81,7 +79,6 @@ class Replica(Service):
         return super().settle_times(settings, duration_ns).at_least(SettleTimes(2 * settings.push_every_ns, rounds_ns))
 
     def start(self) -> None:
-        """See `Actor.start`."""
         node = self.node
         self.service = next(name for name, servers in node.services.items() if node.id in servers)
         self.others = [server for server in node.peers if server != node.id]

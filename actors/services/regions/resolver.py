@@ -19,7 +19,6 @@ class ResolverSettings(ServiceSettings, frozen=True):
     keeps_ns: DurationNs = 0  # how long they keep any answer at least; 0: they respect its lifetime
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("keeps_ns", "it can't be below 0")] if self.keeps_ns < 0 else [])
 
 
@@ -31,11 +30,9 @@ class Resolver(Service):
 
     @classmethod
     def needs_services(cls, settings: ResolverSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return ("directory", settings.of)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.region, self.until_ns = "", 0
         self.trips: dict[str, int] = {}  # the shortest to each region, in ns
         self.measured = self.promise()

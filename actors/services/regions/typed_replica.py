@@ -21,7 +21,6 @@ class TypedReplica(Replica):
     settings: TypedReplicaSettings
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.kind = TYPES[self.settings.type]
         super().start()
 

@@ -45,7 +45,6 @@ class LogShippingSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         short = [("resend_ns", "it must be 1ms at least")] if self.resend_ns < MS else []
         return super().problems() + short
 
@@ -58,7 +57,6 @@ class RedirectingEngine(ServiceEngine):
     """Sends callers to the primary."""
 
     def answer(self, asked: Asked, value: Value, error: str | None) -> None:
-        """See `ServiceEngine.answer`."""
         if error != f"busy: {ELSEWHERE}":
             super().answer(asked, value, error)
             return
@@ -80,12 +78,10 @@ class LogShipping(Service):
 
     @classmethod
     def needs_services(cls, settings: LogShippingSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return (settings.monitor,)
 
     @classmethod
     def bounds(cls, settings: LogShippingSettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`."""
         return (RATES,)
 
     def start(self) -> None:

@@ -51,11 +51,9 @@ class Monitor(Heartbeats):
 
     @classmethod
     def bounds(cls, settings: Any) -> tuple[Bound, ...]:
-        """See `Actor.bounds`."""
         return (*super().bounds(settings), RATES)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         super().start()
         self.leads = {database: Lead(*lead) for database, lead in self.under(LEAD)}
         self.reports: dict[str, dict[NodeId, Report]] = defaultdict(dict)

@@ -21,7 +21,6 @@ class IntakeSettings(ProtectedSettings, frozen=True):
     every_ns: DurationNs = 50 * MS  # of `batches` and `behind`: how long rows are gathered
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         return super().problems() + ([("every_ns", "it must be above 0")] if self.every_ns <= 0 else [])
 
 
@@ -34,11 +33,9 @@ class Intake(ProtectedService):
 
     @classmethod
     def needs_services(cls, settings: IntakeSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return ("store", "queue") if settings.way == "queue" else ("store",)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.begin_batch()
 
     def begin_batch(self) -> None:

@@ -27,7 +27,6 @@ class RowStore(ProtectedService):
     events: ClassVar = (*ProtectedService.events, RowsWritten)
 
     def start(self) -> None:
-        """See `Actor.start`."""
         stored = self.node.load()
         self.engine = ENGINES[self.settings.engine](self.node, stored.facts, stored.logs.get(LOG, []))
 

@@ -54,7 +54,6 @@ class TransactionWorkload(Workload, frozen=True):
         raise NotImplementedError
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.read_at == "near" and not self.known_before:
             found.append(("read_at", "only transactions whose steps are known before go to near servers"))
@@ -103,7 +102,6 @@ class TransactionClient(Client):
         return self.issued * self.settings.pools + self.settings.pool + 1
 
     def begin(self, number: int, intended_ns: int) -> None:
-        """See `Client.begin`."""
         if not isinstance(self.settings.workload, TransactionWorkload):
             super().begin(number, intended_ns)
         elif self.node.monotonic_ns() < self.stop_ns:

@@ -22,7 +22,6 @@ class CounterSettings(ServiceSettings, frozen=True):
     durable: bool = False  # whether each sale is on its own disk before it is acknowledged
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.stock < 1:
             found.append(("stock", "at least 1 item is needed"))
@@ -40,7 +39,6 @@ class Counter(Service):
 
     @classmethod
     def needs_services(cls, settings: CounterSettings) -> tuple[str, ...]:
-        """See `Actor.needs_services`."""
         return ("db",)
 
     def start(self) -> None:

@@ -28,7 +28,6 @@ class Commits(Records):
     answers: dict[int, SavedAnswer] = {}  # process -> the answer to its last request that was a whole transaction
 
     def add(self, record: Commit) -> None:
-        """See `Records.add`."""
         answer = record.answer
         if answer is not None:
             remember(self.answers, answer.process, answer)
@@ -41,7 +40,6 @@ class Commits(Records):
                 self.values[key] = value
 
     def stored(self) -> Stored:
-        """See `Records.stored`."""
         values, ended = tuple(sorted(self.values.items())), self.ended
         return Stored(snapshot=Checkpoint(values, tuple(ended.latest), ended.forgotten, tuple(self.answers.values())))
 
@@ -58,11 +56,9 @@ class Commits(Records):
         return tuple((key, self.values[key]) for key in sorted(self.values) if low <= key < high)
 
     def peek(self, key: str) -> Value:
-        """See `StateMachine.peek`."""
         return self.values.get(key)
 
     def items(self) -> tuple[Item, ...]:
-        """See `StateMachine.items`."""
         return (
             KeptValue(ENDED, (self.ended.forgotten, *self.ended.latest)),
             *(KeptValue(ANSWER, msgspec.json.encode(answer).decode()) for answer in self.answers.values()),
@@ -70,7 +66,6 @@ class Commits(Records):
         )
 
     def load(self, items: Iterable[Item]) -> None:
-        """See `StateMachine.load`."""
         self.values, self.ended, self.answers = {}, Ended(), {}
         for item in items:
             assert isinstance(item, KeptValue)

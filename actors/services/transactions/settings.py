@@ -15,7 +15,6 @@ class TransactionSettings(ReplicatedSettings, frozen=True):
     locks_missing: bool = True  # whether `lock` locks a key without a value; PostgreSQL's `for update` does not
 
     def problems(self) -> list[tuple[str, str]]:
-        """See `Settings.problems`."""
         found = super().problems()
         if self.idle_ns < MS:
             found.append(("idle_ns", "it must be 1ms at least"))

@@ -20,7 +20,6 @@ class Steps(ReplicatedService):
     settings: TransactionSettings
 
     def start(self) -> None:
-        """See `Actor.start`."""
         self.values = Versions()
         self.locks = Locks(self.promise, self._engine.without_worker)
         self.watched = Antidependencies()

@@ -9,7 +9,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.doubled import with_doubts
+from splitbrain.experiments.checkers.duplicated_requests import with_doubts
 from splitbrain.experiments.checkers.messages.aborts import aborted_by_producers
 from splitbrain.experiments.checkers.messages.missing import missing
 from splitbrain.experiments.checkers.messages.order import reordered, reordered_in_process, stored

@@ -15,13 +15,13 @@ from msgspec.structs import replace
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import VALUES, Checker
+from splitbrain.experiments.checkers.history.versions import never_written
 from splitbrain.experiments.checkers.linearizable.checker import TIMEOUT_S, linearizable
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import NOTHING, BadOperation, KeyValue
 from splitbrain.experiments.checkers.sequential.search import Finding, search
 from splitbrain.experiments.checkers.sequential.steps import Step, Steps
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.checkers.versions import never_written
 
 SEARCH = "search for one order of all keys, with learning"
 FIRST_S = 1.0  # for the search, before linearizability is tried

@@ -82,7 +82,6 @@ class _Trials:
         return self.check(self.registers._replace(reads=sorted((*self.registers.reads, *more))))
 
     def findings(self, known: Findings) -> Findings:
-        """See `with_sources_tried`."""
         guess = {index: self.options(index)[0] for index in range(len(self.registers.ambiguous))}
         groups: dict[int, frozenset[int]] = {}
         guessed, group = self._try(guess), frozenset({0})

@@ -7,11 +7,11 @@ from typing import NamedTuple
 
 from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.cycles import Found, named
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case, cycle_case
 from splitbrain.experiments.checkers.transactions.graph import DATA, RANGES, SESSIONS, TIME
 from splitbrain.experiments.checkers.transactions.levels import BY_CYCLES, RUNGS, broken_by, certain, strongest
 from splitbrain.experiments.checkers.transactions.observed import Observed, OutOfBudget
 from splitbrain.experiments.checkers.transactions.snapshots import without_snapshots
-from splitbrain.experiments.checkers.transactions.telling import Case, case, cycle_case
 from splitbrain.experiments.checkers.transactions.visibility import Visible, conflict_violations, violations
 
 SEARCHES: Mapping[str, tuple[str, Callable[[Observed], list[Case]]]] = {

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.lists import Lists
 from splitbrain.experiments.checkers.transactions.store import READ, Ints
-from splitbrain.experiments.checkers.transactions.telling import Case, case
 
 if TYPE_CHECKING:
     from numpy.typing import NDArray

@@ -14,6 +14,7 @@ from splitbrain.experiments.checkers.columns import OK, Columns
 from splitbrain.experiments.checkers.picture import text_picture
 from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.cycles import Found, Times, find_cycles
+from splitbrain.experiments.checkers.transactions.descriptions import Case, in_short
 from splitbrain.experiments.checkers.transactions.findings import Findings, findings_of
 from splitbrain.experiments.checkers.transactions.graph import Edges, together
 from splitbrain.experiments.checkers.transactions.levels import (
@@ -26,7 +27,6 @@ from splitbrain.experiments.checkers.transactions.levels import (
     strongest,
     weakest,
 )
-from splitbrain.experiments.checkers.transactions.telling import Case, in_short
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 from splitbrain.experiments.checkers.verdict import Verdict
 

@@ -13,10 +13,10 @@ from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import NEVER_NS, OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import UnusableModel
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.lists import Lists
 from splitbrain.experiments.checkers.transactions.store import Ints, ranges
-from splitbrain.experiments.checkers.transactions.telling import Case, case
 
 if TYPE_CHECKING:
     from numpy.typing import NDArray

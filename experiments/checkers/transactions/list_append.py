@@ -9,6 +9,7 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.transactions import list_anomalies as wrong
 from splitbrain.experiments.checkers.transactions.acts import acts_of
+from splitbrain.experiments.checkers.transactions.descriptions import Case
 from splitbrain.experiments.checkers.transactions.findings import SEARCHES, Findings, searched, with_writes_ordered
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, NOTE_ON_UNWRITTEN, note_on_inferred
 from splitbrain.experiments.checkers.transactions.inside import contradictions
@@ -17,7 +18,6 @@ from splitbrain.experiments.checkers.transactions.levels import DEFAULT, LEVELS,
 from splitbrain.experiments.checkers.transactions.list_edges import list_edges
 from splitbrain.experiments.checkers.transactions.lists import Lists, lists_of
 from splitbrain.experiments.checkers.transactions.observed import of_lists
-from splitbrain.experiments.checkers.transactions.telling import Case
 from splitbrain.experiments.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by the order of appends"

@@ -20,6 +20,7 @@ from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import BadOperation, UnknownFunction
 from splitbrain.experiments.checkers.transactions.acts import NAMES, acts_of
 from splitbrain.experiments.checkers.transactions.cycles import Found
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.gaps import Gap, Gaps, gaps_between
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT
@@ -31,7 +32,6 @@ from splitbrain.experiments.checkers.transactions.register_anomalies import (
 from splitbrain.experiments.checkers.transactions.register_judging import RegisterModel, judge_registers
 from splitbrain.experiments.checkers.transactions.registers import Registers, registers_of
 from splitbrain.experiments.checkers.transactions.store import hashable
-from splitbrain.experiments.checkers.transactions.telling import Case, case
 from splitbrain.experiments.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by who read whose writes, and by the keys that ranges lacked"

@@ -6,8 +6,8 @@ from typing import Any
 
 from splitbrain.experiments.checkers.components import components
 from splitbrain.experiments.checkers.linearizable.explanation import show
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.registers import Read, Registers
-from splitbrain.experiments.checkers.transactions.telling import Case, case
 
 
 def intermediate_reads(registers: Registers) -> Iterator[Case]:

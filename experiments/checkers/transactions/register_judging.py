@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.checkers.transactions.ambiguous import IN_TIME, with_sources_tried
 from splitbrain.experiments.checkers.transactions.cycles import Found
+from splitbrain.experiments.checkers.transactions.descriptions import Case
 from splitbrain.experiments.checkers.transactions.findings import (
     SEARCHES,
     Findings,
@@ -21,7 +22,6 @@ from splitbrain.experiments.checkers.transactions.observed import of_registers
 from splitbrain.experiments.checkers.transactions.register_edges import register_edges
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 from splitbrain.experiments.checkers.transactions.serial_order import has_serial_order
-from splitbrain.experiments.checkers.transactions.telling import Case
 from splitbrain.experiments.checkers.verdict import Verdict
 
 SNAPSHOTS = "strong-snapshot-isolation"

@@ -17,10 +17,10 @@ from splitbrain.experiments.checkers.columns import FAIL, OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.transactions.acts import Acts
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.gaps import NO_GAPS, Gaps
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.store import NOTHING, READ
-from splitbrain.experiments.checkers.transactions.telling import Case, case
 
 NOWHERE = "nowhere"  # in place of the code of a value that the history does not have
 AT_FIRST = -1

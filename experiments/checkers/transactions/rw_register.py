@@ -7,11 +7,11 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.transactions import register_anomalies as wrong
 from splitbrain.experiments.checkers.transactions.acts import acts_of
+from splitbrain.experiments.checkers.transactions.descriptions import Case
 from splitbrain.experiments.checkers.transactions.initial import INFERRED
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT
 from splitbrain.experiments.checkers.transactions.register_judging import RegisterModel, judge_registers
 from splitbrain.experiments.checkers.transactions.registers import Registers, registers_of
-from splitbrain.experiments.checkers.transactions.telling import Case
 from splitbrain.experiments.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by who read whose writes"

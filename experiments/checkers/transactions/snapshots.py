@@ -10,9 +10,9 @@ from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.observed import Observed, Pair, listed, without_order
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST
-from splitbrain.experiments.checkers.transactions.telling import Case, case
 from splitbrain.experiments.checkers.transactions.time_order import process_order
 
 

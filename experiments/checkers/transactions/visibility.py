@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.checkers.components import in_order
 from splitbrain.experiments.checkers.linearizable.explanation import show
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.observed import (
     Observation,
     Observed,
@@ -27,7 +28,6 @@ from splitbrain.experiments.checkers.transactions.observed import (
     without_order,
 )
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST
-from splitbrain.experiments.checkers.transactions.telling import Case, case
 from splitbrain.experiments.checkers.transactions.time_order import process_order
 
 STEPS, STEPS_A_READ = 5_000_000, 200  # the budget
@@ -83,7 +83,6 @@ class _Search:
                 self.known.append((one, other))
 
     def violations(self) -> list[Case]:
-        """See `violations`."""
         ends = self.observed.ends()
         added: dict[Pair, Missed] = {}
         while (order := in_order((*self.known, *added), ends)) is not None:
@@ -97,7 +96,6 @@ class _Search:
         return [self._case([added[pair] for pair in pairwise(cycle) if pair in added], cycle)]
 
     def conflict_violations(self) -> list[Case]:
-        """See `conflict_violations`."""
         read_from, known = self.saw, set(self.known)
         involved: set[int] = set()
 

@@ -13,8 +13,8 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import LEFT, NORMAL, E
 from splitbrain.actors.protocols.dynamo.messages import Answer, Put
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.checkers.commands import commands
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.checkers.internal.commands import commands
+from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.workloads.siblings import Siblings
 
 pytestmark = pytest.mark.slow

@@ -18,7 +18,7 @@ from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.experiments.checkers.membership import detections, membership
+from splitbrain.experiments.checkers.internal.membership import detections, membership
 from splitbrain.experiments.recording import Observed
 
 PERIOD_NS = 200 * MS

@@ -10,7 +10,7 @@ from support.raft.walk import FLAVOURS, Choose, Walk
 from splitbrain.actors.protocols.raft.messages import ForceQuorum, Reconfigure, TransferLeadership
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.raft_safety import raft_safety
+from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
 from splitbrain.experiments.recording import Observed
 
 pytestmark = pytest.mark.slow

@@ -10,10 +10,10 @@ from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.engines import IgnoresIncarnations
 from splitbrain.experiments.checkers.messages.log import MESSAGES
 from splitbrain.experiments.checkers.table import CHECKERS
-from splitbrain.experiments.hunt.trial import plan_of, run_in_memory, try_document
 from splitbrain.experiments.plan.actors import with_plan
 from splitbrain.experiments.recording.services import by_service
 from splitbrain.experiments.run.runner import controller_of
+from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
 
 
 def doubled(nodes: str, time: str = "3s", share: str = "100%") -> dict[str, Any]:

@@ -12,7 +12,7 @@ from splitbrain.actors.node import Stored
 from splitbrain.actors.services.queue import Queue, QueueSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.queue import ForgetsClients, ForgetsIds
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 
 class DrivenQueue(DrivenStore):

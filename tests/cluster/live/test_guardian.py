@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from support.waiting import PATIENCE_S
 
-from splitbrain.cluster.live import guardian as guardians
-from splitbrain.cluster.live.guardian import MARK, dismiss, processes_of, set_guardian
+from splitbrain.cluster.live import reaper as guardians
+from splitbrain.cluster.live.reaper import MARK, dismiss, processes_of, set_guardian
 
 
 @pytest.fixture

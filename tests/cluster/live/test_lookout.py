@@ -8,8 +8,8 @@ import zmq
 from support.waiting import until
 
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.cluster.live import lookout
-from splitbrain.cluster.live.lookout import Lookout
+from splitbrain.cluster.live import host_monitor
+from splitbrain.cluster.live.host_monitor import HostMonitor
 from splitbrain.cluster.live.offset import ClockServer, Offset
 from splitbrain.cluster.live.socket import LOOPBACK, Keys, new_keys
 
@@ -41,7 +41,7 @@ def peers(keys: Keys) -> Iterator[list[Peer]]:
 
 
 def test_who_answers_no_more_is_silent_since_its_last_answer(keys: Keys, peers: list[Peer]) -> None:
-    look = Lookout(keys)
+    look = HostMonitor(keys)
     began_ns = time.monotonic_ns()
     for name, peer in zip("ab", peers, strict=True):
         look.attend(name, peer.address, HERE)
@@ -58,11 +58,11 @@ def test_two_that_answer_may_be_cut_off_from_each_other(
     keys: Keys, peers: list[Peer], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Not those that have just come back, for they may not have found each other yet."""
-    monkeypatch.setattr(lookout, "AWAY_AFTER_NS", 3600 * SECOND)
-    look = Lookout(keys)
+    monkeypatch.setattr(host_monitor, "AWAY_AFTER_NS", 3600 * SECOND)
+    look = HostMonitor(keys)
     for name, peer in zip("ab", peers, strict=True):
         look.attend(name, peer.address, HERE)
     until(lambda: bool(look._watched["a"].missed))
     assert look.parted() == set()
-    monkeypatch.setattr(lookout, "AWAY_AFTER_NS", 1)
+    monkeypatch.setattr(host_monitor, "AWAY_AFTER_NS", 1)
     until(lambda: look.parted() == {("a", "b")})

@@ -17,10 +17,10 @@ AS_A_HOST = """
 import time
 from pathlib import Path
 from random import Random
-import splitbrain.cluster.live.conductor
+import splitbrain.cluster.live.coordinator
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.live.file_disk import FileDisk
-from splitbrain.cluster.live.punctual import be_punctual
+from splitbrain.cluster.live.low_latency import be_punctual
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Outbox, Waker, listen, new_keys
 
 be_punctual()

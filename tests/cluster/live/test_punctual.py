@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 
 SCHEDULE = Path("/proc/self/sched")
-ASK = "from splitbrain.cluster.live.punctual import be_punctual; be_punctual(); print(open('/proc/self/sched').read())"
+ASK = (
+    "from splitbrain.cluster.live.low_latency import be_punctual; be_punctual(); print(open('/proc/self/sched').read())"
+)
 
 
 @pytest.mark.skipif(

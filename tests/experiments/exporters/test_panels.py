@@ -15,9 +15,9 @@ from splitbrain.experiments.exporters.grafana.dashboard import dashboard
 from splitbrain.experiments.exporters.grafana.panels import PANELS, Panel, panels_with
 from splitbrain.experiments.exporters.group_meters import MAX_GROUPS
 from splitbrain.experiments.exporters.openmetrics import SECOND, Series, lines, sample_names, series_of
-from splitbrain.experiments.hunt.trial import plan_of
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.leadership import beliefs
+from splitbrain.experiments.run.trial import plan_of
 
 FILE = """
 cluster: {cpu: {message: 1ms}}

@@ -3,9 +3,10 @@
 import pytest
 from support.command import refused, splitbrain, write
 
-from splitbrain.experiments.hunt import counterexample, found
+from splitbrain.experiments.counterexample import file as counterexample
+from splitbrain.experiments.hunt import findings
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
-from splitbrain.experiments.hunt.trial import plan_of, try_plan
+from splitbrain.experiments.run.trial import plan_of, try_plan
 from splitbrain.experiments.spec import mixes
 
 OWN = '''
@@ -93,7 +94,7 @@ def test_a_checker_that_judged_no_run_is_named(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("module", "name"), [(found, "resolve_document"), (counterexample, "shrink"), (counterexample, "text_of")]
+    ("module", "name"), [(findings, "resolve_document"), (counterexample, "shrink"), (counterexample, "text_of")]
 )
 def test_a_failure_while_shrinking_keeps_a_file_that_fails(tmp_path, monkeypatch, module, name):
     monkeypatch.setattr(module, name, lambda *_, **__: 1 / 0)

@@ -8,12 +8,12 @@ import pytest
 from splitbrain.chaos.zoo import FACTS, MUTANTS
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.hunt import search as searching
-from splitbrain.experiments.hunt import trial
 from splitbrain.experiments.hunt.hunting import hunt, quarry_of
 from splitbrain.experiments.hunt.properties import judges_of
 from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, Progress, drawn_for, search
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run import trial
+from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.spec.catalogue import CATALOG
 
 BASE: dict[str, Any] = {

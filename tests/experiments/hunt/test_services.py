@@ -7,11 +7,11 @@ import pytest
 from support.command import splitbrain
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.counterexample.document_services import parties, server_names
+from splitbrain.experiments.counterexample.shrink.paths import at
+from splitbrain.experiments.counterexample.shrink.schedule import with_servers
+from splitbrain.experiments.counterexample.shrink.still_fails import place_of_mutant
 from splitbrain.experiments.hunt.hunting import quarry_of
-from splitbrain.experiments.hunt.parties import parties, server_names
-from splitbrain.experiments.hunt.shrink.condemned import place_of_mutant
-from splitbrain.experiments.hunt.shrink.paths import at
-from splitbrain.experiments.hunt.shrink.schedule import with_servers
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
 
 CODE = """

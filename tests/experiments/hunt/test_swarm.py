@@ -13,9 +13,9 @@ from support.plans.swarms import HUNTED, SWARMS
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.hunt.adversaries import ADVERSARIES, ASKING, themes_for
-from splitbrain.experiments.hunt.noise import ADD_UP
-from splitbrain.experiments.hunt.parties import server_names
+from splitbrain.experiments.counterexample.document_services import server_names
+from splitbrain.experiments.hunt.adversaries.noise import ADD_UP
+from splitbrain.experiments.hunt.adversaries.table import ADVERSARIES, ASKING, themes_for
 from splitbrain.experiments.hunt.strength import drawn
 from splitbrain.experiments.hunt.swarm import (
     Swarm,
@@ -26,7 +26,7 @@ from splitbrain.experiments.hunt.swarm import (
     swarm_of_mapping,
     with_mutant,
 )
-from splitbrain.experiments.hunt.trial import plan_of, plan_of_drawn
+from splitbrain.experiments.run.trial import plan_of, plan_of_drawn
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.spec.quantities import duration_ns

@@ -5,7 +5,7 @@ from support.command import splitbrain, write
 
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.one_client import NOTE, OF_SEVERAL
-from splitbrain.experiments.hunt.trial import plan_of, try_plan
+from splitbrain.experiments.run.trial import plan_of, try_plan
 
 LOCK = '''
 from splitbrain.actors.service import Service

@@ -9,11 +9,11 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.commands import commands, undone_commands
-from splitbrain.experiments.hunt.trial import plan_of, run_in_memory
+from splitbrain.experiments.checkers.internal.commands import commands, undone_commands
 from splitbrain.experiments.judge.schedule import schedule_verdict
 from splitbrain.experiments.recording import Observed, Recording
 from splitbrain.experiments.run.runner import controller_of
+from splitbrain.experiments.run.trial import plan_of, run_in_memory
 
 GIVEN = (5, -1, CommandGiven(0, "add_node", "n3 joins"))
 BACK = (9, -1, CommandGiven(1, "add_node", "n3 joins", takes_back=0))

@@ -1,6 +1,6 @@
 """Of several workloads each checker judges those whose operations it knows."""
 
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 TWO = {
     "name": "two",

@@ -5,9 +5,9 @@ from typing import Any
 import pytest
 
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.hunt.trial import plan_of, run_in_memory
 from splitbrain.experiments.metrics import measure
 from splitbrain.experiments.run.runner import controller_of
+from splitbrain.experiments.run.trial import plan_of, run_in_memory
 
 OUTAGE: dict[str, Any] = {
     "name": "no-majority",

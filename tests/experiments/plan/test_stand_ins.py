@@ -9,11 +9,11 @@ import pytest
 
 from splitbrain.actors.node import Actor, invariant_hooks
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.hunt.handout.sealed import sealed_mutant
 from splitbrain.experiments.plan.declarations import Declarations
 from splitbrain.experiments.plan.declared_values import UNREADABLE, NeedsRunning
 from splitbrain.experiments.plan.stand_ins import Module, Program
 from splitbrain.experiments.store.old_classes import _file_text
+from splitbrain.experiments.teaching.obfuscation import sealed_mutant
 
 HEAD = """
 import msgspec, os, typing

@@ -18,7 +18,7 @@ from splitbrain.experiments.run import batch as batches
 from splitbrain.experiments.run.batch import Batch, RunTask, is_last_word, run_batch, run_errand
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store import StoreError, runs
-from splitbrain.experiments.store.parcel import unpack
+from splitbrain.experiments.store.archive import unpack
 
 
 @pytest.fixture

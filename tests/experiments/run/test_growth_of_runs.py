@@ -19,7 +19,7 @@ from splitbrain.experiments.spec import load_spec
 KINDS = sorted((ROOT / "experiments" / "catalog").glob("hunt-*.yaml"))
 BUSY = ("hunt-transactions",)
 """Its first variant runs too many lines to count. The last is so slow that it needs longer to reach a steady rate."""
-BY_NATURE = ("/replicated_types/", "/versions/", "checkers/transfers.py: outcomes")
+BY_NATURE = ("/replicated_types/", "/versions/", "final_state/transfers.py: outcomes")
 """A value that grows is read and merged whole; each transfer of unknown outcome doubles the possible balances."""
 
 

@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 
 from splitbrain.actors.protocols.raft.raft import Raft
-from splitbrain.experiments.hunt.trial import plan_of, run_in_memory
 from splitbrain.experiments.metrics import measure
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.runner import controller_of
+from splitbrain.experiments.run.trial import plan_of, run_in_memory
 from splitbrain.experiments.store.folder import open_run
 
 ALONE: dict[str, Any] = {

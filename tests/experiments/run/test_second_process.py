@@ -8,10 +8,10 @@ import msgspec
 import pytest
 
 from splitbrain.actors.protocols.raft.elections import Elections
-from splitbrain.experiments.hunt.trial import plan_of
 from splitbrain.experiments.recording import recording
 from splitbrain.experiments.run import recorder, second_process
 from splitbrain.experiments.run.execute import execute
+from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.store import recorded, tables
 
 DOCUMENT = {

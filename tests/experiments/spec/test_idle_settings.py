@@ -11,8 +11,8 @@ import yaml
 from support.command import ROOT, SMALL, splitbrain, write
 
 from splitbrain.experiments.hunt.swarm import put
-from splitbrain.experiments.hunt.trial import try_document
 from splitbrain.experiments.run.sweep import axis_of, plan_sweep
+from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.load import Spec, load_spec, spec_of
 from splitbrain.experiments.spec.parts import systems_of

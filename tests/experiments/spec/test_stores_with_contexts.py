@@ -63,7 +63,7 @@ def test_settings_that_do_not_go_together_are_refused(tmp_path, settings: str, s
 
 def test_a_put_on_a_hot_key_brings_what_was_seen_of_that_key(tmp_path: Path) -> None:
     """Not of the key that the workload had drawn first: its context would cover what nobody saw."""
-    from splitbrain.experiments.hunt.trial import try_document
+    from splitbrain.experiments.run.trial import try_document
 
     document = {
         "name": "hot",

@@ -15,7 +15,7 @@ from support.stores.damage import flip, without_checksums
 from splitbrain import load_run
 from splitbrain.cluster.engine.flight import flights_of
 from splitbrain.experiments.claims.runs import finished
-from splitbrain.experiments.hunt import memory
+from splitbrain.experiments.hunt import saved_progress
 from splitbrain.experiments.hunt.search import Progress
 from splitbrain.experiments.size.measured import groups_of
 from splitbrain.experiments.store import (
@@ -267,11 +267,11 @@ class TestReuse:
 
     def test_a_hunt_does_not_resume_from_another_seed(self, tmp_path: Path) -> None:
         path, progress = tmp_path / "hunt.json", Progress(first=0, done=43)
-        memory.remember(path, progress)
-        assert memory.recall(path, 0) == progress
+        saved_progress.remember(path, progress)
+        assert saved_progress.recall(path, 0) == progress
         replace(path, "43", "47")
         with pytest.raises(StoreError, match="is damaged"):
-            memory.recall(path, 0)
+            saved_progress.recall(path, 0)
 
     def test_tip_forgets_a_damaged_result(self, tmp_path: Path) -> None:
         cache = probes.Probes(tmp_path, "queue", print)

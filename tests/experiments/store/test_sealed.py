@@ -3,10 +3,10 @@
 import duckdb
 import pytest
 
-from splitbrain.experiments.hunt.trial import plan_of
 from splitbrain.experiments.recording import Recorder
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.recorder import RunRecorder
+from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.store import tables
 from splitbrain.experiments.store.recorded import JOURNALS
 

@@ -24,11 +24,11 @@ from splitbrain.experiments.store import (
     StoreError,
     Summary,
     create,
+    finalise,
     load_recording,
     open_run,
     recorded,
     runs,
-    seal,
     tables,
     unreadable,
 )
@@ -178,7 +178,9 @@ def test_journals_become_parquet_and_go(tmp_path):
     with create(tmp_path, PLAN, group="g1") as run:
         journal(run.path).close()
         before = load_recording(run.path)
-        assert seal(run.path, PLAN) == msgspec.structs.replace(before, stored_verdicts=None)  # only a reader has them
+        assert finalise(run.path, PLAN) == msgspec.structs.replace(
+            before, stored_verdicts=None
+        )  # only a reader has them
     assert not (run.path / JOURNALS).exists()
     assert load_recording(run.path) == before
 
@@ -196,7 +198,7 @@ def test_journals_stay_until_every_table_is_on_disk(tmp_path, monkeypatch):
         before = load_recording(run.path)
         monkeypatch.setattr(tables, "keep", full)
         with pytest.raises(OSError, match="disk full"):
-            seal(run.path, PLAN)
+            finalise(run.path, PLAN)
     assert load_recording(run.path) == before
 
 
@@ -233,7 +235,7 @@ def test_a_store_that_cannot_be_made_is_an_error_that_names_it(tmp_path):
 def test_tables_that_are_no_parquet_are_an_error_that_names_the_folder(tmp_path):
     with create(tmp_path, PLAN, group="g1") as run:
         journal(run.path).close()
-        seal(run.path, PLAN)
+        finalise(run.path, PLAN)
     (run.path / tables.EVENTS).write_bytes(b"PAR1 or not")
     with pytest.raises(StoreError, match=run.path.name):
         load_recording(run.path)
@@ -244,7 +246,7 @@ def test_a_run_with_more_events_than_are_held_is_opened_as_it_was_sealed(tmp_pat
     monkeypatch.setattr(recording, "MANY_OF_A_KIND", 100)
     with create(tmp_path, PLAN, group="g1") as run:
         run_plan(PLAN, run.path, watch=lambda _: None)
-        sealed = seal(run.path, PLAN)
+        sealed = finalise(run.path, PLAN)
         drop_journals(run.path)
         opened = load_recording(run.path)
     assert isinstance(opened.events, recording.Reread)
@@ -263,8 +265,8 @@ def test_a_large_journal_with_few_events_is_held_all_the_same(tmp_path, monkeypa
     with create(tmp_path, PLAN, group="g1") as run:
         run_plan(PLAN, run.path, watch=lambda _: None)
         shutil.copytree(run.path / "journal", tmp_path / "again" / "journal")
-        held = seal(run.path, PLAN)
+        held = finalise(run.path, PLAN)
         monkeypatch.setattr(recorded, "MANY_BYTES", 0)
         monkeypatch.setattr(recording, "MANY_OF_A_KIND", of_a_kind)
-        assert seal(tmp_path / "again", PLAN) == held
+        assert finalise(tmp_path / "again", PLAN) == held
     assert isinstance(held.events, recording.HeldEvents)

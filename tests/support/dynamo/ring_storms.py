@@ -14,7 +14,7 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
 from splitbrain.actors.protocols.dynamo.ring_commands import names_of
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.checkers.commands import commands
+from splitbrain.experiments.checkers.internal.commands import commands
 from splitbrain.experiments.recording import of_kinds
 from splitbrain.experiments.workloads.siblings import Siblings
 

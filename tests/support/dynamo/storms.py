@@ -25,8 +25,8 @@ from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.membership import membership
-from splitbrain.experiments.checkers.replicas import replicas_agree
+from splitbrain.experiments.checkers.internal.membership import membership
+from splitbrain.experiments.checkers.internal.replicas import replicas_agree
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.workloads.siblings import Siblings
 

@@ -21,7 +21,7 @@ from splitbrain.actors.workload import Retry
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.models.link_rule import LinkRule
-from splitbrain.experiments.checkers.transfers import transfers_kept, transfers_whole
+from splitbrain.experiments.checkers.final_state.transfers import transfers_kept, transfers_whole
 from splitbrain.experiments.workloads.transfers import Transfers
 
 PLACES = ("east", "west", "north")

@@ -28,14 +28,12 @@ class Counter(Model):
     initial: State = 0
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         if function == "read":
             return state if state == result else REFUSED
         amount = 1 if value is None else value
         return state - amount if function == "decrement" else state + amount
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
-        """See `Model.only_looks`."""
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
@@ -43,13 +41,11 @@ class Counter(Model):
         return [one for one in unknown if one.function != "read"]
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`."""
         if not _is_number(value):
             raise UnusableModel(f"a counter can't begin with {value!r}, which is not a number")
         return super().starting_from(value)
 
     def problem(self, operation: Operation) -> str | None:
-        """See `Model.problem`."""
         if operation.function == "read" or operation.value is None or _is_number(operation.value):
             return None
         return f"its amount is {operation.value!r}, which is not a number"
@@ -76,7 +72,6 @@ class Set(Model):
         return state | {value} if function == "add" else state - {value}
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
-        """See `Model.only_looks`."""
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
@@ -86,13 +81,11 @@ class Set(Model):
         return [one for one in unknown if one.function != "read" and (removed or one.value in found)]
 
     def problem(self, operation: Operation) -> str | None:
-        """See `Model.problem`."""
         if operation.function != "read" or operation.outcome != "ok" or isinstance(operation.result, tuple | None):
             return None
         return f"it read {operation.result!r}, which is not a list of elements"
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`."""
         return super().starting_from(frozenset(elements_of(value, "it")))
 
 
@@ -112,7 +105,6 @@ class FifoQueue(Model):
     initial: State = ()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         assert isinstance(state, tuple)
         if function == "enqueue":
             return (*state, value)
@@ -123,7 +115,6 @@ class FifoQueue(Model):
         return state[1:] if state and state[0] == result else REFUSED
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`."""
         return super().starting_from(tuple(elements_of(value, "it")))
 
 
@@ -136,7 +127,6 @@ class Stack(Model):
     initial: State = ()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         assert isinstance(state, tuple)
         if function == "push":
             return (*state, value)
@@ -147,7 +137,6 @@ class Stack(Model):
         return state[:-1] if state and state[-1] == result else REFUSED
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`."""
         return super().starting_from(tuple(elements_of(value, "it")))
 
 
@@ -160,7 +149,6 @@ class UnorderedQueue(Model):
     initial: State = frozenset()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         assert isinstance(state, frozenset)
         if function == "enqueue":
             return _changed(state, value, 1)
@@ -183,7 +171,6 @@ class UnorderedQueue(Model):
         return [one for one in unknown if (None in taken if one.function == "dequeue" else one.value in taken)]
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`."""
         state: Any = frozenset()
         for item in elements_of(value, "it"):
             state = _changed(state, item, 1)

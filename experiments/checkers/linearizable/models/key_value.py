@@ -72,7 +72,6 @@ class KeyValue(Model):
         return (*items, value) if fits else REFUSED
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
-        """See `Model.only_looks`."""
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
@@ -110,7 +109,6 @@ class KeyValue(Model):
         return self.shows(change_of(operation)[0]) if operation.function == "cas" else NOTHING
 
     def gives(self, operation: Operation) -> Hashable:
-        """See `Model.gives`."""
         if operation.outcome == "fail" or operation.function in ("read", "append"):
             return NOTHING
         if operation.function == "delete":
@@ -118,13 +116,11 @@ class KeyValue(Model):
         return self.shows(change_of(operation)[1] if operation.function == "cas" else operation.value)
 
     def shows(self, state: State) -> Hashable:
-        """See `Model.shows`."""
         if isinstance(state, tuple):
             return NOTHING
         return None if state is Absent.ABSENT else state
 
     def problem(self, operation: Operation) -> str | None:
-        """See `Model.problem`."""
         if operation.function != "cas" or (isinstance(operation.value, tuple) and len(operation.value) == 2):
             return None
         return f"its value is {operation.value!r}, which is not a pair [expected, new]"
@@ -159,7 +155,6 @@ class Text(KeyValue):
         self.found = sorted(text for text in _met(everything, ()) if isinstance(text, str))
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         after = super().step(state, function, value, result, outcome)
         return self.kept(after) if isinstance(after, str) else after
 
@@ -184,12 +179,10 @@ class Text(KeyValue):
         return [operation for operation in unknown if operation.function != "read"]
 
     def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> Model:
-        """See `Model.simplify`."""
         return self
 
     @staticmethod
     def begins(state: State, text: Any) -> bool:
-        """See `Model.begins`."""
         if state is Absent.ABSENT or state is None:
             return text is None or isinstance(text, str)
         return text.startswith(state) if isinstance(text, str) and isinstance(state, str) else bool(state == text)
@@ -217,7 +210,6 @@ class Growing(Model):
         self.fits = self.start is None or self.longest[: len(self.start)] == self.start
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         assert isinstance(state, int)
         if function == "append" and outcome != "fail":
             return self.grown(state, value)
@@ -245,7 +237,6 @@ class Growing(Model):
         raise NotImplementedError
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
-        """See `Model.only_looks`."""
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
@@ -257,7 +248,6 @@ class Growing(Model):
         return self.may_append(value) and value in self.longest
 
     def needs(self, operation: Operation) -> Hashable:
-        """See `Model.needs`."""
         if self.only_looks(operation.function, operation.outcome):
             found: Any = operation.result
             return len(found) if isinstance(found, self.kind) else -1

@@ -19,12 +19,10 @@ class Mutex(Model):
     initial: State = False
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         wanted = function == "acquire"
         return REFUSED if state == wanted else wanted
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`."""
         return super().starting_from(bool(value))
 
 
@@ -56,7 +54,6 @@ class FencingLock(Model):
         return (False, value, False) if later else REFUSED
 
     def problem(self, operation: Operation) -> str | None:
-        """See `Model.problem`."""
         token = operation.result if operation.function == "acquire" else operation.value
         if operation.outcome != "ok" or type(token) is int:
             return None
@@ -90,7 +87,6 @@ class Lease(Model):
         return msgspec.structs.replace(operation, value=question)
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         holder, lapses_ns, now_ns = state
         process, granted_ns, invoke_ns, end_ns = value
         now_ns = max(now_ns, invoke_ns)
@@ -105,11 +101,9 @@ class Lease(Model):
         return process, NEVER_NS if granted_ns is None else now_ns + granted_ns, now_ns
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`."""
         return list(unknown)
 
     def problem(self, operation: Operation) -> str | None:
-        """See `Model.problem`."""
         time_ns = ttl_ns(operation.value)
         if operation.function == "release" or time_ns is None or (type(time_ns) is int and time_ns >= 0):
             return None

@@ -35,7 +35,6 @@ class MultiRegister(Model):
         return msgspec.structs.replace(operation, value=steps)
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`."""
         assert isinstance(state, frozenset)
         registers = {**self.first, **dict(state)}
         for kind, register, item in value:
@@ -50,7 +49,6 @@ class MultiRegister(Model):
         return all(step[0] in WRITE for step in operation.value)  # type: ignore[union-attr,index,operator]
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
-        """See `Model.only_looks`."""
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
@@ -58,7 +56,6 @@ class MultiRegister(Model):
         return [one for one in unknown if any(step[0] in WRITE for step in one.value)]  # type: ignore[union-attr,index,operator]
 
     def problem(self, operation: Operation) -> str | None:
-        """See `Model.problem`."""
         for value in (operation.value, operation.result if operation.outcome == "ok" else None):
             if value is not None and not _well_formed(operation.function, value):
                 return f"{value!r} is not a list of micro-operations [f, register, value] with f r or w"

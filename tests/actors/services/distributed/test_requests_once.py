@@ -12,7 +12,7 @@ from splitbrain.actors.services.distributed.inbox import Inbox
 from splitbrain.actors.services.distributed.outbox import Outbox
 from splitbrain.actors.services.distributed.saga import Saga
 from splitbrain.actors.services.rows import RowsService
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 TRANSFER = (("east/a", -10), ("east/b", 10))
 

@@ -7,7 +7,7 @@ from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.consumer import NOWHERE, Consumer, GroupSettings, Held, Record
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 
 @pytest.mark.parametrize(

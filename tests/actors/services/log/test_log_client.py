@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 
 def document(**broker: Any) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 import splitbrain
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 
 def document(services: dict[str, Any]) -> dict[str, Any]:

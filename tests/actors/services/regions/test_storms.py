@@ -6,7 +6,7 @@ import pytest
 from support.stores.regions import region_store
 
 from splitbrain.actors.replicated_types import TYPES
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 
 def broken(kind: str, settings: dict[str, Any], seed: int) -> Any:

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from splitbrain.experiments.hunt.trial import try_document
+from splitbrain.experiments.run.trial import try_document
 
 
 def sent(way: str, **more: Any) -> Any:

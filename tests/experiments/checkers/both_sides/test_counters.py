@@ -11,8 +11,8 @@ from support.histories.planting import Do, judged, kinds_named, planted, read
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.counts_kept import counts_kept
-from splitbrain.experiments.checkers.final_counter import pn_counter
+from splitbrain.experiments.checkers.final_state.counts_kept import counts_kept
+from splitbrain.experiments.checkers.history.final_counter import pn_counter
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.verdict import Verdict
 
@@ -86,7 +86,7 @@ def test_a_final_read_is_valid_iff_some_choice_of_the_unanswered_adds_gives_it(s
 
 
 def test_with_too_many_possible_sums_the_verdict_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("splitbrain.experiments.checkers.final_counter.MOST_SUMS", 100)
+    monkeypatch.setattr("splitbrain.experiments.checkers.history.final_counter.MOST_SUMS", 100)
     history = planted([], [*(add("", 10**12 + 2**power, "info") for power in range(10)), read(1, "k0", 5)])
     assert "possible sums" in pn_counter(history, final=[10]).reason
 

@@ -1,0 +1,240 @@
+"""The conductor: the Ray actor that leads a run from start to end, with the chaos controller beside it.
+
+It holds all handles of the run's hosts: when it ends, they end.
+"""
+
+import threading
+import time
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import msgspec
+import ray
+import zmq
+
+from splitbrain.actors.message import Event, NodeId
+from splitbrain.cluster.director import Director
+from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
+from splitbrain.cluster.fabric import Progress, Setup, with_word
+from splitbrain.cluster.journal import NOBODY, Journal, Traffic
+from splitbrain.cluster.journal_reader import event_union
+from splitbrain.cluster.live.control import LiveControl
+from splitbrain.cluster.live.event_forwarder import COPIED, COPY_HEADER
+from splitbrain.cluster.live.fleet import CALL_TIMEOUT_S, Fleet
+from splitbrain.cluster.live.host import Ending
+from splitbrain.cluster.live.host_plan import Home
+from splitbrain.cluster.live.load_factor import patient
+from splitbrain.cluster.live.losses import Losses
+from splitbrain.cluster.live.payload import Payload, unpack
+from splitbrain.cluster.live.placement import survey
+from splitbrain.cluster.live.socket import Inbox, Waker, new_keys
+from splitbrain.cluster.own_class import frame_in_own
+
+HEAD_START_NS = 150_000_000  # between "all hosts are ready" and the run's first moment
+MEASURE_CLOCKS_EVERY_NS = 5_000_000_000
+COPIES_TIMEOUT_S = 5.0
+LOOK_EVERY_NS = 100_000_000  # for hosts that ended unasked
+
+
+class Finish(NamedTuple):
+    """The conductor's final report."""
+
+    messages: int  # delivered; of killed hosts without their last second
+    start_s: float  # from the first process's start to the run's first moment
+    memory_mb: float  # of all hosts
+    lag_p99_ns: int  # of the slowest host
+    notes: tuple[str, ...]
+
+
+class RunCoordinator:
+    """Runs a setup on hosts of its own."""
+
+    def __init__(self, what: Payload, folder: Path, *, apart: bool) -> None:
+        setup: Setup
+        director: Director
+        setup, director = unpack(what)
+        self.setup = setup
+        self._director = director
+        self._folder = folder
+        keys = new_keys()
+        layout = survey(setup)
+        self._notes = list(layout.notes)
+        home = Home(ray.util.get_node_ip_address(), ray.get_runtime_context().get_node_id(), apart)
+        self._inbox = Inbox(zmq.Context(), keys, layout.ip or home.ip)
+        self._waker = Waker()
+        self._tally = ProgressCounter(setup.topology, setup.duration_ns)
+        watches = director.watches
+        self._fleet = Fleet(
+            setup,
+            layout,
+            folder=folder,
+            keys=keys,
+            home=home,
+            observer=self._inbox.address,
+            watched=None if watches is None else frozenset((*COUNTED, *watches)),
+            stops_nodes=director.stops_nodes,
+        )
+        self._hosts = list(self._fleet.slots.values())
+        self._control = LiveControl(setup, self._fleet, publish=self._publish, clock=self._now_ns)
+        self._losses = Losses(setup, self._fleet, self._control, self._publish)
+        self._lock = threading.RLock()  # over the journal, the counter and the director
+        self._over = threading.Event()
+        self._stop_early = False
+        self._delivered = 0  # messages, as far as hosts have reported
+        self._copies: dict[Path, int] = {}  # bytes of the files that hosts elsewhere have sent
+        self._clock_ns = 0  # when to measure the clocks of other machines next
+        union: Any = event_union([event for spec in setup.actors for event in spec.kind.events])
+        self._decode = msgspec.msgpack.Decoder(list[tuple[int, int, union]]).decode
+
+    # called by the driver
+
+    def host_count(self) -> int:
+        """How many hosts the run has."""
+        return len(self._hosts)
+
+    def prepare(self, patience_s: float) -> None:
+        """Start all hosts and make them known to each other. `patience_s`: how long one may take to start."""
+        self._prepare_ns = time.monotonic_ns()
+        self._fleet.patience_s = patience_s
+        self._fleet.start()
+
+    def begin(self) -> None:
+        """Start the run, on all hosts at the same moment."""
+        self.origin_ns = self._fleet.begin(HEAD_START_NS)
+        path = self._folder / "journal" / "conductor.msgpack"
+        self._journal = Journal(path, host="conductor", origin_ns=self.origin_ns)
+        self._control.await_start()
+        threading.Thread(target=self._conduct, name="conduct", daemon=True).start()
+
+    def progress(self) -> tuple[Progress, bool, str | None]:
+        """How far the run is, whether it is over, and why if it failed."""
+        with self._lock:
+            progress = with_word(self._tally.progress(max(0, self._now_ns())), self._director)
+        return progress, self._over.is_set(), self._fleet.failure
+
+    def finish(self) -> Finish:
+        """End the run, early if need be: heal everything, close all journals, end all hosts."""
+        self._stop_early = True
+        self._waker.wake()
+        self._over.wait(patient(CALL_TIMEOUT_S))
+        self._measure_clocks()
+        endings = self._fleet.finish()
+        self._await_copies(endings)
+        self._fleet.end()
+        self._journal.close()
+        return Finish(
+            messages=self._delivered + sum(ending.traffic.delivered for ending in endings.values()),
+            start_s=(self.origin_ns - self._prepare_ns) / 1e9,
+            memory_mb=sum(ending.memory_bytes for ending in endings.values()) / 1e6,
+            lag_p99_ns=max((ending.traffic.lag_p99_ns for ending in endings.values()), default=0),
+            notes=(*self._notes, *self._losses.finish()),
+        )
+
+    def _await_copies(self, endings: dict[str, Ending]) -> None:
+        """Receive what hosts elsewhere have still to send: their journals are removed with them."""
+        deadline_s = time.monotonic() + patient(COPIES_TIMEOUT_S)
+        while True:
+            self._observe()
+            missing = [
+                name
+                for name, ending in endings.items()
+                for kind, sent in ending.copied.items()
+                if sent > self._copies.get(self._file(name, self._fleet.slots[name].life, kind), 0)
+            ]
+            if not missing:
+                return
+            if time.monotonic() > deadline_s:
+                self._notes.append(f"the journals of {', '.join(dict.fromkeys(missing))} did not arrive whole")
+                return
+            self._waker.wait(self._inbox, 0.1)
+
+    def _file(self, host: str, life: int, kind: int) -> Path:
+        """The copy of a file that one of a host's processes writes."""
+        folder, suffix = COPIED[kind]
+        return self._folder / folder / f"{host}-{life}{suffix}"
+
+    # the run
+
+    def _conduct(self) -> None:
+        try:
+            self._director.begin(self._control, lambda event: self._publish(NOBODY, event))
+            self._run_until(self.setup.duration_ns, directed=True)
+        except Exception as error:
+            self._fleet.fail(_in_one_line(error))
+        try:
+            self._director.finish(self._now_ns())
+            self._fleet.settle()  # the drain counts from when all nodes are up again
+            end_ns = self._now_ns() + self.setup.drain_ns
+            self._run_until(end_ns, directed=False)
+        except Exception as error:
+            self._fleet.fail(_in_one_line(error))
+        self._over.set()
+
+    def _run_until(self, end_ns: int, *, directed: bool) -> None:
+        look_ns = 0
+        while (now_ns := self._now_ns()) < end_ns and not self._stop_early and self._fleet.failure is None:
+            self._observe()
+            due_ns = self._director.due_ns() if directed else None
+            if due_ns is not None and due_ns <= now_ns:
+                self._director.advance(now_ns)
+                if self._director.over:
+                    return
+            if now_ns >= look_ns:
+                self._losses.look()
+                if now_ns >= self._clock_ns:
+                    self._measure_clocks()
+                look_ns = now_ns + LOOK_EVERY_NS
+            until_ns = min(end_ns, look_ns, end_ns if due_ns is None else due_ns)
+            self._waker.wait(self._inbox, max(0.0, (until_ns - self._now_ns()) / 1e9))
+
+    def _observe(self) -> None:
+        """Receive the events that hosts have journalled since; the director gets no late ones of a dead process."""
+        while (copy := self._inbox.receive()) is not None:
+            number, life, kind = COPY_HEADER.unpack_from(copy)
+            slot, content = self._hosts[number], memoryview(copy)[COPY_HEADER.size :]
+            if kind in COPIED:
+                self._keep_copy(self._file(slot.name, life, kind), content)
+                continue
+            lives = slot.life == life and slot.actor is not None
+            for time_ns, node, event in self._decode(content):
+                if isinstance(event, Traffic):
+                    self._delivered += event.delivered
+                if lives:
+                    self._observe_event(self._fleet.since_start_ns(slot, time_ns), node, event)
+
+    def _keep_copy(self, path: Path, content: memoryview) -> None:
+        """Append to a file of a host on another machine, byte for byte."""
+        path.parent.mkdir(exist_ok=True)
+        with path.open("ab") as file:
+            file.write(content)
+        self._copies[path] = self._copies.get(path, 0) + len(content)
+
+    def _measure_clocks(self) -> None:
+        for clock in self._fleet.lookout.clocks():
+            self._publish(NOBODY, clock)
+        self._clock_ns = self._now_ns() + MEASURE_CLOCKS_EVERY_NS
+
+    def _publish(self, node: NodeId, event: Event, at_ns: int | None = None) -> None:
+        """Record an event of now, or of a time since the run's start."""
+        time_ns = self._now_ns() if at_ns is None else at_ns
+        with self._lock:
+            self._journal.write(time_ns + self.origin_ns, node, event)
+            self._journal.flush()
+        self._observe_event(time_ns, node, event)
+
+    def _observe_event(self, time_ns: int, node: NodeId, event: Event) -> None:
+        with self._lock:
+            self._tally.observe(time_ns, node, event)
+            self._director.observe(node, event, time_ns)
+
+    def _now_ns(self) -> int:
+        return time.monotonic_ns() - self.origin_ns
+
+
+def _in_one_line(error: Exception) -> str:
+    """An error as one line, with the place in the file if the user's own code raised it."""
+    frame = frame_in_own(error)
+    return f"{f'{frame.filename}:{frame.lineno}: ' if frame else ''}{type(error).__name__}: {error}"
+
+
+ConductorActor = ray.remote(RunCoordinator)

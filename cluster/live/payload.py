@@ -1,0 +1,36 @@
+"""A value to send to an actor's process, with the import path and the user's files that its classes need.
+
+Ray sends its workers the driver's working folder only; an experiment's own actors may come from anywhere on the
+driver's `sys.path`, or from a file that the experiment names.
+"""
+
+import sys
+from typing import Any, NamedTuple
+
+from ray import cloudpickle
+
+from splitbrain.cluster.own_class import Source, loaded_sources, take_in
+from splitbrain.cluster.own_modules import imported_beside, take_in_modules
+
+
+class Payload(NamedTuple):
+    """The result of `pack`, for `unpack` in another process."""
+
+    search_path: tuple[str, ...]
+    own: tuple[Source, ...]
+    content: bytes
+    beside: dict[str, Source] = {}  # modules that those files have imported from their folders
+
+
+def pack(value: Any) -> Payload:
+    """Pickle a value; its classes go by name."""
+    return Payload(tuple(sys.path), loaded_sources(), cloudpickle.dumps(value), imported_beside())
+
+
+def unpack(parcel: Payload) -> Any:
+    """Unpickle the value; the sender's import path is added after this process's own."""
+    sys.path.extend(folder for folder in parcel.search_path if folder not in sys.path)
+    take_in_modules(parcel.beside)
+    for source in parcel.own:
+        take_in(source)
+    return cloudpickle.loads(parcel.content)

@@ -1,0 +1,236 @@
+"""Every message that was sent has exactly one effect."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import takewhile
+from typing import Any, NamedTuple, TypeAlias
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.distributed import EventTaken
+from splitbrain.actors.events.streams import Drained, Lagged
+from splitbrain.actors.history import CallBegan, CallEnded, Operation
+from splitbrain.actors.message import Event, NodeId
+from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read
+from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Observed, Recording, of_kinds
+
+SENDS, READS = ("send",), ("read",)
+TAKE = "take"  # the function by which consumers hand a message to an inbox
+TOO_SOON = (
+    "the last read lacks {:,} of the acknowledged messages, but consumers were not through: too soon to tell. "
+    "Give the workload a longer settle time, in which it only reads while all consumers run (with a queue, longer "
+    "than its visibility and wait together), and record events"
+)
+NO_MESSAGE = "no message was acknowledged before the last read"
+
+Place: TypeAlias = tuple[str, str]
+"""(log, partition)"""
+
+
+class Effects(NamedTuple):
+    """The effects of the messages, by the last read."""
+
+    certain: int  # messages acknowledged before that read
+    lost: list[Any]
+    doubled: list[Any]
+    phantom: list[Any]
+    is_too_soon: bool = False  # messages are missing, but consumers were not through, so they may yet come
+
+
+class Readers(NamedTuple):
+    """The consumers of a run. A service that attends no group counts as a group of its own."""
+
+    groups: dict[str, str]  # by service
+    of_log: dict[str, set[str]]  # the groups that are to read all its partitions
+
+
+def effects_in(
+    history: Iterable[Operation], events: Iterable[Observed] = (), *, run: Recording | None = None
+) -> Effects | None:
+    """The effects of the messages in a history; None if there was no read.
+
+    Args:
+        events: of the same run; they show only whether an inbox was still at work after the last read.
+        run: that of the history, in place of `events`; it shows whether consumers were through at the last read.
+    """
+    seen = last_read(history, *SENDS)
+    if seen is None:
+        return None
+    effects = Counter(seen.result)
+    possible = {one.value for one in seen.asked if one.outcome != "fail" and one.invoke_ns <= seen.return_ns}
+    lost = [one for one in seen.acknowledged if not effects[one]]
+    is_too_soon = bool(lost) and (
+        _is_taking(events, seen.invoke_ns) if run is None else _may_yet_come(run.whole or run, seen)
+    )
+    return Effects(
+        certain=len(seen.acknowledged),
+        lost=lost,
+        doubled=[one for one, times in effects.items() if times > 1],
+        phantom=[one for one in effects if one not in possible],
+        is_too_soon=is_too_soon,
+    )
+
+
+def _may_yet_come(run: Recording, seen: LastRead) -> bool:
+    """Whether messages may still have been on their way at the read; always if the services' calls are not recorded."""
+    is_unseen = len(run.topology.services) > 1 and not any(of_kinds(run.events, CallBegan))
+    read_ns = seen.invoke_ns
+    return is_unseen or _is_taking(run.events, read_ns) or _has_backlog(run, read_ns) or _is_queued(run, seen)
+
+
+def _is_taking(events: Iterable[Observed], read_ns: int) -> bool:
+    """Whether an inbox took a message after the read, or was offered one: copies hold up a backlog too."""
+    later = (one.event for one in of_kinds(events, EventTaken, CallBegan) if one.time_ns > read_ns)
+    return any(not isinstance(event, CallBegan) or event.function == TAKE for event in later)
+
+
+def _is_queued(run: Recording, seen: LastRead) -> bool:
+    """Whether a queue had not been empty between its last message and the read: one may wait out `visibility`."""
+    service_of = run.topology.service_of
+    queues = {name for name, known in run.known_of.items() if Drained in known.system_events}
+    if not queues:
+        return False
+    sent_ns: dict[str, int] = defaultdict(int)  # by service: when it last acknowledged a message
+    for sent in seen.asked:
+        if sent.outcome == "ok" and sent.return_ns is not None and sent.return_ns < seen.invoke_ns:
+            sent_ns[service_of(sent.node)] = max(sent_ns[service_of(sent.node)], sent.return_ns)
+    drained_ns: dict[str, int] = {}
+    leaders: dict[str, NodeId] = {}  # a leader that was replaced lacks the later messages
+    sends: dict[int, str] = {}  # by process: to which service
+    for one in _until(run, seen.invoke_ns, CallBegan, CallEnded, RoleChanged, Drained):
+        match one.event:
+            case CallBegan(process, function="send" | "send_once", service=service):
+                sends[process] = service
+            case CallEnded(process, outcome) if process in sends:
+                service = sends.pop(process)
+                if outcome == "ok":
+                    sent_ns[service] = max(sent_ns[service], one.time_ns)
+            case RoleChanged(role="leader"):
+                leaders[service_of(one.node)] = one.node
+            case Drained() if leaders.get(service_of(one.node), one.node) == one.node:
+                drained_ns[service_of(one.node)] = one.time_ns
+    return any(drained_ns.get(queue, -1) < sent_ns[queue] for queue in queues & sent_ns.keys())
+
+
+def _has_backlog(run: Recording, read_ns: int) -> bool:
+    """Whether a log had acknowledged records at the read that a group of consumers had not worked through.
+
+    A consumer fetches from an offset only when it is done with all records before it, whenever it commits them.
+    """
+    readers = _readers(run)
+    fetched = _fetched(run, read_ns, readers.groups)
+    return any(
+        min(fetched[log, key].values(), default=-1) < end or not readers.of_log[log] <= fetched[log, key].keys()
+        for (log, key), end in _ends(run, read_ns).items()
+    )
+
+
+def _ends(run: Recording, read_ns: int) -> dict[Place, int]:
+    """The offset after the last acknowledged record of each partition. Answers need not come in order of offsets."""
+    offsets: dict[Place, set[int]] = defaultdict(set)
+    appends: dict[int, tuple[Place, int]] = {}  # by process: where to, and how many records
+    for one in _until(run, read_ns, CallBegan, CallEnded):
+        match one.event:
+            case CallBegan(process, function="append", service=log, key=key, value=(*_, tuple(), tuple(records))):
+                appends[process] = (log, key), len(records)
+            case CallEnded(process, outcome, first) if process in appends:
+                place, count = appends.pop(process)
+                if outcome == "ok" and isinstance(first, int):
+                    given = range(first, first + count)
+                    if not offsets[place].isdisjoint(given):  # given twice: the log has lost its end
+                        offsets[place] = {offset for offset in offsets[place] if offset < first}
+                    offsets[place].update(given)
+    return {place: max(known, default=-1) + 1 for place, known in offsets.items()}
+
+
+def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[Place, dict[str, int]]:
+    """Where the last fetch of each group began. A member may go on fetching what the keeper has given to another."""
+    fetched: dict[Place, dict[str, int]] = defaultdict(dict)
+    holders: dict[tuple[str, str], tuple[int, NodeId]] = {}  # (group, partition) -> (since which generation, member)
+    attends: dict[int, str] = {}  # by process: which group
+    for one in _until(run, read_ns, CallBegan, CallEnded):
+        match one.event:
+            case CallBegan(function="read", service=log, key=key, value=(int(offset), int(), bool(), *_)):
+                service = run.topology.service_of(one.node)
+                group = groups.get(service, service)
+                if holders.get((group, key), (0, one.node))[1] == one.node:
+                    fetched[log, key][group] = offset
+            case CallBegan(process, function="attend", key=name):
+                attends[process] = f"group {name}"
+            case CallEnded(process, _, given) if process in attends:
+                group = attends.pop(process)
+                for share in given if isinstance(given, tuple) else ():
+                    match share:
+                        case (int(number), int(since), *_):
+                            held = (since, one.node)
+                            holders[group, str(number)] = max(held, holders.get((group, str(number)), held))
+    return fetched
+
+
+def _readers(run: Recording) -> Readers:
+    """Who is to read each log, by the calls of the whole run: a group may never have come to its first fetch."""
+    groups: dict[str, str] = {}
+    logs: dict[tuple[str, str], set[str]] = defaultdict(set)  # (service, function) -> the services that it called
+    for one in of_kinds(run.events, CallBegan):
+        if isinstance(call := one.event, CallBegan):
+            service = run.topology.service_of(one.node)
+            logs[service, call.function].add(call.service)
+            if call.function == "attend":
+                groups.setdefault(service, f"group {call.key}")
+    of_log: dict[str, set[str]] = defaultdict(set)
+    callers = {service for service, _ in logs}
+    written = set[str]().union(*(logs[service, "append"] for service in callers))
+    for service, known in run.known_of.items():
+        read = logs[service, "read"]
+        found = logs[service, "leads"] - logs[service, "append"]  # it looked for the leaders, and not to write
+        is_silent = service not in callers and Lagged in known.system_events  # then its log is not known
+        for log in written if is_silent else found | read if service in groups else found - read:
+            of_log[log].add(groups.get(service, service))
+    return Readers(groups, of_log)
+
+
+def _until(run: Recording, end_ns: int, *kinds: type[Event]) -> Iterator[Observed]:
+    return takewhile(lambda one: one.time_ns <= end_ns, of_kinds(run.events, *kinds))
+
+
+def delivered(
+    history: Sequence[Operation], events: Iterable[Observed] = (), *, run: Recording | None = None
+) -> Verdict:
+    """In the last read each acknowledged message has had its effect, none has had it twice, and no refused one has any.
+
+    Sound and complete for that read, if all messages in flight have been handled by then, and messages are unique.
+
+    Returns: unknown if messages are missing while consumers were still at work, or had not come to the end of a log
+        or of a queue.
+    """
+    refuse_unknown(history, (SENDS, READS), "delivered")
+    effects = effects_in(history, events, run=run)
+    if effects is None:
+        return verdict_of({}, checked=0, method="the last read", unknown="no client read the effects of the messages")
+    lost = [] if effects.is_too_soon else effects.lost
+    found = {
+        "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in lost],
+        "message-doubled": [_case("{} had its effect twice", one) for one in effects.doubled],
+        "message-phantom": [_case("{} had an effect, but was refused or not sent", one) for one in effects.phantom],
+    }
+    unknown = TOO_SOON.format(len(effects.lost)) if effects.is_too_soon else "" if effects.certain else NO_MESSAGE
+    return verdict_of(found, checked=effects.certain, method="the last read", unknown=unknown)
+
+
+def _case(what: str, message: Any) -> dict[str, Any]:
+    return {"message": message, "what": what.format(f"message {message}")}
+
+
+DELIVERED = Checker(
+    "delivered",
+    delivered,
+    lambda run: delivered(run.history, run=run),
+    models=("messages",),
+    bytes_an_operation=400,
+    reads_the_end=True,
+    finds=("lost-write", "duplicate-delivery", "phantom-element"),
+    properties=("one effect for each message",),
+)

@@ -1,0 +1,92 @@
+"""Orders at one service, and the events that notify another service of them: one event for each order."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any
+
+from splitbrain.actors.guarantees import SettleTimes
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.final_state.delays import (
+    SETTLE,
+    Span,
+    held_up_in,
+    is_early,
+    is_held_up,
+    settle_times_in,
+    too_soon,
+)
+from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read
+from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.verdict import Verdict
+
+READS, ADDS = ("read",), ("add",)
+
+
+def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), settle: SettleTimes = SETTLE) -> Verdict:
+    """In the last read each acknowledged order is there, each order has its event, once, and no event lacks its order.
+
+    No order is there twice, or although it was refused.
+
+    Sound and complete for that read, if all orders and events in flight have been handled by then.
+
+    Unknown if events are missing during a fault or a retry between services or soon after, or only those of the
+    latest orders.
+
+    Args:
+        held_up: the times of faults, and of calls between services that got no answer.
+        settle: how long work may go on after a write, and after one of those times.
+    """
+    refuse_unknown(history, (READS, ADDS), "events-told")
+    seen = last_read(history, *ADDS)
+    if seen is None or len(seen.result) != 2:
+        return verdict_of({}, checked=0, method="the last read", unknown="nobody read the orders")
+    found, checked = _anomalies(seen), len(set(seen.result[0]))
+    missing = found["event-lost"]
+    if not missing or not may_still_come(seen, held_up, settle):
+        unknown = "" if checked else "the last read shows no order"
+        return verdict_of(found, checked=checked, method="the last read", unknown=unknown)
+    unknown = too_soon(f"the last read lacks the event of order {missing[0]['order']}", max(settle))
+    return verdict_of(found, checked=checked, method="the last read", unknown=unknown, harmless=("event-lost",))
+
+
+def _anomalies(seen: LastRead) -> dict[str, list[dict[str, Any]]]:
+    orders: Counter[Any] = Counter(seen.result[0])
+    events: Counter[Any] = Counter(seen.result[1])
+    possible = Counter(one.value for one in seen.asked if one.outcome != "fail" and one.invoke_ns <= seen.return_ns)
+    return {
+        "order-lost": _each(
+            "order {} was acknowledged, but the last read lacks it", seen.acknowledged, lambda one: not orders[one]
+        ),
+        "order-phantom": _each("order {} exists, but was refused or not sent", orders, lambda one: not possible[one]),
+        "order-doubled": _each("order {} is stored twice", orders, lambda one: orders[one] > possible[one] > 0),
+        "event-lost": _each("the event of order {} never took effect", orders, lambda one: not events[one]),
+        "event-phantom": _each(
+            "there is an event for order {}, which does not exist", events, lambda one: not orders[one]
+        ),
+        "event-doubled": _each("the event of order {} took effect twice", events, lambda one: events[one] > 1),
+    }
+
+
+def may_still_come(seen: LastRead, held_up: Sequence[Span], settle: SettleTimes) -> bool:
+    """Whether all events that the last read of the orders lacks may still be on their way."""
+    orders, events = seen.result
+    latest = {one.value for one in seen.asked if is_early(seen, [one], settle)}
+    return is_held_up(seen, held_up, settle.after_fault_ns) or set(orders) - set(events) <= latest
+
+
+def _each(what: str, orders: Iterable[Any], is_wrong: Callable[[Any], bool]) -> list[dict[str, Any]]:
+    return [{"order": one, "what": what.format(one)} for one in orders if is_wrong(one)]
+
+
+EVENTS_TOLD = Checker(
+    "events-told",
+    events_told,
+    lambda run: events_told(run.history, held_up=held_up_in(run), settle=settle_times_in(run)),
+    models=("orders",),
+    bytes_an_operation=400,
+    reads_the_end=True,
+    finds=("lost-write", "duplicate-delivery", "phantom-element"),
+    properties=("one event for each order",),
+)

@@ -1,0 +1,195 @@
+"""Transfers between accounts at several services are atomic, either in every read or in the end."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from operator import add
+from typing import Any, NamedTuple, TypeAlias
+
+from splitbrain.actors.guarantees import SettleTimes
+from splitbrain.actors.history import Operation
+from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE
+from splitbrain.experiments.checkers.anomalies import named, verdict_of
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.final_state.delays import (
+    SETTLE,
+    Span,
+    held_up_in,
+    is_held_up,
+    settle_times_in,
+    too_soon,
+)
+from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.verdict import Verdict
+
+READS, MOVES = ("read",), ("transfer",)
+MOST_OUTCOMES = 100_000  # of the transfers of one customer that were not answered
+UNREAD = "nobody read the accounts"
+TOO_SOON = "every last read overlaps a transfer; give the workload a settle time, in which it only reads"
+
+Accounts: TypeAlias = tuple[str, ...]
+"""The accounts of a customer, in order."""
+
+
+class Read(NamedTuple):
+    """What a read has shown."""
+
+    place: int  # in the history
+    operation: Operation
+    balances: Mapping[str, int]
+
+    def __str__(self) -> str:
+        shown = ", ".join(f"{account} {balance}" for account, balance in self.balances.items())
+        return f"{named(self.operation, self.place)} shows {shown}"
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether it shows a part of a transfer: then the total is not the one that there was at first."""
+        return sum(self.balances.values()) != FIRST_BALANCE * len(self.balances)
+
+    def finding(self, what: str = "") -> dict[str, Any]:
+        """This read as a case of an anomaly."""
+        return {"operation": self.place, "what": f"{self}{what}"}
+
+
+def transfers_whole(history: Sequence[Operation]) -> Verdict:
+    """No read shows a part of a transfer: the accounts that it names have the total that they had at first.
+
+    Sound, if transfers are made only between accounts that are read together. Not complete: a read that misses whole
+    transfers has the right total.
+    """
+    refuse_unknown(history, (READS, MOVES), "transfers-whole")
+    reads = reads_of(history)
+    partial = [read.finding(", so it sees only part of a transfer") for read in reads if read.is_partial]
+    return verdict_of(
+        {"partial-read": partial}, checked=len(reads), method="the total of every read", unknown="" if reads else UNREAD
+    )
+
+
+def transfers_kept(
+    history: Sequence[Operation],
+    heals_ns: Sequence[int] = (),
+    *,
+    held_up: Sequence[Span] = (),
+    settle: SettleTimes = SETTLE,
+) -> Verdict:
+    """The last read of a customer's accounts has each transfer that was acknowledged, once, and none that has failed.
+
+    A transfer without an answer may have been carried out, as a whole. No account is ever below 0. A last read does not
+    count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless an
+    abandoned transfer takes longer to end although nothing holds it up.
+
+    Unknown if a last read shows a part of an abandoned transfer, during a fault or a retry between services or soon
+    after.
+
+    Args:
+        heals_ns: the ends of faults whose beginnings are not known.
+        held_up: the times of faults, and of calls between services that got no answer.
+        settle: how long work may go on after one of those times.
+    """
+    refuse_unknown(history, (READS, MOVES), "transfers-kept")
+    reads = reads_of(history)
+    last: dict[Accounts, Read] = {}
+    for read in sorted(reads, key=lambda read: read.operation.invoke_ns):
+        last[tuple(sorted(read.balances))] = read
+    moves: dict[Accounts, list[Operation]] = defaultdict(list)
+    for one in history:
+        if one.function in MOVES and (accounts := tuple(sorted(changes_of(one)))) in last:
+            moves[accounts].append(one)
+    quiet = {accounts: read for accounts, read in last.items() if not any(_meets(one, read) for one in moves[accounts])}
+    possible = {accounts: outcomes(accounts, moves[accounts], read) for accounts, read in quiet.items()}
+    spans = [*held_up, *(Span(at_ns, at_ns) for at_ns in heals_ns)]
+    unexplained, unfinished = [], []
+    for accounts, read in quiet.items():
+        known, shown = possible[accounts], tuple(read.balances[one] for one in accounts)
+        if known is None or shown in known:
+            continue
+        if _has_parts_of(known, shown) and is_held_up(read.operation, spans, settle.after_fault_ns):
+            unfinished.append(read)
+        else:
+            unexplained.append(read.finding(", which no combination of whole transfers explains"))
+    below = [read.finding() for read in reads if min(read.balances.values()) < 0]
+    unknown = "" if quiet else TOO_SOON if reads else UNREAD
+    if unfinished:
+        unknown = too_soon(f"{unfinished[0]}, a part of a transfer that had no answer", settle.after_fault_ns)
+    if None in possible.values():
+        unknown = "too many transfers had no answer"
+    return verdict_of(
+        {"unexplained": unexplained, "below-zero": below},
+        checked=len(quiet) - len(unfinished),
+        method="all outcomes of the transfers",
+        unknown=unknown,
+    )
+
+
+def _has_parts_of(possible: set[tuple[int, ...]], shown: tuple[int, ...]) -> bool:
+    """Whether each balance by itself is possible: then unfinished transfers may explain that together they are not."""
+    return all(balance in column for balance, column in zip(shown, zip(*possible, strict=True), strict=True))
+
+
+def _meets(transfer: Operation, read: Read) -> bool:
+    """Whether a read may show a transfer half done, or before a part of it is undone."""
+    end_ns = transfer.invoke_ns if transfer.return_ns is None else transfer.return_ns
+    if transfer.outcome == "info":
+        end_ns += SETTLE.after_write_ns
+    return transfer.invoke_ns < (read.operation.return_ns or 0) and read.operation.invoke_ns < end_ns
+
+
+def reads_of(history: Iterable[Operation]) -> list[Read]:
+    """The reads that returned accounts. A system without accounts returns something else."""
+    return [
+        Read(place, one, _mapping(one.result))
+        for place, one in enumerate(history)
+        if one.function in READS and one.outcome == "ok" and _has_accounts(one.result)
+    ]
+
+
+def changes_of(transfer: Operation) -> Mapping[str, int]:
+    """Account -> the money that it gets."""
+    return _mapping(transfer.value)
+
+
+def outcomes(accounts: Accounts, moves: Iterable[Operation], read: Read) -> set[tuple[int, ...]] | None:
+    """All balances that a last read may show; None if they are too many."""
+    certain = (FIRST_BALANCE,) * len(accounts)
+    open_ones = []
+    for one in moves:
+        if one.outcome != "fail" and one.invoke_ns <= read.operation.invoke_ns:
+            changes = tuple(map(changes_of(one).__getitem__, accounts))
+            if one.outcome == "ok":
+                certain = tuple(map(add, certain, changes))
+            else:
+                open_ones.append(changes)
+    possible = {certain}
+    for changes in open_ones:  # last, because each may double the set
+        possible |= {tuple(map(add, balances, changes)) for balances in possible}
+        if len(possible) > MOST_OUTCOMES:
+            return None
+    return possible
+
+
+def _has_accounts(found: Any) -> bool:
+    pairs = found if isinstance(found, list | tuple) else ()
+    return bool(pairs) and all(isinstance(pair, list | tuple) and len(pair) == 2 for pair in pairs)
+
+
+def _mapping(pairs: Any) -> Mapping[str, int]:
+    return dict(pairs)
+
+
+TRANSFERS_WHOLE = Checker(
+    "transfers-whole",
+    transfers_whole,
+    lambda run: transfers_whole(run.history),
+    models=("transfers",),
+    bytes_an_operation=400,
+    properties=("no part of a transfer is seen",),
+)
+TRANSFERS_KEPT = Checker(
+    "transfers-kept",
+    transfers_kept,
+    lambda run: transfers_kept(run.history, held_up=held_up_in(run), settle=settle_times_in(run)),
+    models=("transfers",),
+    bytes_an_operation=400,
+    reads_the_end=True,
+    properties=("transfers happen as a whole",),
+)

@@ -1,0 +1,80 @@
+"""Every value that is read was written: to this key, by a put that was not refused."""
+
+from collections.abc import Callable, Iterable, Sequence
+
+from splitbrain.actors.history import Operation
+from splitbrain.actors.message import Value
+from splitbrain.experiments.checkers.anomalies import named, span
+from splitbrain.experiments.checkers.checker import SIBLINGS, Checker
+from splitbrain.experiments.checkers.final_state.write_anomalies import value_of
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording.long_history import by_key
+
+LISTED = 5  # findings that are described in words
+
+
+def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
+    """Every value that a read shows was written to that key before the read ended.
+
+    Sound and complete for that property, as long as values are unique.
+
+    Returns: unknown if no get showed a value.
+    """
+    checked, foreign = 0, []
+    for _, placed in by_key(history):
+        puts = {value_of(one): (place, one) for place, one in placed if one.function == "put"}
+        for place, read in placed:
+            for value in _shown(read):
+                checked += 1
+                why = _fault(puts.get(value), read, name)
+                if why:
+                    foreign.append((place, read, value, why))
+    if not checked:
+        return Verdict(valid="unknown", checked=0, reason="no get returned a value")
+    sentences = [_sentence(history, *one, name) for one in foreign[:LISTED]]
+    return Verdict(
+        valid=not foreign,
+        checked=checked,
+        method="who wrote each value",
+        reason=sentences[0] if sentences else "",
+        evidence={"found": len(foreign), "first": sentences},
+    )
+
+
+def _fault(placed: tuple[int, Operation] | None, read: Operation, name: Callable[[int], str]) -> str:
+    """Why a read can't show the value of this put; empty if it can."""
+    if placed is None:
+        return "which no put wrote"
+    place, put = placed
+    who = named(put, place, name, when=span(put))
+    if put.outcome == "fail":
+        return f"but {who}, which would have written it, failed ({put.error})"
+    if read.return_ns is not None and put.invoke_ns > read.return_ns:
+        return f"but {who}, which wrote it, began only later"
+    return ""
+
+
+def _sentence(
+    history: Iterable[Operation], place: int, read: Operation, value: Value, why: str, name: Callable[[int], str]
+) -> str:
+    """A finding in words; if the value was put to another key, which one."""
+    homes = (one.key for one in history if one.function == "put" and one.key != read.key and value_of(one) == value)
+    home = next(homes, None)
+    reader = named(read, place, name, when=span(read))
+    return f"{read.key}: {reader} returned {value}, {why if home is None else f'which was written to key {home}'}"
+
+
+def _shown(read: Operation) -> tuple[Value, ...]:
+    is_answer = read.function == "get" and read.outcome == "ok" and isinstance(read.result, tuple)
+    return read.result if is_answer else ()  # type: ignore[return-value]
+
+
+VALUES_WRITTEN = Checker(
+    "values-written",
+    values_written,
+    lambda run: values_written(run.history, run.topology.name),
+    models=SIBLINGS,
+    finds=("foreign-value",),
+    properties=("reads show what was written",),
+    bytes_an_operation=0,
+)

@@ -1,0 +1,131 @@
+"""Counters that are only eventually consistent: each final read is a possible sum of all additions.
+
+Source: the workloads `g-counter` and `pn-counter` of Maelstrom (github.com/jepsen-io/maelstrom), which share a checker.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Collection, Sequence
+from typing import Any
+
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.anomalies import named, verdict_of
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.columns import Columns
+from splitbrain.experiments.checkers.functions import READS, is_number, refuse_unknown
+from splitbrain.experiments.checkers.history.counter import DECREMENTS, INCREMENTS, SIGNS
+from splitbrain.experiments.checkers.linearizable.models import BadOperation, UnusableModel
+from splitbrain.experiments.checkers.verdict import Verdict
+
+MOST_BITS = 1 << 27  # of a bit set of sums: 16 MB
+MOST_SUMS = 1 << 20  # that are listed one by one, where a bit set would be too large
+METHOD = "possible sums of the additions, for each final read"
+NOT_MARKED = "no read is marked as final (`:final? true`, or `final` in JSON and CSV), and earlier reads may be stale"
+
+
+def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collection[int] | None = None) -> Verdict:
+    """Each final read is the sum of all acknowledged additions and any subset of those of unknown outcome.
+
+    This is how Maelstrom judges its counters. Amounts are integers of either sign. Reads that are not final may return
+    anything, and final reads need not agree. `counter` judges every read by the time at which it was made.
+
+    Args:
+        final: the indexes of the final reads; None: those that the history's file marks.
+
+    Returns: unknown if a counter has no final read that was answered.
+    Raises: BadOperation if an amount is no integer; UnusableModel if the initial value is none.
+    """
+    refuse_unknown(history, (INCREMENTS, DECREMENTS, READS), "this counter")
+    if initial is not None and type(initial) is not int:
+        raise UnusableModel(f"a counter can't begin with {initial!r}, which is not an integer")
+    final = _marked(history) if final is None else frozenset(final)
+    if not final:
+        return verdict_of({}, checked=0, method=METHOD, unknown=NOT_MARKED)
+    by_key: dict[str, list[tuple[int, Operation]]] = defaultdict(list)
+    for index, one in enumerate(history):
+        if one.function in SIGNS or (index in final and one.outcome == "ok"):
+            by_key[one.key].append((index, one))
+    wrong, unknown, checked = [], [], 0
+    for key, operations in by_key.items():
+        reads = [(index, one) for index, one in operations if one.function in READS]
+        sums = Sums(operations, initial or 0)
+        checked += len(reads)
+        wrong += [sums.case(index, one) for index, one in reads if sums.has(one.result) is False]
+        if not reads:
+            unknown.append(f"no final read{f' of {key}' if key else ''} was answered")
+        elif any(sums.has(one.result) is None for _, one in reads):
+            unknown.append(f"the additions of unknown outcome have more than {MOST_SUMS:,} possible sums")
+    why = unknown[0] if unknown else "" if checked else "no final read was answered"
+    return verdict_of({"wrong-sum": wrong}, checked=checked, method=METHOD, unknown=why, keys=len(by_key))
+
+
+def g_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collection[int] | None = None) -> Verdict:
+    """Each final read of a grow-only counter is the sum of all acknowledged additions and any of the unanswered ones.
+
+    It is judged exactly as `pn-counter` is, as in Maelstrom.
+    """
+    return pn_counter(history, initial=initial, final=final)
+
+
+def _marked(history: Sequence[Operation]) -> frozenset[int]:
+    marks = history.final if isinstance(history, Columns) else None
+    return frozenset(() if marks is None else marks.nonzero()[0].tolist())
+
+
+class Sums:
+    """The values that one counter can have after all its additions."""
+
+    def __init__(self, operations: Sequence[tuple[int, Operation]], initial: int) -> None:
+        added = [(one.outcome, _amount(index, one)) for index, one in operations if one.function in SIGNS]
+        uncertain = [amount for outcome, amount in added if outcome == "info"]
+        certain = initial + sum(amount for outcome, amount in added if outcome == "ok")
+        # Leaving a subtraction out adds its size to the least sum, so only sizes matter from here on.
+        self.least = certain + sum(amount for amount in uncertain if amount < 0)
+        self.most = certain + sum(amount for amount in uncertain if amount > 0)
+        self._is_sum = _subset_sums([abs(amount) for amount in uncertain])
+
+    def has(self, value: Any) -> bool | None:
+        """Whether the value is possible; None if there are too many sums to decide that."""
+        if not is_number(value) or not self.least <= value <= self.most or value != int(value):
+            return False
+        return None if self._is_sum is None else self._is_sum(int(value) - self.least)
+
+    def case(self, index: int, read: Operation) -> dict[str, Any]:
+        """The evidence for a read of an impossible value."""
+        if self.least == self.most:
+            why = f"the additions add up to {self.least}"
+        else:
+            why = f"no choice of the unanswered additions gives that; the sums lie between {self.least} and {self.most}"
+        what = f"{named(read, index, what='final read')} returned {read.result!r}, but {why}"
+        return {"operation": index, "value": read.result, "least": self.least, "most": self.most, "what": what}
+
+
+def _amount(index: int, one: Operation) -> int:
+    amount = 1 if one.value is None else one.value
+    if type(amount) is not int:
+        raise BadOperation(f"{one.function}: its amount is {amount!r}, which is not an integer", place=index)
+    return SIGNS[one.function] * amount
+
+
+def _subset_sums(sizes: Sequence[int]) -> Callable[[int], bool] | None:
+    """A test of whether some of the sizes add up to a number; None if there are too many sums."""
+    # Equal sizes are bundled by 1, 2, 4, ... and the rest, from which every count of them can be made.
+    bundles = []
+    for size, count in Counter(sizes).items():
+        whole = (count + 1).bit_length() - 1
+        bundles += [size << power for power in range(whole)] + [size * (count + 1 - (1 << whole))]
+    if sum(bundles) <= MOST_BITS:
+        bits = 1
+        for size in sorted(bundles):
+            bits |= bits << size
+        return lambda total: bool(bits >> total & 1)
+    sums = {0}
+    for size in bundles:
+        sums |= {total + size for total in sums}
+        if len(sums) > MOST_SUMS:
+            return None
+    return sums.__contains__
+
+
+G_COUNTER = Checker("g-counter", g_counter, models=("g-counter",), bytes_an_operation=200)
+
+PN_COUNTER = Checker("pn-counter", pn_counter, models=("g-counter", "pn-counter"), bytes_an_operation=200)

@@ -1,0 +1,289 @@
+"""An operator's commands to the servers are done in the end, or refused; see `actors/operator.py`."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from itertools import chain
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.logs import MembersChanged, QuorumForced
+from splitbrain.actors.events.members import RefusalWithdrawn
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
+from splitbrain.chaos.cluster_fault import ASK_EVERY_NS, ASKS
+from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.internal.ring_membership import (
+    LEAVING_SHARE,
+    command_text,
+    done_but_not_kept,
+    done_long_after_refusal,
+    left_empty,
+    moved_long_after_command,
+    refused_though_alive,
+)
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording, of_kinds
+
+WITHIN_NS = 30_000_000_000  # after the command, and after the last fault
+
+HEARD_NS = 1_000_000_000  # a server that runs for so long after a command has passed it on or refused it
+
+SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a later copy may well be carried out
+
+REPEATED = tuple(LEAVING_SHARE)
+
+FORGETTING = ("wipe", "lost_writes")  # faults after which a server lacks what it had saved
+
+
+class Undone(NamedTuple):
+    """An operator's command that no server reported as done."""
+
+    text: str
+    given_ns: int
+    ignored: bool  # it was neither refused nor withdrawn
+    may_be: bool  # the schedule allows it
+    command: int = -1  # its number in the run
+
+
+def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
+    """Every operator command is done, refused or withdrawn. A command that all servers refused is not done later.
+
+    A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
+    servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
+    before the named servers have become the voters. Once the last command that names a server of a ring is reported as
+    done, that server does not end in the opposite place. Once all servers have run without a fault for the
+    bound, it no longer gets there even for a while, and a command that it has refused is no longer done.
+    By then the ring has a member, and no removal that a running server has accepted stays refused on the ground that
+    it is dead. A command whose refusal was withdrawn is open again.
+
+    Returns: invalid if a command is still open although all servers have run without a fault for longer than the bound
+        (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
+        at the end, or if no command went to a system that reports their outcome.
+    """
+    given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if tells_of_commands(recording) else 0
+    if not given:
+        return Verdict(valid="unknown", checked=0, reason="no command was given whose outcome a server would report")
+    reports = chain(_revived(recording), _done_but_not_forced(recording), _not_kept(recording, within_ns))
+    if (untrue := next(reports, None)) is not None:
+        return Verdict(valid=False, checked=given, reason=untrue)
+    whole, recording = recording, _without_the_removed(recording)
+    gone = () if recording is whole else whole.faults[-1].nodes
+    ignored = [one for one in undone_commands(recording) if one.ignored]
+    calm_ns = _calm_since_ns(recording)
+    late = [one for one in ignored if recording.end_ns - max(one.given_ns, calm_ns) >= within_ns]
+    saved = _saved(recording)
+    late = [one for one in late if one.command in saved or _was_heard(recording, one.given_ns, gone)]
+    late += _asked_in_vain(recording, calm_ns, within_ns)
+    if late and _nobody_leads(recording):
+        reason = f"{late[0].text}; but nobody leads, which is a matter of liveness"
+        return Verdict(valid="unknown", checked=given, reason=reason)
+    first = next(iter(late or ignored), None)
+    return Verdict(
+        valid=False if late else "unknown" if ignored else True,
+        checked=given,
+        reason=first.text if first is not None else "",
+        evidence={"ignored": len(ignored or late)},
+    )
+
+
+def _revived(recording: Recording) -> Iterator[str]:
+    """Descriptions of the commands that were sent once, refused by every server, and then done."""
+    given: dict[int, str] = {}
+    refused: dict[int, set[NodeId]] = defaultdict(set)
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+        match seen.event:
+            case CommandGiven(command, fault, detail) if fault in SENT_ONCE:
+                given[command] = f"{fault} at {seen.time_ns / 1e9:.3g} s ({detail})"
+            case CommandRefused(command):
+                refused[command].add(seen.node)
+            case CommandDone(command) if command in given:
+                text, server = given.pop(command), recording.topology.name(seen.node)
+                if refused[command].issuperset(recording.topology.fellows((seen.node,))):
+                    yield f"{text} was refused by all servers, and done by {server} at {seen.time_ns / 1e9:.3g} s"
+
+
+def _done_but_not_forced(recording: Recording) -> Iterator[str]:
+    """Descriptions of the forced quorums that were reported as done before their servers had ever been the voters.
+
+    A server reports new members before it tells another server of them, and so before they are committed.
+    """
+    if recording.deciders is None or not any(of_kinds(recording.events, QuorumForced)):
+        return  # the first voters or their changes were not recorded
+    named = {one.detail: frozenset(one.nodes) for one in recording.faults if one.fault == "force_quorum"}
+    since_ns = {frozenset(recording.deciders).intersection(ids): 0 for ids in recording.topology.services.values()}
+    for seen in of_kinds(recording.events, MembersChanged):
+        if isinstance(seen.event, MembersChanged) and not seen.event.configuration.is_joint:
+            since_ns.setdefault(frozenset(seen.event.configuration.voters), seen.time_ns)
+    given: dict[int, tuple[int, frozenset[NodeId]]] = {}
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone):
+        match seen.event:
+            case CommandGiven(command, "force_quorum", detail) if detail in named:
+                given[command] = (seen.time_ns, named[detail])
+            case CommandDone(command) if command in given:
+                at_ns, nodes = given.pop(command)
+                if nodes not in since_ns or since_ns[nodes] > seen.time_ns + recording.clock_bound_ns:
+                    server, names = recording.topology.name(seen.node), recording.topology.names(nodes)
+                    yield (
+                        f"force_quorum at {at_ns / 1e9:.3g} s was reported as done by {server} "
+                        f"at {seen.time_ns / 1e9:.3g} s, but {names} had not become the voters"
+                    )
+
+
+def _not_kept(recording: Recording, within_ns: int) -> Iterator[str]:
+    """Descriptions of the outcomes that the servers of a ring have acted against, later than the bound allows."""
+    if _forgetful(recording):
+        return
+    if _calm_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
+        yield from left_empty(recording, until_ns)
+        yield from done_but_not_kept(recording, until_ns)
+        yield from refused_though_alive(recording, until_ns)
+    yield from moved_long_after_command(recording, within_ns)
+    yield from done_long_after_refusal(recording, within_ns)
+
+
+def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterator[Undone]:
+    """The commands that were sent again without faults after their last "ask again", and got no answer in time."""
+    given: dict[int, tuple[int, CommandGiven]] = {}
+    refused_ns: dict[int, int] = {}
+    ended: set[int] = set()
+    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+        match seen.event:
+            case CommandGiven() as one if one.takes_back >= 0:
+                ended.add(one.takes_back)
+            case CommandGiven() as one if one.fault in REPEATED:
+                given[one.command] = (seen.time_ns, one)
+            case CommandRefused(command, is_final=False):
+                refused_ns[command] = seen.time_ns
+            case CommandDone(command) | CommandRefused(command):
+                ended.add(command)
+    for number in sorted(given.keys() & refused_ns.keys() - ended):
+        at_ns, one = given[number]
+        again_ns = max(refused_ns[number], calm_ns) + ASK_EVERY_NS  # the next copy has come by then
+        if again_ns <= min(at_ns + ASKS * ASK_EVERY_NS, recording.asked_until_ns, recording.end_ns - within_ns):
+            text = f"{command_text(one, at_ns)} was sent again as asked, and got no answer"
+            yield Undone(text, at_ns, True, one.may_fail, number)
+
+
+def _forgetful(recording: Recording) -> set[NodeId]:
+    """The servers that lose what they have saved at some time."""
+    return {node for one in recording.faults if one.fault in FORGETTING for node in one.nodes}
+
+
+def _saved(recording: Recording) -> set[int]:
+    """The commands that some server has saved on a disk that loses nothing."""
+    forgetful = _forgetful(recording)
+    reports = (one for one in of_kinds(recording.events, CommandSaved) if one.node not in forgetful)
+    return {one.event.command for one in reports if isinstance(one.event, CommandSaved)}
+
+
+def _was_heard(recording: Recording, given_ns: int, gone: tuple[NodeId, ...]) -> bool:
+    """Whether some server was up when a command was given, and stayed up long enough to forward or refuse it.
+
+    Servers that are `gone` for good or lose their disks don't count: the others may have been down for longer.
+    """
+    deaf: set[NodeId] = set()
+    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
+        if seen.time_ns > given_ns + HEARD_NS:
+            break
+        if isinstance(seen.event, NodeStopped):
+            deaf.add(seen.node)
+        elif seen.time_ns <= given_ns:
+            deaf.discard(seen.node)
+    return not deaf.union(gone, _forgetful(recording)).issuperset(recording.topology.servers)
+
+
+def _nobody_leads(recording: Recording) -> bool:
+    """Whether a system that elects leaders has none at the end: its remaining voters may not be a majority."""
+    led, leading = False, set[NodeId]()
+    for seen in of_kinds(recording.events, RoleChanged, NodeStopped):
+        leads = isinstance(seen.event, RoleChanged) and seen.event.role == "leader"
+        (leading.add if leads else leading.discard)(seen.node)
+        led = led or leads
+    return led and not leading
+
+
+def _calm_since_ns(recording: Recording) -> int:
+    """The time since which all servers run without faults, ignoring operator commands; else the run's end."""
+    asked = {one.event.fault for one in of_kinds(recording.events, CommandGiven) if isinstance(one.event, CommandGiven)}
+    faults = (fault for fault in recording.faults if fault.fault not in asked)
+    since_ns = max(map(recording.fault_end_ns, faults), default=0)
+    down: set[NodeId] = set()
+    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
+        (down.add if isinstance(seen.event, NodeStopped) else down.discard)(seen.node)
+    return recording.end_ns if down else since_ns
+
+
+def _without_the_removed(recording: Recording) -> Recording:
+    """If the last step removes a server that crashed for good, treat that step as the heal of the crash.
+
+    The returned recording ends before the final heal, which restarts that server. Runs of systems that elect a leader
+    are returned unchanged: they may lack the quorum to remove a server.
+    """
+    end_ns = recording.asked_until_ns
+    lasting = [one for one in recording.faults if one.healed_ns is None or one.healed_ns >= end_ns]
+    if not lasting or lasting[-1] != recording.faults[-1] or any(of_kinds(recording.events, RoleChanged)):
+        return recording
+    removal = lasting[-1]
+    crashes = [one for one in lasting if one.fault == "crash" and one.nodes == removal.nodes]
+    if removal.fault != "remove_node" or len(removal.nodes) > 1 or not crashes:
+        return recording
+    judged = (CommandGiven, CommandSaved, CommandDone, CommandRefused, RefusalWithdrawn, NodeStopped, NodeStarted)
+    events = [one for one in of_kinds(recording.events, *judged) if one.time_ns < end_ns]
+    events = [one for one in events if one.node not in removal.nodes or not isinstance(one.event, NodeStopped)]
+    faults = [replace(one, healed_ns=removal.injected_ns) if one in crashes else one for one in recording.faults]
+    return replace(recording, end_ns=end_ns, events=events, faults=faults)
+
+
+def tells_of_commands(recording: Recording) -> bool:
+    """Whether the system reports the end of a command; otherwise commands are not judged."""
+    emitted = recording.system_events
+    return emitted is None or CommandDone in emitted
+
+
+def undone_commands(recording: Recording) -> Iterator[Undone]:
+    """The operator's commands that no server reported as done: refused, withdrawn, or still open.
+
+    A server may refuse a command that another one carries out, or that it carries out itself when it gets it again.
+    """
+    if not tells_of_commands(recording):
+        return
+    given: dict[int, tuple[int, CommandGiven]] = {}
+    done: set[int] = set()
+    refusals: dict[int, dict[str, NodeId]] = defaultdict(dict)  # command -> reason -> the first server that gave it
+    for observed in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused, RefusalWithdrawn):
+        match observed.event:
+            case CommandGiven() as one:
+                given[one.command] = (observed.time_ns, one)
+            case CommandDone(command):
+                done.add(command)
+            case CommandRefused(command, reason):
+                refusals[command].setdefault(reason, observed.node)
+            case RefusalWithdrawn(command):
+                refusals[command].clear()
+    taken_back = {one.takes_back: at_ns for at_ns, one in given.values()}
+    for number, (at_ns, one) in sorted(given.items()):
+        if number in done:
+            continue
+        end, ignored = "was not done by the end of the run", False
+        if number in taken_back:
+            end = f"was taken back at {taken_back[number] / 1e9:.3g} s, before it was done"
+        elif refusals[number]:
+            reason, node = list(refusals[number].items())[-1]
+            end = f"was refused by {recording.topology.name(node)}: {reason}"
+        else:
+            ignored = True
+        yield Undone(f"{command_text(one, at_ns)} {end}", at_ns, ignored, one.may_fail, number)
+
+
+COMMANDS = Checker(
+    "commands",
+    commands,
+    lambda run: commands(run, within_ns=run.within_ns["commands"]),
+    events=(CommandDone,),
+    within_ns=WITHIN_NS,
+    properties=("liveness", "operators are obeyed", "every command ends once"),
+    bytes_an_operation=0,
+)

@@ -1,0 +1,260 @@
+"""A failure detector is accurate and complete within a bound, all through a run.
+
+`membership` asks what servers believe in the end; this checker also sees a wrong belief that was soon corrected.
+
+Source of the two properties: Chandra and Toueg, "Unreliable failure detectors for reliable distributed systems", 1996.
+"""
+
+from bisect import bisect_right
+from collections import defaultdict, deque
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from itertools import product
+from operator import attrgetter
+from typing import NamedTuple
+
+from splitbrain.actors.events.members import HealthChanged
+from splitbrain.actors.message import NodeId
+from splitbrain.cluster.journal import NodeStarted, NodeStopped
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.internal.membership import WITHIN_NS
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.recording.intervals import Intervals
+
+CRASHES = ("crash", "restart", "wipe")
+"""Faults that keep the servers that they hit down from their injection to their heal."""
+
+DOWNTIME = "downtime"
+"""The name of the record for a time in which a server was down, with or without a fault of the schedule."""
+
+OUTAGES = (*CRASHES, "pause", DOWNTIME)
+"""Faults that silence the servers that they hit, and no others."""
+
+
+class Belief(NamedTuple):
+    """A server's opinion of another's health, from one change to the next."""
+
+    time_ns: int
+    end_ns: int
+    observer: NodeId
+    node: NodeId
+    health: str
+
+
+class Episode(NamedTuple):
+    """Faults with no more than the bound between them: rumours of each may go round until the episode ends."""
+
+    end_ns: int  # the bound after the last heal
+    faults: list[FaultRecord]
+
+
+def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
+    """No server is suspected without a cause, and all others notice a crash within the bound.
+
+    A crash or a pause is a cause to suspect the servers that it hits. One cut link is a cause for its two ends to
+    suspect each other, and for nobody else: SWIM keeps to that only if its probes by helpers work. A cause lasts until
+    all servers have run without a fault for the bound; the suspicion must be over by then. Suspicions after any other
+    fault, or after a cut link beside another fault, are not judged.
+
+    A crash is judged for as long as it is the only fault, unless it follows a fault such as delay or loss within the
+    bound. The bound must cover the effects that outlast a heal: delayed messages, and the longer intervals that phi
+    accrual has learned from loss.
+
+    Returns: invalid with the first suspicion without a cause, or else the first crash that a server missed; unknown if
+        there was neither a suspicion nor a crash to judge.
+    """
+    topology, beliefs = recording.topology, _beliefs(recording)
+    faults = sorted([*recording.faults, *_downtimes(recording)], key=lambda fault: fault.earliest_ns)
+    episodes = _episodes(faults, recording, within_ns)
+    doubts = sorted(belief for own in beliefs.values() for belief in own if belief.health != "alive")
+    objections = [_objection(doubt, causes, topology) for doubt, causes in _with_causes(doubts, episodes, topology)]
+    unfounded = [objection for objection in objections if objection]
+    duties = [*_duties(recording, episodes, within_ns)]
+    missed = [
+        f"{topology.name(duty.node)} crashed at {(duty.begin_ns - within_ns) / 1e9:.3f} s, and "
+        f"{topology.name(duty.observer)} still or again considered it alive {within_ns / 1e9:g} s or more later"
+        for duty in duties
+        if not _is_kept(duty, beliefs.get((duty.observer, duty.node), []))
+    ]
+    checked = len(duties) + sum(objection is not None for objection in objections)
+    if not checked:
+        reason = "there was no suspicion and no crash to judge: let one fault at a time last for longer than the bound"
+        return Verdict(valid="unknown", checked=0, reason=reason)
+    return Verdict(
+        valid=not unfounded and not missed,
+        checked=checked,
+        reason=next(iter(unfounded + missed), ""),
+        evidence={"unfounded": len(unfounded), "missed": len(missed)},
+    )
+
+
+def _beliefs(recording: Recording) -> dict[tuple[NodeId, NodeId], list[Belief]]:
+    """(observer, node) -> beliefs in order of time. A server's beliefs end when it stops; no belief means alive."""
+    found: dict[tuple[NodeId, NodeId], list[Belief]] = defaultdict(list)
+
+    def end(own: list[Belief], time_ns: int) -> None:
+        if own:
+            own[-1] = own[-1]._replace(end_ns=min(own[-1].end_ns, time_ns))
+
+    for seen in of_kinds(recording.events, HealthChanged, NodeStopped):
+        if isinstance(seen.event, HealthChanged):
+            own = found[seen.node, seen.event.node]
+            end(own, seen.time_ns)
+            own.append(Belief(seen.time_ns, recording.end_ns, seen.node, seen.event.node, seen.event.health))
+        else:
+            for node in recording.topology.servers:
+                end(found.get((seen.node, node), []), seen.time_ns)
+    return found
+
+
+# causes
+
+
+def _downtimes(recording: Recording) -> Iterator[FaultRecord]:
+    """The times in which servers were down. Crash points, failed disks and slow process starts are in no fault."""
+    stopped_ns: dict[NodeId, int] = {}
+
+    def downtime(node: NodeId, end_ns: int | None) -> FaultRecord:
+        at_ns = stopped_ns.pop(node)
+        return FaultRecord(
+            number=-1, fault=DOWNTIME, planned_ns=at_ns, injected_ns=at_ns, healed_ns=end_ns, nodes=(node,), detail=""
+        )
+
+    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
+        if isinstance(seen.event, NodeStopped) and seen.node in recording.topology.servers:
+            stopped_ns.setdefault(seen.node, seen.time_ns)
+        elif seen.node in stopped_ns:
+            yield downtime(seen.node, seen.time_ns)
+    yield from (downtime(node, None) for node in list(stopped_ns))
+
+
+def _episodes(faults: list[FaultRecord], recording: Recording, within_ns: int) -> list[Episode]:
+    """The episodes of faults that are given in order of their beginning."""
+    found: list[Episode] = []
+    for fault in faults:
+        last = found.pop() if found and fault.earliest_ns <= found[-1].end_ns else Episode(0, [])
+        last.faults.append(fault)
+        found.append(Episode(max(last.end_ns, recording.fault_end_ns(fault) + within_ns), last.faults))
+    return found
+
+
+@dataclass
+class _Causes:
+    """The faults of an episode that have begun."""
+
+    end_ns: int = 0  # of the episode
+    only_outages: bool = True
+    nodes: set[NodeId] = field(default_factory=set)
+    links: set[frozenset[NodeId] | None] = field(default_factory=set)  # see `_cut_link`
+
+    def add(self, fault: FaultRecord, topology: Topology) -> None:
+        self.only_outages &= fault.fault in OUTAGES
+        self.nodes.update(fault.nodes)
+        self.links.add(_cut_link(fault, topology))
+
+    def explain(self, doubt: Belief) -> bool | None:
+        """Whether they explain a suspicion; None if they could explain any."""
+        if self.only_outages:
+            return doubt.node in self.nodes
+        if len(self.links) > 1 or None in self.links:
+            return None
+        return frozenset((doubt.observer, doubt.node)) in self.links
+
+
+def _with_causes(doubts: list[Belief], episodes: list[Episode], topology: Topology) -> Iterator[tuple[Belief, _Causes]]:
+    """Each suspicion, in order of time, with the causes at its begin, which hold until the next one is taken.
+
+    There are none between two episodes.
+    """
+    coming = deque(doubts)
+    for episode in episodes:
+        causes, faults = _Causes(episode.end_ns), deque(episode.faults)
+        while coming and coming[0].time_ns <= episode.end_ns:
+            while faults and faults[0].earliest_ns <= coming[0].time_ns:
+                causes.add(faults.popleft(), topology)
+            yield coming.popleft(), causes
+    yield from ((doubt, _Causes()) for doubt in coming)
+
+
+# accuracy
+
+
+def _objection(doubt: Belief, causes: _Causes, topology: Topology) -> str | None:
+    """The reason why a suspicion is wrong; "" if it is right, None if it is not judged."""
+    has_cause = causes.explain(doubt)
+    if has_cause is None:
+        return None
+    if has_cause and doubt.end_ns <= causes.end_ns:
+        return ""
+    observer, node = topology.name(doubt.observer), topology.name(doubt.node)
+    verb = f"considered {node} dead" if doubt.health == "dead" else f"suspected {node}"
+    still, time_ns = ("still ", causes.end_ns) if has_cause else ("", doubt.time_ns)
+    return f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} was up and could reach it"
+
+
+def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | None:
+    """The two ends, if a fault cuts one link and no more. A record has a partition's second side only in words."""
+    if fault.fault != "partition" or len(fault.nodes) != 1:
+        return None
+    (one,) = fault.nodes
+    others = (other for other in topology.servers if fault.detail.split()[2:] == [topology.name(other)])
+    return next((frozenset((one, other)) for other in others), None)
+
+
+# completeness
+
+
+class Duty(NamedTuple):
+    """A server must take a crashed one for dead all through this time."""
+
+    begin_ns: int
+    end_ns: int
+    observer: NodeId
+    node: NodeId
+
+
+def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> Iterator[Duty]:
+    """From the bound after each crash until it is healed, or another fault is at work."""
+    servers = recording.topology.servers
+    for episode in episodes:
+        at_work = Intervals(episode.faults, lambda one: (one.earliest_ns, _over_ns(one, recording, within_ns)))
+        for crash in (fault for fault in episode.faults if fault.fault in CRASHES):
+            begin_ns = crash.injected_ns + within_ns
+            beside = at_work.overlapping(crash.injected_ns, recording.fault_end_ns(crash))
+            others = (other for other in beside if not _is_part_of(other, crash))
+            end_ns = min([recording.fault_end_ns(crash), *(other.earliest_ns for other in others)])
+            for observer, node in product(servers, crash.nodes):
+                if begin_ns < end_ns and observer not in crash.nodes and node in servers:
+                    yield Duty(begin_ns, end_ns, observer, node)
+
+
+def _over_ns(fault: FaultRecord, recording: Recording, within_ns: int) -> int:
+    """When the effects of a fault end: a delayed heartbeat may arrive after its sender died."""
+    return recording.fault_end_ns(fault) + (0 if fault.fault in (*OUTAGES, "partition") else within_ns)
+
+
+def _is_part_of(other: FaultRecord, crash: FaultRecord) -> bool:
+    return other is crash or (other.fault == DOWNTIME and other.nodes[0] in crash.nodes)
+
+
+def _is_kept(duty: Duty, own: list[Belief]) -> bool:
+    """Whether the observer's beliefs about the crashed server say "dead" without a gap."""
+    dead_until_ns = duty.begin_ns
+    first, last = (bisect_right(own, at_ns, key=attrgetter("time_ns")) for at_ns in (duty.begin_ns, duty.end_ns))
+    for belief in own[max(0, first - 1) : last]:
+        if belief.health == "dead" and belief.time_ns <= dead_until_ns:
+            dead_until_ns = max(dead_until_ns, belief.end_ns)
+    return dead_until_ns >= duty.end_ns
+
+
+FAILURE_DETECTOR = Checker(
+    "failure-detector",
+    failure_detector,
+    lambda run: failure_detector(run, within_ns=run.within_ns["failure-detector"]),
+    events=(HealthChanged,),
+    within_ns=WITHIN_NS,
+    properties=("the living are not taken for dead", "crashes are noticed"),
+    bytes_an_operation=0,
+)

@@ -1,0 +1,320 @@
+"""Liveness after the faults: a healthy core serves again within a bound, and its leader stays.
+
+During faults no protocol promises progress, so only the time after them can test liveness. So a run must end
+with a calm: no new faults, and those that last hit only a minority of the servers. The others are the core.
+Source: the liveness mode of TigerBeetle's simulator; here judged from the record alone.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, Literal
+
+from msgspec.structs import replace
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.history import CallBegan, Operation
+from splitbrain.actors.message import NodeId
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.faults.flapping import Flapping
+from splitbrain.chaos.faults.loss import Loss
+from splitbrain.chaos.link_fault import LinkFault
+from splitbrain.cluster.journal import NodeStopped
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.final_state.delays import end_of
+from splitbrain.experiments.checkers.internal.hung_requests import Streak, Streaks, described, keys_of
+from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS, RecoveryPhase, calm_of
+from splitbrain.experiments.checkers.internal.waits import Waits
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
+from splitbrain.experiments.recording.in_groups import may_have_groups
+from splitbrain.experiments.recording.leadership import beliefs
+from splitbrain.experiments.recording.partial import require
+
+PAUSES = 2  # a pause between operations counts as waiting if it is no longer than the bound divided by this
+UNSTEADY = (Loss, Flapping)  # some messages of a server still arrive under these
+LOSE_NOTHING = ("delay", "duplicate", "jitter", "reorder", "slow_cpu", "slow_fsync")
+
+
+def liveness(
+    history: Sequence[Operation],
+    faults: Sequence[FaultRecord],
+    *,
+    duration_ns: int,
+    topology: Topology,
+    within_ns: int = WITHIN_NS,
+    events: Iterable[Observed] = (),
+    deciders: Sequence[NodeId] | None = None,
+    in_groups: bool = False,
+) -> Verdict:
+    """Once all faults are over, requests are answered within `within_ns`: of the whole system, and of each key.
+
+    Any file may name it: `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It judges the calm, from the end
+    of the last fault to the end of the workload, which must be as long as the bound. Without `of`, each service that
+    gets requests in the calm is judged, by those of clients and of other services. It is invalid if for that long
+
+    - requests are pending, but for pauses half as long, and none is answered; or
+    - no request of one key, or of one function, is answered. One of them must have waited for the whole bound, or
+      more must have failed in a row than the failures of other requests explain. So a key that is asked for only
+      once shows no hang. A transaction of several keys is judged by its function, and its abort is an answer.
+
+    An answer is `ok`, or a definite no such as `refused: ...` or a failed compare. Time-outs, `no-leader`, `failed` and
+    `busy` are none. But where a service sheds the requests of some keys and answers others, or a rate limit refuses
+    all, the verdict is unknown. A request that a fault may have lost does not count while its client waits long for it.
+
+    Without `within` the bound is 10 s, or if that is more, three times the longest time-out in the services' settings
+    plus twice the longest time that a request took. A `within` must allow for the same: detecting a failure, an
+    election, a client's time-out, and some round trips.
+
+    A fault that lasts to the end excuses a wait, so the verdict is valid or unknown; unless it hits only a minority of
+    a system that declares its voters (`Actor.deciders`), as Raft and replicated services do.
+
+    Args:
+        in_groups: whether each key has a few servers of its own. Then it is judged only if no server is faulty: one
+            server may be half of those that hold a key.
+
+    Returns: invalid with the longest wait, or the keys; unknown if the calm is too short, or has no requests.
+    """
+    calm = calm_of(
+        faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
+    )
+    if isinstance(calm, str):
+        return Verdict(valid="unknown", checked=0, reason=calm)
+    if calm.end_ns - calm.start_ns < within_ns:
+        lasted = f"the period without faults lasted {(calm.end_ns - calm.start_ns) / 1e9:.2f} s"
+        return Verdict(valid="unknown", checked=0, reason=f"{lasted}, less than {within_ns / 1e9:g} s")
+    if in_groups and calm.ailing:
+        reason = f"a group may have lost its majority: faults lasted to the end on {topology.names(calm.ailing)}"
+        return Verdict(valid="unknown", checked=0, reason=reason)
+    waits, streaks = Waits(calm, within_ns // PAUSES), Streaks(calm.start_ns, calm.end_ns, within_ns)
+    for one in _not_lost(history, faults, calm.start_ns + within_ns // PAUSES):
+        waits.take(one)
+        streaks.take(one)
+    answers, (longest_ns, since_ns, asked) = waits.end()
+    valid: bool | Literal["unknown"] = True if answers else "unknown"
+    reason = "" if answers else "no request was answered, nor pending for as long as the bound"
+    evidence: dict[str, Any] = {"calm_ms": (calm.end_ns - calm.start_ns) / 1e6, "longest_ms": longest_ns / 1e6}
+    evidence |= {"answers": answers, "within_ms": within_ns / 1e6}
+    if longest_ns >= within_ns:
+        errors = _errors_in(history, since_ns, since_ns + longest_ns)
+        valid, reason = False, _stuck(since_ns, longest_ns, asked, calm, topology)
+        reason += f" ({', '.join(f'{count} {error}' for error, count in errors.most_common(3))})" if errors else ""
+        if (limping := limping_leader(events, faults, calm, since_ns)) is not None:
+            valid, name = "unknown", topology.name(limping)
+            reason = f"{name} loses many of its messages, but enough arrive for it to stay the leader"
+        elif list(errors) == ["busy: too-many-requests"]:
+            valid, reason = "unknown", f"{reason}; a rate limit may allow none for that long"
+    elif hung := streaks.hung():
+        valid, reason = _of_keys(hung, calm, topology)
+        evidence["keys"] = sorted(keys_of(hung))
+    elif not answers and not any(_meets(one, calm) for one in history):
+        reason = "no requests"
+    method = "the longest wait for an answer in the calm"
+    return Verdict(valid=valid, checked=answers, method=method, reason=reason, evidence=evidence)
+
+
+def _not_lost(history: Iterable[Operation], faults: Iterable[FaultRecord], until_ns: int) -> Iterator[Operation]:
+    """The operations but those that a fault may have lost, if their clients still wait for them at `until_ns`."""
+    losing = [one for one in faults if one.fault not in LOSE_NOTHING and not _is_momentary(one)]
+    healed_ns = [one.healed_ns for one in losing if one.healed_ns is not None and one.healed_ns < until_ns]
+    lost_until_ns = max([*healed_ns, *(one.injected_ns for one in losing)], default=-1)
+    for one in history:
+        if one.invoke_ns > lost_until_ns or (one.ended_ns is not None and one.ended_ns <= until_ns):
+            yield one
+
+
+def _meets(operation: Operation, calm: RecoveryPhase) -> bool:
+    return operation.invoke_ns < calm.end_ns and (operation.ended_ns is None or operation.ended_ns > calm.start_ns)
+
+
+def _is_momentary(fault: FaultRecord) -> bool:
+    return fault.fault in FAULTS and FAULTS[fault.fault].is_momentary
+
+
+def _errors_in(history: Iterable[Operation], since_ns: int, until_ns: int) -> Counter[str]:
+    """How often each error ended a request in a time."""
+    return Counter(one.error for one in history if one.error and since_ns < (one.ended_ns or 0) < until_ns)
+
+
+def _of_keys(hung: list[Streak], calm: RecoveryPhase, topology: Topology) -> tuple[Literal[False, "unknown"], str]:
+    """The verdict and its reason, where some requests hang while others are answered."""
+    unexplained = [streak for streak in hung if not streak.is_shed]
+    if not unexplained:
+        return "unknown", f"{described(hung)}. But the service refused them as busy, which load may explain"
+    if calm.ailing:
+        return "unknown", f"{described(unexplained)}. But faults lasted to the end on {topology.names(calm.ailing)}"
+    since = f"no fault began or ended after {calm.start_ns / 1e6:.1f} ms"
+    return False, f"{described(unexplained)}; other requests were answered, and {since}"
+
+
+def liveness_of(run: Recording) -> Verdict:
+    """`liveness` of a run or of one of its services, with a bound that fits the run unless the file gives one."""
+    whole = run.whole or run
+    faults = [_with_last_restart(fault, whole) for fault in run.faults]
+    excuses = [fault for fault in faults if _excuses(fault, run)]
+    faults = [replace(fault, healed_ns=fault.injected_ns) if fault in excuses else fault for fault in faults]
+
+    def within(within_ns: int) -> Verdict:
+        return liveness(
+            run.history,
+            faults,
+            duration_ns=run.asked_until_ns,
+            topology=run.topology,
+            within_ns=within_ns,
+            events=run.events,
+            deciders=run.deciders,
+            in_groups=may_have_groups(run),
+        )
+
+    verdict = within(run.within_ns.get("liveness", WITHIN_NS))
+    if verdict.valid is False and "liveness" not in run.within_ns and (fitted_ns := _fitted_ns(run)) > WITHIN_NS:
+        stalled, verdict = verdict.reason, within(fitted_ns)
+        if verdict.valid == "unknown" and not verdict.evidence:  # the calm is too short for it
+            remedy = f"the time-outs of this run allow {fitted_ns / 1e9:.1f} s; make it longer, or set `within`"
+            verdict = replace(verdict, reason=f"{stalled}. But {remedy}")
+    if verdict.valid is False and (lasting := [one.fault for one in excuses if one.fault != "add_node"]):
+        reason = f"{verdict.reason}. But {lasting[0]} lasted to the end of the run: heal it earlier"
+        return replace(verdict, valid="unknown", reason=reason)
+    if (verdict.valid is True or verdict.reason == "no requests") and len(whole.topology.services) > 1:
+        require([CallBegan], run.unrecorded)  # the calls of other services may hang
+    if verdict.reason == "no requests" and _shows_calls(whole):
+        return replace(verdict, evidence=verdict.evidence | {"idle": True})
+    return verdict
+
+
+def _with_last_restart(fault: FaultRecord, run: Recording) -> FaultRecord:
+    """A fault as it affects progress: an upgrade or a new setting stays, but is over with its last restart."""
+    return replace(fault, healed_ns=end_of(fault, run)) if fault.fault in ("upgrade", "configure") else fault
+
+
+def _fitted_ns(run: Recording) -> int:
+    """A bound that allows for the time-outs of services and clients, and through the answers for round trips."""
+    ended = (one for one in run.history if one.ended_ns is not None)
+    request_ns = max(((one.ended_ns or 0) - one.invoke_ns for one in ended), default=0)
+    return 3 * max((known.longest_timeout_ns for known in run.known_of.values()), default=0) + 2 * request_ns
+
+
+def _excuses(fault: FaultRecord, run: Recording) -> bool:
+    """Whether a fault lasts to the end, and hits anything but the voters that are judged; `calm_of` counts those."""
+    if _is_momentary(fault) or (fault.healed_ns is not None and fault.healed_ns < run.asked_until_ns):
+        return False
+    topology = run.topology
+    servers = [node for node in fault.nodes if node < topology.server_count]
+    known = [run.known_of.get(topology.service_of(node)) for node in servers]
+    is_own = bool(servers) and all(node in topology.servers for node in servers)
+    return not is_own or not all(one is None or one.has_voters for one in known)
+
+
+def _shows_calls(run: Recording) -> bool:
+    """Whether a service without recorded requests really had none."""
+    known = run.known_of.values()
+    return any(CallBegan in one.system_events for one in known) or all(one.shows_calls for one in known)
+
+
+def limping_leader(
+    events: Iterable[Observed], faults: Iterable[FaultRecord], calm: RecoveryPhase, since_ns: int
+) -> NodeId | None:
+    """The server that leads from then on though many of its messages are lost: enough arrive to prevent an election.
+
+    Its progress depends on chance and on the number of its messages; no protocol promises a bound for that.
+    """
+    unsteady = {
+        node
+        for fault in faults
+        if issubclass(FAULTS.get(fault.fault, LinkFault), UNSTEADY) and fault.injected_ns <= since_ns
+        if fault.healed_ns is None or fault.healed_ns >= calm.end_ns
+        for node in fault.nodes
+    }
+    if not unsteady:
+        return None
+    role_events = [one for one in of_kinds(events, RoleChanged, NodeStopped) if one.time_ns < calm.end_ns]
+    latest = max(beliefs(role_events, calm.end_ns), key=lambda belief: belief.term, default=None)
+    return latest.node if latest is not None and latest.start_ns <= since_ns and latest.node in unsteady else None
+
+
+def _stuck(since_ns: int, longest_ns: int, asked: int, calm: RecoveryPhase, topology: Topology) -> str:
+    healthy = [node for node in topology.servers if node not in calm.ailing]
+    return (
+        f"no operation was answered for {longest_ns / 1e6:.1f} ms, starting at {since_ns / 1e6:.1f} ms, though "
+        f"{topology.names(healthy)} {'was' if len(healthy) == 1 else 'were'} healthy since "
+        f"{calm.start_ns / 1e6:.1f} ms and {asked} operations were pending"
+    )
+
+
+def stable_leader(
+    events: Iterable[Observed],
+    faults: Sequence[FaultRecord],
+    *,
+    duration_ns: int,
+    topology: Topology,
+    within_ns: int = WITHIN_NS,
+    deciders: Sequence[NodeId] | None = None,
+) -> Verdict:
+    """Once all faults are over for `within_ns`, the leader stays: no server from outside can replace it.
+
+    This holds of a Raft with pre-votes and CheckQuorum; the plain algorithm lets a server that comes back unseat its
+    leader once, and one that receives no messages again and again (Ongaro's thesis, 2014, §9.6).
+
+    Returns: invalid with the terms and the nodes; unknown if the calm is shorter than that, or nobody leads in it.
+    """
+    calm = calm_of(
+        faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
+    )
+    if isinstance(calm, str):
+        return Verdict(valid="unknown", checked=0, reason=calm)
+    settled_ns = calm.start_ns + within_ns
+    role_events = [one for one in of_kinds(events, RoleChanged, NodeStopped) if one.time_ns < calm.end_ns]
+    held = [belief for belief in beliefs(role_events, calm.end_ns) if belief.end_ns > settled_ns]
+    elected = {belief.term: belief.node for belief in held if belief.start_ns >= settled_ns}
+    changes = {(one.node, one.time_ns) for one in role_events if isinstance(one.event, RoleChanged)}  # not crashes
+    unseated = (one for one in held if one.end_ns < calm.end_ns and (one.node, one.end_ns) in changes)
+    last_term = max(elected, default=-1)
+    replaced = [belief for belief in unseated if belief.node not in calm.ailing and belief.term < last_term]
+    reason = ""
+    if replaced:
+        belief = replaced[0]
+        term = min(term for term in elected if term > belief.term)
+        reason = (
+            f"{topology.name(belief.node)} led in term {belief.term}, healthy since {calm.start_ns / 1e6:.1f} ms, "
+            f"and was replaced by {topology.name(elected[term])} in term {term} at {belief.end_ns / 1e6:.1f} ms"
+        )
+    waited = "" if held else "the period without faults had no leader, or was too short"
+    return Verdict(
+        valid=False if replaced else True if held else "unknown",
+        checked=len(held),
+        method="elections in the calm",
+        reason=reason or waited,
+        evidence={"replaced": len({belief.term for belief in replaced}), "elections": len(elected)},
+    )
+
+
+LIVENESS = Checker(
+    "liveness",
+    liveness,
+    liveness_of,
+    within_ns=WITHIN_NS,
+    fits_bound=True,
+    properties=("liveness", "availability"),
+    bytes_an_operation=0,
+)
+
+STABLE_LEADER = Checker(
+    "stable-leader",
+    stable_leader,
+    lambda run: (
+        Verdict(valid="unknown", checked=0, reason="the servers balance the leadership of their groups themselves")
+        if may_have_groups(run)
+        else stable_leader(
+            run.events,
+            run.faults,
+            duration_ns=run.asked_until_ns,
+            topology=run.topology,
+            within_ns=run.within_ns["stable-leader"],
+            deciders=run.deciders,
+        )
+    ),
+    events=(RoleChanged,),
+    within_ns=WITHIN_NS,
+    properties=("availability",),
+    bytes_an_operation=0,
+)

@@ -1,0 +1,72 @@
+"""The calm: the end of a run in which no new fault begins, and the servers that are healthy in it."""
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.state.configuration import Configuration
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.link_fault import LinkFault
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers.internal.raft_quorums import blocking_learners, in_force, without_a_vote
+from splitbrain.experiments.recording import FaultRecord, Observed
+
+WITHIN_NS = 10_000_000_000
+NOTICED = 3  # the bound divided by this is the time to notice a silent server; the rest is for election and answers
+
+
+class RecoveryPhase(NamedTuple):
+    """The end of a run in which nothing new breaks."""
+
+    start_ns: int
+    end_ns: int  # the workload's
+    ailing: frozenset[NodeId]  # servers outside the core
+
+
+def calm_of(
+    faults: Sequence[FaultRecord],
+    *,
+    duration_ns: int,
+    topology: Topology,
+    within_ns: int = WITHIN_NS,
+    events: Iterable[Observed] = (),
+    deciders: Sequence[NodeId] | None = None,
+) -> RecoveryPhase | str:
+    """The calm at a run's end, or why there is none. The healthy servers must be a core of each configuration.
+
+    A fault that only the run's end healed lasts through the calm. An operator's command is over at once. A server whose
+    log is corrupt does not vote until a leader has brought it up to date, so it is outside the core until then.
+
+    Args:
+        within_ns: the bound that is judged; a leader may take a part of it to notice that a server fell silent.
+        events: the run's; membership changes and corrupted logs are read from them.
+        deciders: the servers that vote before any such change; None: all.
+    """
+    start_ns, faulty, began_ns = 0, set[NodeId](), duration_ns
+    for fault in faults:
+        kind = FAULTS.get(fault.fault)
+        lasts = kind is None or not kind.is_momentary
+        if lasts and (fault.healed_ns is None or fault.healed_ns >= duration_ns):
+            faulty.update(fault.nodes)
+            start_ns = max(start_ns, fault.injected_ns)
+            if kind is None or not issubclass(kind, LinkFault):  # else it still answers sometimes
+                began_ns = min(began_ns, fault.injected_ns)
+        else:
+            start_ns = max(start_ns, fault.healed_ns if lasts and fault.healed_ns is not None else fault.injected_ns)
+    faulty |= without_a_vote(events, start_ns, duration_ns)
+    faulty &= set(topology.servers)
+    healthy = [node for node in topology.servers if node not in faulty]
+    first = Configuration(tuple(topology.servers if deciders is None else deciders))
+    noticed_ns = began_ns + within_ns // NOTICED
+    for configuration in in_force(
+        events, first, calm_ns=start_ns, duration_ns=duration_ns, noticed_ns=noticed_ns, ailing=faulty
+    ):
+        if configuration.election(healthy) != "won":
+            halves = [half for half in (configuration.voters, configuration.outgoing) if half]
+            voters = " and of ".join(map(topology.names, halves))
+            who = f"{topology.names(faulty)} {'is' if len(faulty) == 1 else 'are'} faulty"
+            return f"{who} until the end of the run, and the others are not a majority of the voters {voters}"
+    blocking = blocking_learners(events, first, healthy, duration_ns=duration_ns)
+    if blocking:
+        return f"no leader can be elected: {topology.names(blocking)} is a learner by its log, and refuses all votes"
+    return RecoveryPhase(start_ns, duration_ns, frozenset(faulty))

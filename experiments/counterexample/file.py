@@ -1,0 +1,209 @@
+"""A counterexample: a small experiment file that fails, with header comments that explain the failure.
+
+It is an ordinary experiment, so `splitbrain run` fails with it, too. `splitbrain replay` compares its run with three of
+the comment lines: `# violation:`, `# digest:` and `# written by:`.
+"""
+
+import re
+import textwrap
+from collections.abc import Callable, Iterator, Mapping
+from importlib.metadata import PackageNotFoundError, version
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import yaml
+
+from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments.counterexample.document_services import Party, parties, system_name
+from splitbrain.experiments.counterexample.nearest import Nearest, nearest, needed
+from splitbrain.experiments.counterexample.shrink import Progress, Shrunk, shrink
+from splitbrain.experiments.counterexample.shrink.paths import Document
+from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
+from splitbrain.experiments.counterexample.story import legend, story_of
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.reference import glossary
+from splitbrain.experiments.run.trial import Trial, plan_of, try_document
+from splitbrain.experiments.spec.systems import short_name
+
+WIDTH = 110
+MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)
+LISTS = ("chaos", "check", "expect")
+
+
+class Marks(msgspec.Struct, frozen=True):
+    """The facts about the original run that a counterexample's header records."""
+
+    violation: str
+    digest: str
+    version: str
+
+
+def keep(
+    document: Mapping[str, Any],
+    path: Path,
+    *,
+    violation: str,
+    found: str = "",
+    budget_runs: int = 2_000,
+    on_progress: Callable[[Progress], None] | None = None,
+) -> Shrunk:
+    """Shrink a failing document and write the result with an explanation. An interrupt ends only the shrinking.
+
+    Args:
+        found: a sentence for the header that says how the failure was found.
+
+    Raises: OSError if the file can't be written; and as `shrink`.
+    """
+    shrunk = shrink(
+        document,
+        violation=violation,
+        budget_runs=budget_runs,
+        try_document=_try_unless_interrupted,
+        on_progress=on_progress,
+    )
+    path.parent.mkdir(parents=True, exist_ok=True)
+    write_atomically(path, text_of(shrunk, path, found).encode())
+    return shrunk
+
+
+def _try_unless_interrupted(document: Document, *, with_digest: bool) -> Trial:
+    """Like `try_document`, but an interrupt ends the shrinking and keeps the best result so far."""
+    try:
+        return try_document(document, with_digest=with_digest)
+    except KeyboardInterrupt:
+        raise OutOfBudget from None
+
+
+def text_of(shrunk: Shrunk, path: Path, found: str = "") -> str:
+    """The file's text: the header comments, then the experiment with one key per line."""
+    head = "".join(f"# {line}".rstrip() + "\n" for line in head_of(shrunk, path, found))
+    return head + yaml_of(shrunk.document)
+
+
+def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
+    """The header's lines: the violation, the events that led to it, the faults it needs, and how to replay it."""
+    document = shrunk.document
+    exact = f" ({shrunk.like[0]})" if shrunk.like else ""
+    yield f"What goes wrong: {shrunk.violation}{exact} is violated."
+    for part in shrunk.reason.split("; "):
+        yield from textwrap.wrap(part, WIDTH - 4, initial_indent="  ", subsequent_indent="    ")
+    if shrunk.violation != "invariants" and (rule := rule_of(shrunk.violation)):  # an invariant states its own rule
+        yield from textwrap.wrap(f"The rule: {rule}", WIDTH, subsequent_indent="  ")
+    yield ""
+    yield from textwrap.wrap(f"Setup: {_setting(document)}.", WIDTH, subsequent_indent="  ")
+    yield "What happens:"
+    lines = story_of(plan_of(document), shrunk.reason)
+    yield from (f"  {row}" for line in lines for row in line.wrapped(WIDTH - 2))
+    yield from legend([line.written() for line in lines])
+    yield ""
+    near = nearest(document, shrunk.reason)
+    yield from _what_it_takes(shrunk, near)
+    yield ""
+    yield "To replay it (exit code 1 if it still fails, 0 if it passes):"
+    from splitbrain.chaos.zoo import is_own  # here: a hunt that finds nothing needs no zoo
+
+    is_wrong = any(is_own(_mutant(party) or "") for party in parties(document))
+    file = path if is_wrong else path.name  # a mutant's path, too, is relative to the working directory
+    yield f"  splitbrain replay {file}"
+    if near is not None and near.document["seed"] == document["seed"]:
+        yield f"  splitbrain replay {file} --around '#{near.shared}'      (the steps where the two runs diverge)"
+    yield f"  splitbrain replay {file} --fabric ray --steer      (the same order, on real sockets)"
+    yield ""
+    if found:
+        yield from textwrap.wrap(found, WIDTH)
+    yield from textwrap.wrap(_made_smaller(shrunk), WIDTH)
+    yield f"violation: {shrunk.violation}"
+    yield f"digest: {shrunk.digest}"
+    yield f"written by: splitbrain {own_version()}"
+
+
+def rule_of(violation: str) -> str:
+    """The rule of the checker with this name, in one sentence; "" if the name is not a checker's."""
+    return next((term.line for term in glossary.find(violation) if term.kind == "checker"), "")
+
+
+def _mutant(party: Party) -> str | None:
+    inside = party.system if party.system.get("use") else party.system[system_name(party)]
+    return inside.get("mutant") if isinstance(inside, dict) else None
+
+
+def _setting(document: Document) -> str:
+    """The servers, systems and seed, in a few words."""
+    parts = []
+    for party in parties(document):
+        mutant = _mutant(party)
+        wrong = f" with the bug {mutant}" if mutant else ""
+        service = f"{party.name}: " if document.get("services") else ""
+        parts.append(f"{service}{counted(party.servers, 'server')} running {short_name(system_name(party))}{wrong}")
+    return f"{'; '.join(parts)}; seed {document['seed']}"
+
+
+def _what_it_takes(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
+    """Lines on the faults that the failure needs, and on the nearest run that passes."""
+    yield from textwrap.wrap(f"Faults needed: {_faults_needed(shrunk.document)}", WIDTH, subsequent_indent="  ")
+    if shrunk.held_against_right_code:
+        yield "The correct code passes with the same file and seed."
+    if near is None:
+        yield "Every similar run that was tried fails too."
+        return
+    yield from textwrap.wrap(f"A similar run passes: the one {near.change}.", WIDTH, subsequent_indent="  ")
+    for title, difference in (("only in the failing run:", near.here), ("only in the passing run:", near.there)):
+        if difference:
+            yield from textwrap.wrap(f"{title} {difference}", WIDTH, initial_indent="  ", subsequent_indent=" " * 27)
+
+
+def _faults_needed(document: Document) -> str:
+    """The faults that the failure needs, as the rest of a sentence."""
+    count, names = len(document.get("chaos") or []), needed(document)
+    if not count:
+        return "none. The code fails without any fault."
+    if not names:
+        return "no single one. The run still fails if any one fault is removed."
+    if count == 1:
+        return f"{names[0]}. The run passes without it."
+    if len(names) == count:
+        return f"{'both' if count == 2 else f'all {count}'}. The run passes if any one of them is removed."
+    return f"{len(names)} of {count}. The run passes if any one of these is removed: {', '.join(names)}."
+
+
+def _made_smaller(shrunk: Shrunk) -> str:
+    end = "no change that was tried shrinks it further" if shrunk.fixed else "more runs may shrink it further"
+    before, runs = counted(shrunk.faults_before, "fault"), counted(shrunk.runs, "run")
+    return f"Shrunk from {before} to {shrunk.faults_after} in {runs}; {end}."
+
+
+def own_version() -> str:
+    """This splitbrain's version."""
+    try:
+        return version("splitbrain")
+    except PackageNotFoundError:
+        return "of a source tree"
+
+
+def marks_of(text: str) -> Marks | None:
+    """The marks in a counterexample's header; None for any other file."""
+    found = dict(MARK.findall(text))
+    if not {"violation", "digest"} <= set(found):
+        return None
+    return Marks(found["violation"], found["digest"], found.get("written by", "an unknown splitbrain"))
+
+
+# YAML as a person would write it
+
+
+def yaml_of(document: Document) -> str:
+    """A document as YAML, with one line per key and per step."""
+    return "".join(_key(key, value) for key, value in document.items())
+
+
+def _key(key: str, value: Any) -> str:
+    if isinstance(value, list) and value and key in LISTS:
+        return f"{key}:\n" + "".join(f"  - {_flow(item)}\n" for item in value)
+    return f"{key}: {_flow(value)}\n"
+
+
+def _flow(value: Any) -> str:
+    """A value in one line."""
+    dumped: str = yaml.safe_dump(value, default_flow_style=True, sort_keys=False, width=1 << 20, allow_unicode=True)
+    return dumped.removesuffix("\n").removesuffix("\n...")

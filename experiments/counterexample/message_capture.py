@@ -1,0 +1,81 @@
+"""Reruns a plan to record its messages: no event says which server answered a client, or which servers voted."""
+
+import contextlib
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+from splitbrain.actors.history import Operation
+from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.protocols.raft.messages import Vote
+from splitbrain.cluster.engine.message_recorder import MessageRecorder
+from splitbrain.cluster.journal import Journal
+from splitbrain.cluster.sim.fabric import run_loop
+from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.run import runner
+
+
+class CapturedMessage(NamedTuple):
+    """A message that a node handled. Times are ns since the start of the run."""
+
+    left_ns: int
+    sender: NodeId
+    handled_ns: int
+    receiver: NodeId
+    message: Message
+
+
+class MessageCapture(MessageRecorder):
+    """A recorder that keeps the handled messages."""
+
+    def __init__(self) -> None:
+        super().__init__(Journal(None, host="sim", origin_ns=0))
+        self.heard: list[CapturedMessage] = []
+        self._left: dict[tuple[int, NodeId], tuple[int, Message]] = {}  # messages in flight, by identity
+
+    def sent(self, source: NodeId, target: NodeId, message: Message, **when: Any) -> None:
+        super().sent(source, target, message, **when)
+        self._left[id(message), target] = when["now_ns"], message
+
+    def handles(self, node: NodeId, sender: NodeId, message: Message, *, now_ns: int) -> None:
+        super().handles(node, sender, message, now_ns=now_ns)
+        left_ns, _ = self._left.get((id(message), node), (now_ns, message))
+        self.heard.append(CapturedMessage(left_ns, sender, now_ns, node, message))
+
+
+def overhear(plan: Plan) -> list[CapturedMessage]:
+    """Simulate a plan for its messages, in the order in which they were handled."""
+    controller, eavesdropper = runner.controller_of(plan), MessageCapture()
+    loop = SimLoop(runner.setup_of(plan, name="overheard"), Journal(None, host="sim", origin_ns=0), controller)
+    loop.recorder = eavesdropper
+    with contextlib.suppress(Exception):  # an exception in a node ends the run
+        run_loop(loop, controller, lambda _: None)
+    return eavesdropper.heard
+
+
+def answer_to(operation: Operation, heard: Sequence[CapturedMessage]) -> CapturedMessage | None:
+    """The reply that completed a client's operation; None if there was none."""
+    if operation.return_ns is None:
+        return None
+    at = operation.return_ns, operation.node, operation.process
+    answers = (one for one in heard if (one.handled_ns, one.receiver, getattr(one.message, "process", None)) == at)
+    return next(answers, None)
+
+
+def votes(heard: Sequence[CapturedMessage]) -> dict[tuple[NodeId, NodeId, int], int]:
+    """(voter, candidate, term) -> when the voter first sent that Raft vote. Votes that never arrived are missing."""
+    sent_ns: dict[tuple[NodeId, NodeId, int], int] = {}
+    for one in sorted(heard, key=lambda one: one.left_ns):
+        if isinstance(one.message, Vote) and one.message.granted:
+            sent_ns.setdefault((one.sender, one.receiver, one.message.term), one.left_ns)
+    return sent_ns
+
+
+def voters(candidate: NodeId, term: int, before_ns: int, heard: Sequence[CapturedMessage]) -> list[NodeId]:
+    """The servers that had granted a Raft candidate their vote in a term, except itself."""
+    granted = {
+        one.sender
+        for one in heard
+        if one.receiver == candidate and one.handled_ns <= before_ns and one.message == Vote(term, True)
+    }
+    return sorted(granted)

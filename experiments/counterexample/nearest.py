@@ -1,0 +1,139 @@
+"""Finds the passing run that is nearest to a failing one, and the point where the two diverge."""
+
+import contextlib
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from splitbrain.cluster.sim.trace import first_parting
+from splitbrain.experiments.counterexample.event_words import LAST
+from splitbrain.experiments.counterexample.fault_words import noun_of
+from splitbrain.experiments.counterexample.shrink.paths import Document, replaced, without
+from splitbrain.experiments.counterexample.shrink.schedule import begins_ns, fault_of
+from splitbrain.experiments.counterexample.shrink.still_fails import TryDocument
+from splitbrain.experiments.counterexample.story import Line, everything_of
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.trial import SeveralRuns, plan_of, try_document
+from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.spec.systems import short_name
+from splitbrain.experiments.spec.written import duration_text
+
+MS = 1_000_000
+NUDGES_MS = (1, 2, 5, 10, 20, 50, 100, 200, 500)
+SHIFTS = {"at": ("starting", "later", "earlier"), "for": ("lasting", "longer", "less")}
+OTHER_SEEDS = 20
+NTH = ("first", "second", "third", "fourth", "fifth")
+
+
+class Nearest(msgspec.Struct, frozen=True, kw_only=True):
+    """A run that passes, and how it differs."""
+
+    change: str  # in words: with the crash of n1 starting 5 ms later
+    document: dict[str, Any]
+    shared: int  # steps that the two runs have in common
+    here: str  # the first notable event that only the failing run has; "" if there is none
+    there: str  # the same for the passing run
+
+
+def nearest(document: Document, reason: str, *, try_document: TryDocument = try_document) -> Nearest | None:
+    """The smallest change found that makes a failing document pass; None if no change that was tried does."""
+    for change, other in neighbours(document):
+        if _passes(other, try_document):
+            return _compared(document, other, change, reason)
+    return None
+
+
+def needed(document: Document, *, try_document: TryDocument = try_document) -> list[str]:
+    """The faults that the failure needs, in words: the document passes if any one of them is removed."""
+    steps = document.get("chaos") or []
+    return [
+        named(steps, place) for place in range(len(steps)) if _passes(without(document, ("chaos", place)), try_document)
+    ]
+
+
+def neighbours(document: Document) -> Iterator[tuple[str, Document]]:
+    """Yield (description, changed document): times shifted by growing amounts, then faults removed, then other
+    seeds."""
+    steps = document.get("chaos") or []
+    for nudge_ms in NUDGES_MS:
+        for place, step in enumerate(steps):
+            for key, (verb, more, less) in SHIFTS.items():
+                if key in step:
+                    for sign, way in ((1, more), (-1, less)):
+                        moved_ns = duration_ns(step[key]) + sign * nudge_ms * MS
+                        if moved_ns >= (key == "for"):
+                            change = f"with {named(steps, place)} {verb} {nudge_ms} ms {way}"
+                            yield change, replaced(document, ("chaos", place, key), duration_text(moved_ns))
+    for place in range(len(steps)):
+        yield f"without {named(steps, place)}", without(document, ("chaos", place))
+    for seed in range(1, OTHER_SEEDS + 1):
+        if seed != document["seed"]:
+            yield f"with seed {seed} instead of {document['seed']}", {**document, "seed": seed}
+
+
+def named(steps: list[dict[str, Any]], place: int) -> str:
+    """A step in words: "the partition". One of several of its kind gets its time: "the crash of n1 at 20.5 ms"."""
+    step, fault = steps[place], _name(steps[place])
+    settings = step.get("with" if "fault" in step else fault)
+    nodes = settings.get("nodes") if isinstance(settings, dict) else None
+    what = f"{noun_of(fault)} of {' and '.join(nodes)}" if isinstance(nodes, list) else noun_of(fault)
+    alike = [other for other in range(len(steps)) if _name(steps[other]) == fault]
+    if len(alike) == 1:
+        return f"the {what}"
+    if "at" in step and sum(begins_ns(steps[other]) == begins_ns(step) for other in alike) == 1:
+        return f"the {what} at {begins_ns(step) / MS:.1f} ms"
+    return f"the {what} in the {NTH[place]} step" if place < len(NTH) else f"the {what} in step {place + 1}"
+
+
+def _name(step: dict[str, Any]) -> str:
+    """A step's name: that of its fault, or the class name of a user's fault."""
+    return short_name(step["fault"]) if "fault" in step else fault_of(step) or "block"
+
+
+def _passes(document: Document, judge: TryDocument) -> bool:
+    try:
+        return not judge(document, with_digest=False).violated
+    except (InvalidFile, SeveralRuns):
+        return False
+
+
+def _compared(document: Document, other: Document, change: str, reason: str) -> Nearest:
+    here, there = plan_of(document), plan_of(other)
+    mine, its = _events_of(here, reason), _events_of(there, reason)
+    return Nearest(
+        change=change,
+        document=other,
+        shared=shared_steps(here, there),
+        here=first_missing(mine, its),
+        there=first_missing(its, mine),
+    )
+
+
+def _events_of(plan: Plan, reason: str) -> list[Line]:
+    """The servers' events. Operations are left out: their times differ by some milliseconds in any two runs."""
+    return [line for line in everything_of(plan, reason) if line.kind == "event" and line.weight < LAST]
+
+
+def first_missing(told: list[Line], other: list[Line]) -> str:
+    """The first line of one run that the other run lacks; "" if there is none."""
+    known = {line.text for line in other}
+    return next((line.written()[1:].strip() for line in told if line.text not in known), "")
+
+
+def shared_steps(here: Plan, there: Plan) -> int:
+    """How many steps and calls of nodes two runs have in common before they diverge."""
+    with tempfile.TemporaryDirectory(prefix="splitbrain-parting-") as name:
+        paths = []
+        for place, plan in enumerate((here, there)):
+            folder = Path(name) / str(place)
+            folder.mkdir()
+            with contextlib.suppress(Exception):  # an exception in a node ends the run and its trace
+                runner.run_plan(plan, folder, watch=lambda _: None, trace=folder / "trace")
+            paths.append(folder / "trace")
+        found = first_parting(*paths)
+    return 0 if found is None else found.number

@@ -1,0 +1,193 @@
+"""Rewrites a run's faults as explicit steps, with the time, targets, length and all drawn values written out.
+
+The result is a document of one run, with steps such as `{at: 1200ms, crash: {nodes: [n2, n4]}, for: 300ms}`. The
+shrinker can remove a step without shifting any other. The document is run again to confirm that it still fails. If it
+does not (a swizzle draws its order after its targets), the steps stay as they were drawn.
+"""
+
+import copy
+from collections.abc import Mapping
+from random import Random
+from typing import Any, NamedTuple, TypeAlias
+
+import msgspec
+
+from splitbrain.actors.settings import Unit, file_key
+from splitbrain.chaos.controller import Controller, Draw
+from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.faults.partition import Partition
+from splitbrain.chaos.schedule import Step
+from splitbrain.cluster.control import Control, LinkRule
+from splitbrain.cluster.own_class import place_of
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
+from splitbrain.experiments.spec.document import scalar
+from splitbrain.experiments.spec.written import duration_text, units, value_text
+
+Meant: TypeAlias = list[tuple[tuple[str, ...], tuple[int, ...]]]
+"""Target words, and the servers that they resolved to, in the order in which a fault asked for them."""
+
+PLAIN = (bool, int, float, str, type(None))
+
+
+class Resolved(NamedTuple):
+    """A document whose steps are explicit, if that was possible."""
+
+    document: dict[str, Any]
+    is_explicit: bool
+    note: str  # why not, if it isn't
+
+
+class Witnessed(NamedTuple):
+    """What a controller did at one injection."""
+
+    fault: Fault
+    key: str  # of its step
+    targets: Meant
+    injected: Injected
+    rules: tuple[LinkRule, ...]  # the link rules that it added
+
+
+class RecordingController(Controller):
+    """A controller that remembers what it injected."""
+
+    def __init__(self, *args: Any, **options: Any) -> None:
+        super().__init__(*args, **options)
+        self.seen: dict[int, Witnessed] = {}
+
+    def _inject(self, step: Step, fault: Fault, draw: Draw, planned_ns: int) -> int | None:
+        watched = _Watched(fault)
+        number = super()._inject(step, watched, draw, planned_ns)  # type: ignore[arg-type]
+        if number is not None:
+            rules = tuple(rule for rule in self._control.rules() if rule.injection == number)
+            self.seen[number] = Witnessed(fault, step.key, watched.targets, watched.injected, rules)
+        return number
+
+
+class _Watched:
+    """Wraps a fault and records the servers that its target words resolve to."""
+
+    def __init__(self, fault: Fault) -> None:
+        self._fault = fault
+        self.takes_down = fault.takes_down
+        self.targets: Meant = []
+        self.injected: Injected
+
+    def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
+        self.injected = self._fault.inject(control, _Noting(resolve, self.targets), rng)
+        return self.injected
+
+
+class _Noting:
+    """A `Resolve` that records its results."""
+
+    def __init__(self, resolve: Resolve, targets: Meant) -> None:
+        self._resolve = resolve
+        self._targets = targets
+        self.may_fall = resolve.may_fall
+
+    def __call__(self, words: tuple[str, ...], /) -> tuple[int, ...]:
+        nodes = self._resolve(words)
+        self._targets.append((words, nodes))
+        return nodes
+
+
+def resolve_document(document: Mapping[str, Any], *, violation: str) -> Resolved:
+    """The document with explicit steps if it still violates the same property; else a copy of the original.
+
+    Raises: as `trial.try_document`.
+    """
+    explicit = explicit_document(document)
+    if violation in try_document(explicit, with_digest=False).violated:
+        return Resolved(explicit, True, "")
+    note = f"with its faults at fixed times and on fixed nodes it no longer violates {violation}"
+    return Resolved(copy.deepcopy(dict(document)), False, note)
+
+
+def explicit_document(document: Mapping[str, Any]) -> dict[str, Any]:
+    """The document with each injection of its run as a step of its own."""
+    plan = plan_of(document)
+    controller = RecordingController(
+        plan.chaos,
+        seed=plan.seed,
+        duration_ns=plan.duration_ns,
+        steady=plan.steady_state,
+        stop_when=plan.stop_when,
+    )
+    recording = run_in_memory(plan, controller, with_digest=False).recording
+    steps = [_step(record, controller.seen[record.number], plan, recording.topology) for record in recording.faults]
+    return {**copy.deepcopy(dict(document)), "chaos": _ordered(steps)}
+
+
+def _ordered(steps: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Remove repeated step names. A name selects a step's random stream, and only the first step may keep it."""
+    named: set[str] = set()
+    for step in steps:
+        name = step.get("name")
+        if name is not None and name in named:
+            del step["name"]
+        named.add(name or "")
+    return steps
+
+
+def _step(record: FaultRecord, seen: Witnessed, plan: Plan, topology: Topology) -> dict[str, Any]:
+    """One injection as a file would write it."""
+    step: dict[str, Any] = {"at": duration_text(record.injected_ns)}
+    place, settings = place_of(type(seen.fault)), settings_of(seen, topology)
+    step |= {record.fault: settings} if place is None else {"fault": place, "with": settings}
+    healed_ns = record.healed_ns
+    if not seen.fault.is_momentary and healed_ns is not None and record.injected_ns < healed_ns < plan.duration_ns:
+        step["for"] = duration_text(healed_ns - record.injected_ns)
+    if seen.fault.takes_down:
+        step["max_affected"] = "all"  # it was injected, however many servers were down already
+    if seen.injected.moves is not None:
+        step["name"] = record.step or seen.key  # its later draws depend on the step's name
+    return step
+
+
+def settings_of(seen: Witnessed, topology: Topology) -> dict[str, Any]:
+    """A fault's settings with names in place of words; halves and bridges as the two sides that they cut apart."""
+    fault = seen.fault
+    if isinstance(fault, Partition) and (fault.halves or fault.bridge) and seen.rules:
+        first, second = seen.rules[0].sources, seen.rules[0].targets
+        if fault.direction == "in":
+            first, second = second, first
+        sides = [_names(topology, first), _names(topology, second)]
+        cut = Partition(between=((), ()), direction=fault.direction, clients=fault.clients)
+        return {**_written(cut, [], topology), "between": sides}
+    return _written(fault, list(seen.targets), topology)
+
+
+def _written(fault: Fault, targets: Meant, topology: Topology) -> dict[str, Any]:
+    """Settings as YAML would read them, without those that are as by default."""
+    found: dict[str, Any] = {}
+    marks = units(type(fault))
+    for field in msgspec.structs.fields(type(fault)):
+        value, key = getattr(fault, field.name), file_key(field.name)
+        if not field.required and value == field.default:
+            continue
+        match marks[key]:
+            case Unit.TARGET:
+                found[key] = _named(value, targets, topology)
+            case Unit.TARGET_PAIR:
+                found[key] = [_named(side, targets, topology) for side in value]
+            case None if isinstance(value, PLAIN):
+                found[key] = value
+            case _:
+                found[key] = scalar(value_text(value, field.type))
+    return found
+
+
+def _named(words: tuple[str, ...], targets: Meant, topology: Topology) -> list[str]:
+    """The names that target words resolved to, each record used once; the words themselves if never resolved."""
+    for place, (asked, nodes) in enumerate(targets):
+        if asked == words:
+            del targets[place]
+            return _names(topology, nodes)
+    return list(words)
+
+
+def _names(topology: Topology, nodes: tuple[int, ...]) -> list[str]:
+    return [topology.name(node) for node in nodes if node in topology.servers]

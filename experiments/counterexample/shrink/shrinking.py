@@ -1,0 +1,145 @@
+"""Shrink a document: pass after pass over its parts, up to a fixed point or the end of the budget."""
+
+import time
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import msgspec
+
+from splitbrain.experiments.counterexample.shrink.best import Best
+from splitbrain.experiments.counterexample.shrink.passes import COARSE, PASSES
+from splitbrain.experiments.counterexample.shrink.paths import Document, plain, text
+from splitbrain.experiments.counterexample.shrink.still_fails import (
+    OutOfBudget,
+    StillFails,
+    TryDocument,
+    properties,
+    right_twin,
+)
+from splitbrain.experiments.run.trial import try_document
+
+BUDGET_RUNS = 2_000
+MORE_SEEDS = (0, 4, 16)
+"""Extra seeds per candidate in each round. The next round starts when a round makes no more progress."""
+FIRST_MORE_SEEDS = (0, 4)
+"""The same for the coarse passes, which come first because every remaining fault costs runs in all later passes."""
+
+
+class DoesNotFail(ValueError):
+    """The document does not show the violation to begin with, or the correct code fails it too."""
+
+
+class Progress(msgspec.Struct, frozen=True):
+    """The progress of a shrinking."""
+
+    runs: int
+    faults: int  # of the best document
+    doing: str  # the pass
+
+
+class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
+    """The smallest document that was found."""
+
+    document: dict[str, Any]
+    seed: int
+    violation: str
+    like: tuple[str, ...]  # the exact kind of violation; see `condemned.properties`
+    reason: str  # the checker's reason
+    digest: str
+    runs: int  # that it took
+    wall_s: float
+    faults_before: int
+    faults_after: int
+    fixed: bool  # True: no pass makes it smaller; False: the budget ran out first
+    held_against_right_code: bool  # the correct code was run too, and passes
+
+
+def shrink(
+    document: Mapping[str, Any],
+    *,
+    violation: str,
+    budget_runs: int = BUDGET_RUNS,
+    try_document: TryDocument = try_document,
+    on_progress: Callable[[Progress], None] | None = None,
+) -> Shrunk:
+    """Make the document of one failing run as small as possible; the same document gives the same result.
+
+    A change is kept only if the run still shows the violation (the same property, if the checker has several). If the
+    system is a mutant, the correct code must also pass the changed document.
+
+    Args:
+        document: an experiment as YAML reads it; one run, whose `chaos` is a list of steps.
+        violation: a name of `Trial.violated`.
+        budget_runs: runs that may be made, those of the right code among them.
+
+    Raises: NotCondemned; splitbrain.experiments.spec.InvalidFile and SeveralRuns if it is no document of one run.
+    """
+    whole = _normal(plain(document))
+    first = try_document(whole, with_digest=False)
+    if violation not in first.violated:
+        seen = ", ".join(sorted(first.violated)) or "nothing"
+        raise DoesNotFail(f"the run violates {seen}, not {violation}")
+    like = properties(first, violation)[:1]
+    began_s = time.perf_counter()
+    doing = ""
+
+    def watch(runs: int) -> None:
+        if on_progress is not None:
+            on_progress(Progress(runs, _faults(best.document), doing))
+
+    shows = StillFails(
+        violation,
+        like=like,
+        may_fail=first.error is not None,
+        entries=first.entries,
+        budget_runs=budget_runs,
+        try_document=try_document,
+        watch=watch,
+    )
+    best = Best(whole, shows)
+    if not shows(whole):
+        raise DoesNotFail(f"the correct code fails with this file and seed too, so {violation} proves nothing")
+    fixed = True
+    try:
+        rounds = [(COARSE, seeds) for seeds in FIRST_MORE_SEEDS] + [(tuple(PASSES), seeds) for seeds in MORE_SEEDS]
+        for names, best.more_seeds in rounds:
+            before = ""
+            while before != (before := text(best.document)):
+                for doing in names:  # `watch` reads `doing`
+                    PASSES[doing](best)
+    except OutOfBudget:
+        fixed = False
+    last = try_document(best.document, with_digest=True)
+    return Shrunk(
+        document=best.document,
+        seed=best.document["seed"],
+        violation=violation,
+        like=like,
+        reason=last.reasons[violation],
+        digest=last.digest or "",
+        runs=shows.runs,
+        wall_s=time.perf_counter() - began_s,
+        faults_before=_faults(whole),
+        faults_after=_faults(best.document),
+        fixed=fixed,
+        held_against_right_code=right_twin(whole) is not None,
+    )
+
+
+def _normal(document: Document) -> Document:
+    """The document with its steps as a list and one seed."""
+    chaos = document.get("chaos")
+    if isinstance(chaos, dict) and not chaos.get("mixes") and set(chaos) <= {"steps", "mixes", "beyond_fault_model"}:
+        document = {**document, "chaos": chaos.get("steps") or []}
+    workload = document.get("workload")
+    if isinstance(workload, str):
+        document = {**document, "workload": {workload: {}}}
+    seed = document.get("seed", 1)
+    if isinstance(seed, list) and len(seed) == 1:
+        (seed,) = seed
+    return {**document, "seed": seed}
+
+
+def _faults(document: Document) -> int:
+    chaos = document.get("chaos") or []
+    return len(chaos) if isinstance(chaos, list) else len(chaos.get("steps") or [])

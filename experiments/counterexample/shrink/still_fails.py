@@ -1,0 +1,133 @@
+"""The test for a smaller document: it must violate the same property, and the correct code, if any, must pass it."""
+
+from collections.abc import Callable
+from typing import Any, Protocol
+
+from splitbrain.experiments.checkers.internal.raft_safety import PROPERTIES
+from splitbrain.experiments.counterexample.shrink.paths import Document, at, text, without
+from splitbrain.experiments.run.trial import CRASHED, SeveralRuns, Trial
+from splitbrain.experiments.spec import InvalidFile
+
+RAFT_SAFETY = "raft-safety"
+LIKE: dict[str, tuple[str, ...]] = {RAFT_SAFETY: PROPERTIES}
+"""Checker of several properties -> the names of these properties in its reasons."""
+
+
+GROWS_AT_MOST = 3
+"""Limit on a candidate's heap entries, as a multiple of the found run's.
+
+Removing a fault lets more traffic through. But a surge that lasts to the end, which is shorter to write, would make all
+further runs slow.
+"""
+
+
+class TryDocument(Protocol):
+    """Runs a document and judges it; see `splitbrain.experiments.run.trial.try_document`."""
+
+    def __call__(self, document: Document, *, with_digest: bool) -> Trial: ...
+
+
+class OutOfBudget(Exception):
+    """The budget of runs is used up."""
+
+
+def properties(trial: Trial, violation: str) -> tuple[str, ...]:
+    """The exact kind of a violation: the broken properties for Raft's safety, or the error type for a failed handler.
+
+    Returns () for a checker of a single property.
+    """
+    reason = trial.reasons.get(violation, "")
+    if violation == CRASHED:
+        return (reason.partition(":")[0],)
+    parts = [part.partition(":")[0] for part in reason.split("; ")]
+    return tuple(name for name in LIKE.get(violation, ()) if name in parts)
+
+
+def place_of_mutant(document: Document) -> tuple[str, ...] | None:
+    """Where a document names its mutant; None if it names none."""
+    for where in (("system",), *(("services", name) for name in document.get("services") or ())):
+        system = at(document, where)
+        names = system if isinstance(system, dict) else ()
+        for place in ((*where, "mutant"), *((*where, name, "mutant") for name in names)):
+            if at(document, place) is not None:
+                return place
+    return None
+
+
+def right_twin(document: Document) -> Document | None:
+    """The same document with the right code in place of its mutant; None if it names none."""
+    place = place_of_mutant(document)
+    return None if place is None else without(document, place)
+
+
+class StillFails:
+    """Tests whether documents still show a violation. Counts the runs, and caches the results."""
+
+    def __init__(
+        self,
+        violation: str,
+        *,
+        like: tuple[str, ...],
+        may_fail: bool,
+        entries: int,
+        budget_runs: int,
+        try_document: TryDocument,
+        watch: Callable[[int], None],
+    ) -> None:
+        self.runs = 0
+        self.is_of_liveness = violation.startswith("liveness")
+        self._violation = violation
+        self._like = like
+        self._most_entries = GROWS_AT_MOST * entries
+        self._may_fail = may_fail  # a node may raise as well: a violation often makes code fail later
+        self._budget_runs = budget_runs
+        self._try = try_document
+        self._watch = watch
+        self._known: dict[str, bool] = {}
+
+    @property
+    def left(self) -> int:
+        """Runs that may still be made."""
+        return self._budget_runs - self.runs
+
+    def __call__(self, document: Document) -> bool:
+        """Whether it shows the violation. Raises OutOfBudget."""
+        known = self._known.get(key := text(document))
+        if known is None:
+            known = self._known[key] = self._shows(document)
+        return known
+
+    def _shows(self, document: Document) -> bool:
+        trial = self._run(document)
+        if trial is None or not self.is_same(trial):
+            return False
+        twin = right_twin(document)
+        if twin is None:
+            return True
+        passed = self._run(twin)
+        return passed is not None and not passed.violated
+
+    def is_same(self, trial: Trial) -> bool:
+        """Whether a run shows the violation, and nothing else in its place."""
+        if self._violation not in trial.violated or (trial.error is not None and not self._may_fail):
+            return False
+        if trial.entries > self._most_entries:
+            return False
+        return not self._like or bool(set(self._like) & set(properties(trial, self._violation)))
+
+    def _run(self, document: Document) -> Trial | None:
+        """Run a document; None if it is invalid or describes several runs."""
+        if self.left <= 0:
+            raise OutOfBudget
+        try:
+            trial = self._try(document, with_digest=False)
+        except (InvalidFile, SeveralRuns):
+            return None
+        self.runs += 1
+        self._watch(self.runs)
+        return trial
+
+
+def has_mutant(document: Any) -> bool:
+    """Whether the document names a mutant, so that there is correct code to compare with."""
+    return right_twin(document) is not None

@@ -1,0 +1,84 @@
+"""Run a plan on real sockets in the order that the simulator found: hosts hold each input back until its turn.
+
+See `splitbrain.cluster.steering`. This shows that the violation depends only on that order: messages go through
+sockets, records go to disks, and each node has its own process.
+"""
+
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+
+import msgspec
+
+from splitbrain.cluster.fabric import FabricResult, Progress, load_fabric
+from splitbrain.cluster.journal import Steered
+from splitbrain.cluster.sim.script import script_of
+from splitbrain.cluster.steering import Idle
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.trial import run_in_memory, violations
+from splitbrain.experiments.store.recorded import finalise
+
+
+class Steering(msgspec.Struct, frozen=True, kw_only=True):
+    """The result of a steered run."""
+
+    violated: dict[str, str]  # checker or expectation -> reason
+    turns: int  # of the script
+    kept: int  # turns that happened in their order
+    messages: int  # that were handed to nodes
+    alike: int  # messages with the same content as on the simulator
+    missed: tuple[str, ...]  # descriptions of the turns that could not be kept, earliest first
+    failed: str = ""  # what a node's code raised on the simulator; the order is kept up to there
+    hosts: int  # processes
+    wall_s: float
+
+    @property
+    def share_kept(self) -> float:
+        """How much of the order was kept."""
+        return self.kept / self.turns if self.turns else 0.0
+
+
+def run_steered(
+    plan: Plan,
+    *,
+    order_of: Plan | None = None,
+    address: str | None = None,
+    watch: Callable[[Progress], None] | None = None,
+) -> Steering:
+    """Simulate a plan for its order, and run it on the Ray fabric in that order.
+
+    Args:
+        order_of: another plan, whose order is kept as far as this one's nodes do the same.
+
+    Raises: splitbrain.cluster.fabric.FabricError if the fabric failed.
+    """
+    with tempfile.TemporaryDirectory(prefix="splitbrain-steer-") as name:
+        folder = Path(name) / "steered"
+        folder.mkdir()
+        found = order_of or plan
+        script = script_of(runner.setup_of(found, name="script"), runner.controller_of(found))
+        setup = msgspec.structs.replace(runner.setup_of(plan, name=Path(name).name), script=script)
+        result: FabricResult = load_fabric("ray")(setup, Idle(), folder, watch or (lambda _: None), address=address)
+        recording = finalise(folder, msgspec.structs.replace(plan, fabric="ray"))
+    recording = msgspec.structs.replace(recording, looked=plan_actors.looks_at_invariants(plan))
+    failed = run_in_memory(found, runner.controller_of(found), with_digest=False).failed
+    return _steering(plan, recording, result, failed)
+
+
+def _steering(plan: Plan, recording: Recording, result: FabricResult, failed: str) -> Steering:
+    reports = [one.event for one in recording.events if isinstance(one.event, Steered)]
+    missed = sorted(missed for one in reports for missed in one.missed)
+    return Steering(
+        violated=violations(plan, recording),
+        turns=sum(one.turns for one in reports),
+        kept=sum(one.kept for one in reports),
+        messages=sum(one.messages for one in reports),
+        alike=sum(one.alike for one in reports),
+        missed=tuple(f"{time_ns / 1e6:.3f} ms, {what}" for time_ns, what in missed),
+        failed=failed,
+        hosts=len(reports),
+        wall_s=result.wall_s,
+    )

@@ -1,0 +1,301 @@
+"""Summarises a run in the few lines that help most to find its bug."""
+
+import re
+import textwrap
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from heapq import merge
+from operator import attrgetter
+from typing import Literal, NamedTuple
+
+from splitbrain.actors.errors import meaning_of
+from splitbrain.actors.history import Operation, Retried
+from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
+from splitbrain.experiments.checkers.final_state.transfers import changes_of
+from splitbrain.experiments.counterexample.event_words import (
+    FIRST,
+    LAST,
+    NAMED,
+    SECOND,
+    EventDescriber,
+    election_weight,
+)
+from splitbrain.experiments.counterexample.fault_words import beginning, ending
+from splitbrain.experiments.counterexample.mentions import Mentions, mentions
+from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, overhear, votes
+from splitbrain.experiments.counterexample.subjects import Trace, trace_of
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.recording import Observed, Recording
+from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.trial import run_in_memory
+
+FEW, MOST = 8, 24  # lines
+READS = ("read", "get")
+ANSWERED_BY = "answered by"
+STEPS = {"r": "read", "w": "write"}
+
+NOTATION = {
+    r"^>": "The checker's message refers to the lines that are marked with >.",
+    r"\bc\d+/\d+\b": "c1/4 means process 4 of client c1. A process sends one operation at a time.",
+    r": [\w-]+\.\w+\(": "a1: b.f(...) means that server a1 calls the function f of the service b.",
+    r"\bversion \d+": "Versions are numbered for this list only: the same number means the same content.",
+    r"\bcommand \d+/\d+": "command 4/2 means the second operation of client process 4.",
+}
+"""A pattern in a written line -> the sentence that explains it."""
+
+
+class Line(NamedTuple):
+    """One line of a story: a fault, a server's event or a client's operation."""
+
+    time_ns: int
+    weight: int
+    text: str
+    kind: Literal["fault", "event", "operation", "end", "trace"] = "event"  # trace: see `subjects`
+
+    @property
+    def is_named(self) -> bool:
+        """Whether the reason mentions it."""
+        return self.weight == NAMED
+
+    def written(self) -> str:
+        """The line with its time, and a mark if the reason mentions it."""
+        return f"{'>' if self.is_named else ' '}{self.time_ns / 1e6:9.1f} ms  {self.text}"
+
+    def wrapped(self, width: int) -> list[str]:
+        """The written line in rows of at most `width`. A long answer is broken before the server that gave it."""
+        written, indent = self.written(), " " * 17
+        operation, words, server = written.partition(f" {ANSWERED_BY} ")
+        parts = [operation, f"{indent}{words.lstrip()}{server}"] if words and len(written) > width else [written]
+        wrapper = textwrap.TextWrapper(width, subsequent_indent=indent, break_on_hyphens=False)
+        return [row for part in parts for row in wrapper.wrap(part)]
+
+
+def legend(written: Sequence[str]) -> list[str]:
+    """Sentences that explain the notation which these written lines use."""
+    return [sentence for pattern, sentence in NOTATION.items() if any(re.search(pattern, line) for line in written)]
+
+
+def story_of(plan: Plan, reason: str, *, most: int = MOST) -> list[Line]:
+    """Simulate a plan and describe the events that led to a violation.
+
+    Args:
+        reason: the checker's reason; the indices, keys and operations that it mentions have priority.
+        most: lines; see `shortened`.
+    """
+    return shortened(everything_of(plan, reason), most)
+
+
+def everything_of(plan: Plan, reason: str) -> list[Line]:
+    """Simulate a plan and describe all its events."""
+    ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False)
+    lines = everything(ran.recording, reason, overhear(plan))
+    if ran.failure is not None:
+        lines.append(Line(ran.ended_ns, NAMED if ran.failed == reason else FIRST, ran.failed))
+    return lines
+
+
+def everything(recording: Recording, reason: str, heard: Sequence[CapturedMessage]) -> list[Line]:
+    """Faults, server events and operations in time order. Lines of the same moment keep their order.
+
+    Args:
+        heard: the run's messages, which show the servers that answered and voted.
+    """
+    named = mentions(reason)
+    trace = trace_of(recording, named, heard)
+    steps = (Line(one.time_ns, NAMED if one.is_named else FIRST, one.text, "trace") for one in trace.steps)
+    lines = (*_faults(recording), *_votes(recording, named, heard), *steps, *_happened(recording, named, heard, trace))
+    return sorted(lines, key=lambda line: line.time_ns)
+
+
+def shortened(lines: list[Line], most: int = MOST) -> list[Line]:
+    """The important lines up to the last one that the reason names; if these are few, less important ones too.
+
+    If there are still too many, named lines and traces have priority, then faults, then the latest of the others. A
+    reason that names nothing is about something that did not happen. Then the earliest lines and the final state are
+    kept. A story with a trace needs none of the least important lines.
+    """
+    named_ns = [line.time_ns for line in lines if line.is_named]
+    end_ns = max(named_ns or [line.time_ns for line in lines if line.kind == "end"])
+    lines = [line for line in lines if line.time_ns <= end_ns and not (named_ns and line.kind == "end")]
+    if any(line.kind == "trace" for line in lines):
+        lines = [line for line in lines if line.weight < LAST]
+    for weight in (LAST, SECOND):
+        kept = [line for line in lines if line.weight <= weight]
+        if (FEW if weight == SECOND else 0) <= len(kept) <= most:
+            return kept
+    late = -1 if named_ns else 1
+    ranked = sorted(
+        lines,
+        key=lambda line: (_rank(line), line.weight, late * line.time_ns),
+    )
+    return sorted(ranked[:most], key=lines.index)
+
+
+def _rank(line: Line) -> int:
+    """Which lines stay if there are too many, from 0."""
+    return 0 if line.is_named or line.kind == "trace" else 1 if line.kind in ("fault", "end") else 2
+
+
+def _votes(recording: Recording, named: Mentions, heard: Sequence[CapturedMessage]) -> Iterator[Line]:
+    """The votes of the elections that the reason is about."""
+    name = recording.topology.name
+    for (voter, candidate, term), sent_ns in votes(heard).items():
+        if (weight := election_weight(term, named)) < LAST:
+            yield Line(sent_ns, weight, f"{name(voter)} votes for {name(candidate)} in term {term}")
+
+
+def _faults(recording: Recording) -> Iterator[Line]:
+    """The start and end of each fault. The end is left out if the restart of its nodes shows it."""
+    started = {(one.time_ns, one.node) for one in recording.events if isinstance(one.event, NodeStarted)}
+    to_the_end = [fault.healed_ns for fault in recording.faults if (fault.healed_ns or 0) >= recording.duration_ns]
+    for fault in recording.faults:
+        yield Line(fault.injected_ns, FIRST, beginning(fault, recording.topology), "fault")
+        healed_ns = fault.healed_ns
+        if healed_ns is None or healed_ns in (fault.injected_ns, *to_the_end):
+            continue
+        if fault.fault == "crash":  # its nodes restart now, or when another fault that keeps them down ends
+            continue
+        if not fault.nodes or any((healed_ns, node) not in started for node in fault.nodes):
+            yield Line(healed_ns, FIRST, ending(fault, recording.topology), "fault")
+    if to_the_end:
+        yield Line(min(filter(None, to_the_end)), FIRST, "the workload ends, and all remaining faults end", "fault")
+
+
+def _happened(recording: Recording, named: Mentions, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Line]:
+    """Events and operations in time order. An answer is shown with its server's state at that time."""
+    teller = EventDescriber(recording.topology.name, named, heard)
+    implied = _implied_by_faults(recording)
+    asked = sorted(_asked(recording, named, heard, trace), key=lambda one: one.time_ns)
+    both: Iterable[Observed | Asked] = merge(recording.events, asked, key=attrgetter("time_ns"))
+    found: dict[str, object] = {}  # key -> last value read
+    end_ns: int | None = recording.duration_ns
+    for one in both:
+        if end_ns is not None and one.time_ns >= end_ns:
+            yield _end(recording, teller)
+            end_ns = None
+        if isinstance(one, Asked):
+            operation, weight = one.operation, one.weight
+            if operation.function in READS and operation.outcome == "ok":
+                is_news = found.get(operation.key, ...) != operation.result
+                found[operation.key] = operation.result
+                weight = weight if is_news or weight == NAMED else LAST
+            text = _operation(one, recording, teller, named)
+            yield Line(one.time_ns, weight, text, "trace" if one.place in trace.related else "operation")
+            continue
+        described = teller.describe(one)
+        if described is None or (type(one.event), one.time_ns, one.node) in implied:
+            continue
+        weight, text = described
+        yield Line(one.time_ns, NAMED if _is_retry_of_named(one, asked) else weight, text)
+    if end_ns is not None:
+        yield _end(recording, teller)
+
+
+def _implied_by_faults(recording: Recording) -> set[tuple[type, int | None, int]]:
+    """(kind, time, node) of the events that would only repeat the line of a fault."""
+    return {
+        (kind, time_ns, node)
+        for fault in recording.faults
+        for node in fault.nodes
+        for kind, time_ns in (
+            (NodeStopped, fault.injected_ns),
+            (NodePaused, fault.injected_ns),
+            (NodeResumed, fault.healed_ns if (fault.healed_ns or 0) < recording.duration_ns else None),
+        )
+    }
+
+
+def _end(recording: Recording, teller: EventDescriber) -> Line:
+    """The servers' states when the workload ended."""
+    topology = recording.topology
+    states = [state for server in topology.servers if (state := teller.standing(server)) != topology.name(server)]
+    text = f"state at the end of the workload: {', '.join(states)}" if states else "the clients stop sending"
+    return Line(recording.duration_ns, FIRST, text, "end")
+
+
+def _is_retry_of_named(one: Observed, asked: Iterable["Asked"]) -> bool:
+    """Whether an event is the retry of an operation that the reason names."""
+    return isinstance(one.event, Retried) and any(
+        each.weight == NAMED
+        and each.operation.process == one.event.process
+        and each.operation.invoke_ns <= one.time_ns <= (each.operation.ended_ns or one.time_ns)
+        for each in asked
+    )
+
+
+class Asked(NamedTuple):
+    """An operation, placed at the time when its answer was sent. Without an answer: when the client sent it."""
+
+    time_ns: int
+    weight: int
+    place: int  # in the history
+    operation: Operation
+    answer: CapturedMessage | None
+
+
+def _asked(recording: Recording, named: Mentions, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Asked]:
+    serials: Counter[int] = Counter()
+    for place, one in enumerate(recording.history):
+        serials[one.process] += 1
+        is_named = place in trace.named or named.names(one, serials[one.process], place)
+        weight = NAMED if is_named else FIRST if place in trace.related else SECOND if one.key in named.keys else LAST
+        answer = answer_to(one, heard)
+        time_ns = answer.left_ns if answer else one.invoke_ns if one.return_ns is None else one.return_ns
+        yield Asked(time_ns, weight, place, one, answer)
+
+
+def _operation(asked: Asked, recording: Recording, teller: EventDescriber, named: Mentions) -> str:
+    """An operation in words: "c1/6: read(k1) returns 5 (operation 35, sent at 977.9 ms), answered by n1"."""
+    one = asked.operation
+    call = f"{recording.topology.name(one.node)}/{one.process}: {_call(one)}"
+    number = f"{'txn' if one.function == 'txn' else 'operation'} {asked.place}"
+    if one.return_ns is None:
+        meaning = meaning_of(one.error)
+        why = meaning.meaning if meaning else "no answer"
+        return f"{call} is sent, outcome unknown: {why} ({number})"
+    server = f", {ANSWERED_BY} {teller.standing(asked.answer.sender)}" if asked.answer else ""
+    return f"{call} {_outcome(one, named.message)} ({number}, sent at {one.invoke_ns / 1e6:.1f} ms){server}"
+
+
+def _call(one: Operation) -> str:
+    """An operation as a call: "write(k1, 5)". A put or delete also shows the values that its context covers."""
+    if one.function in ("put", "delete") and isinstance(one.value, tuple):
+        new, *seen = one.value
+        context = f"after reading {_value(tuple(seen))}" if seen else "with an empty context"
+        return f"{one.function}({one.key}{'' if new is None else f', {new}'}) {context}"
+    if one.function == "cas" and isinstance(one.value, tuple):
+        return f"cas({one.key}, from {_value(one.value[0])} to {one.value[1]})"
+    if one.function == "txn" and isinstance(one.value, tuple):
+        steps = one.result if one.outcome == "ok" and isinstance(one.result, tuple) else one.value
+        return f"txn({'; '.join(_step(step, has_result=steps is one.result) for step in steps)})"
+    if one.function == "transfer" and isinstance(one.value, tuple):
+        return f"transfer({', '.join(f'{account} {amount:+}' for account, amount in changes_of(one).items())})"
+    arguments = (one.key, "" if one.value is None else _value(one.value))
+    return f"{one.function}({', '.join(filter(None, arguments))})"
+
+
+def _step(step: object, *, has_result: bool) -> str:
+    """One step of a transaction: "read k1 = 5", "write k1 = 6". An unanswered read has no value."""
+    if not isinstance(step, tuple) or len(step) != 3:
+        return _value(step)
+    kind, key, value = step
+    what = f"{STEPS.get(kind, kind)} {_value(key)}"
+    return what if value is None and not has_result else f"{what} = {_value(value)}"
+
+
+def _outcome(one: Operation, message: int | None) -> str:
+    """An operation's outcome. Of a read of all messages only the one that the reason names is shown."""
+    if message is not None and one.function in READS and isinstance(one.result, tuple):
+        times = {0: "without message {}", 1: "with message {} once", 2: "with message {} twice"}
+        shown = times.get(count := one.result.count(message), f"with message {{}} {count} times")
+        return f"returns {counted(len(one.result), 'message')}, {shown.format(message)}"
+    if one.outcome == "fail":
+        return f"fails ({one.error})"
+    return f"returns {_value(one.result)}" if one.function in READS else "succeeds"
+
+
+def _value(value: object) -> str:
+    if value is None or value == ():
+        return "nothing"
+    return f"[{', '.join(map(_value, value))}]" if isinstance(value, tuple) else str(value)

@@ -1,0 +1,128 @@
+"""A run as its adversaries see it, and helpers that build steps that react to events."""
+
+from collections.abc import Callable, Iterator
+from random import Random
+from typing import Any, NamedTuple, TypeAlias
+
+from splitbrain.actors.settings import MS
+from splitbrain.chaos.fault import Fault
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.faults.surge import Surge
+from splitbrain.experiments.hunt import strength
+from splitbrain.experiments.hunt.search_space import Kind, SearchSpace, log_uniform
+from splitbrain.experiments.spec.written import duration_text
+
+Step: TypeAlias = dict[str, Any]
+Adversary: TypeAlias = "Callable[[AdversaryContext], Iterator[Step]]"
+
+LEADS, VOTES, CHANGED = "node leads", "node follows", "each MembersChanged"
+OFTEN = 40  # most times that an adversary reacts in a run
+LEADERS_DISK = 0.7  # probability that the slow disk is the new leader's, if there are leaders
+TELLING = ("teller", "teller", "teller", "leader", "not teller", "random")
+"""Targets for `react`: most often the server that emitted the event."""
+SOON_NS = (MS // 10, MS)  # no longer than a message takes
+JUST_ELECTED_NS = (MS // 2, 8 * MS)
+AT_WORK_NS = (8 * MS, 80 * MS)
+TIMEOUT_NS = (160 * MS, 500 * MS)  # about as long as it takes to give up on a leader
+TERM_NS = (200 * MS, 800 * MS)  # ... and to have another
+RETURNS_NS = (30 * MS, 500 * MS)  # between two restarts of a server
+RESTS_NS = (MS, 700 * MS)  # pause before an adversary waits for the next event
+
+
+class AdversaryContext(NamedTuple):
+    """A run as its adversaries see it."""
+
+    space: SearchSpace
+    rng: Random
+    safety_ns: int  # end of the safety phase, in which faults are injected; the calm follows
+    servers: tuple[str, ...]  # their names
+
+    def kinds(self, *faults: type[Fault]) -> list[Kind]:
+        """The file's faults of these classes."""
+        return [kind for kind in self.space.safe if kind.weight and issubclass(FAULTS[kind.fault], faults)]
+
+    def aimable(self, *faults: type[Fault]) -> list[Kind]:
+        """The file's faults of these classes that can be aimed at any server."""
+        return [kind for kind in self.kinds(*faults) if target_of(kind) is not None]
+
+    def choice(self, kinds: list[Kind]) -> Kind:
+        return self.rng.choices(kinds, [kind.weight for kind in kinds])[0]
+
+    def time_ns(self, least_ns: int, most_ns: int) -> int:
+        """A log-uniform random time, at most the length of the safety phase."""
+        drawn_ns = min(round(log_uniform(self.rng, least_ns, most_ns)), self.safety_ns)
+        return max(MS // 10, strength.rounded(drawn_ns))
+
+    def until(self, taken_ns: int) -> str:
+        """The latest time at which a step of this length may begin."""
+        return duration_text(max(MS, self.safety_ns - taken_ns))
+
+    def told(self) -> str:
+        """Draw an event to react to."""
+        return self.rng.choice(self.space.answers)
+
+    def promised(self) -> str:
+        """An event of the system's own, such as a commit, rather than one of roles or crashes."""
+        return self.rng.choice([event for event in self.space.answers if event.startswith("each ")] or [self.told()])
+
+    def elected(self) -> str:
+        """Each election, where there are any."""
+        return LEADS if self.space.elects else self.told()
+
+
+def crowd(scene: AdversaryContext, when: str, factors: tuple[int, int] = (80, 200)) -> Iterator[Step]:
+    """A surge of client requests after each such event, for as long as it may matter."""
+    for kind in scene.kinds(Surge)[:1]:
+        step = {kind.fault: {"factor": round(log_uniform(scene.rng, *factors))}}
+        yield from answering(scene, when, step, SOON_NS, (10 * MS, 20 * MS), rests_ns=SOON_NS)
+
+
+def answering(
+    scene: AdversaryContext,
+    when: str,
+    step: Step,
+    waits_ns: tuple[int, int],
+    lasts_ns: tuple[int, int],
+    *,
+    rests_ns: tuple[int, int] = RESTS_NS,
+) -> Iterator[Step]:
+    """A step that is injected after each such event, provided that it ends within the safety phase."""
+    wait_ns, last_ns, rest_ns = (scene.time_ns(*span) for span in (waits_ns, lasts_ns, rests_ns))
+    yield {
+        "when": when,
+        "count": OFTEN,
+        "timeout": scene.until(wait_ns + last_ns),
+        "sequence": [{"wait": duration_text(wait_ns)}, lasting(step, last_ns), {"wait": duration_text(rest_ns)}],
+    }
+
+
+def timed(time_ns: int, step: Step) -> Step:
+    """The step at this time of the run. It may match no server."""
+    return {"at": duration_text(time_ns), **step, "allow_empty": True}
+
+
+def lasting(step: Step, lasts_ns: int) -> Step:
+    """The step with this length. It may match no server, and ignores how many servers are down."""
+    kind = next(FAULTS[key] for key in step if key in FAULTS)
+    found = {**step, "allow_empty": True}
+    if kind.takes_down:
+        found["max_affected"] = "all"
+    return found if kind.is_momentary else {**found, "for": duration_text(lasts_ns)}
+
+
+def removal(names: str | list[str]) -> Step:
+    """The step that removes these members, however many servers are down."""
+    return {"remove_node": {"nodes": names}, "max_affected": "all"}
+
+
+def target_of(kind: Kind) -> str | None:
+    """The key of the fault's target setting; None if the fault can't be aimed at any chosen server."""
+    settings = kind.step[kind.fault] or {}
+    return next((key for key in ("nodes", "isolate") if settings.get(key) in strength.ROLES), None)
+
+
+def aimed(kind: Kind, target: str | list[str]) -> Step:
+    """The kind's step, aimed at this target or these targets."""
+    key = target_of(kind)
+    assert key is not None, "only such kinds are aimed"
+    return {**kind.step, kind.fault: {**kind.step[kind.fault], key: target}}

@@ -1,0 +1,102 @@
+"""Stores a failing run as a counterexample file, shrunk if the budget allows."""
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments.counterexample import file as counterexample
+from splitbrain.experiments.counterexample.resolve import resolve_document
+from splitbrain.experiments.counterexample.shrink import DoesNotFail, Progress
+from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
+from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
+from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for
+from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.store import StoreError
+
+FOLDER = "found"
+
+
+class Found(msgspec.Struct, frozen=True, kw_only=True):
+    """A failing run, kept as a file."""
+
+    file: str
+    seed: int
+    violation: str
+    reason: str
+    runs: int  # runs of the hunt up to and including this one
+    faults_before: int
+    faults_after: int
+    shrink_runs: int = 0
+    note: str = ""  # why its steps were not made explicit, or why it was not shrunk
+
+
+def keep(
+    target: HuntTarget,
+    attempt: Attempt,
+    *,
+    runs: int,
+    store: Path,
+    shrink_runs: int,
+    told: Callable[[Progress], None] | None = None,
+) -> Found:
+    """Write the document of a found run as it was drawn; then with its faults as explicit steps; then shrunk.
+
+    Each version replaces the one before, so a failure or an interrupt on the way leaves a file that replays the run.
+
+    Args:
+        runs: the number of runs that the hunt had made.
+        shrink_runs: the budget of runs for shrinking; 0 skips it.
+
+    Raises: StoreError if the store can't be written to.
+    """
+    broken = [name for name in attempt.violated if name not in attempt.right_violated]
+    violation = min(broken, key=lambda name: name in OF_ANSWERS)  # a wrong answer needs clients, too
+    document = {**drawn_for(target, attempt.seed), "name": name_of(target, attempt.seed)}
+    path = store / FOLDER / f"{document['name']}.yaml"
+    origin = f"Found in run {runs:,} of a hunt with {target.swarm.name}, with seed {attempt.seed}."
+    found = Found(
+        file=str(path),
+        seed=attempt.seed,
+        violation=violation,
+        reason=attempt.violated[violation],
+        runs=runs,
+        faults_before=0,
+        faults_after=0,
+    )
+    try:
+        found = _write(found, document, origin)
+        resolved = resolve_document(document, violation=violation)
+        found = _write(replace(found, note=resolved.note), resolved.document, origin)
+        if not shrink_runs:
+            return found
+        shrunk = counterexample.keep(
+            resolved.document, path, violation=violation, found=origin, budget_runs=shrink_runs, on_progress=told
+        )
+        return replace(found, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs)
+    except OSError as error:
+        raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
+    except OutOfBudget:
+        why = "Not shrunk: --shrink allows too few runs."
+    except DoesNotFail as reason:
+        why = str(reason)
+    except Exception as error:  # the finding matters more than its size
+        why = f"Not shrunk, because shrinking failed with {type(error).__name__}: {one_line(str(error))}"
+    return replace(found, note=f"{found.note} {why}".strip())
+
+
+def _write(found: Found, document: dict[str, Any], origin: str) -> Found:
+    """Write a document that is not shrunk, and return the finding with its number of faults. Raises OSError."""
+    path, faults = Path(found.file), len(document["chaos"])
+    path.parent.mkdir(parents=True, exist_ok=True)
+    head = f"# {origin}\n# {found.violation} is violated: {one_line(found.reason)}\n"
+    write_atomically(path, (head + counterexample.yaml_of(document)).encode())
+    return replace(found, faults_before=faults, faults_after=faults)
+
+
+def name_of(target: HuntTarget, seed: int) -> str:
+    """The name of a found run's experiment and of its file."""
+    return f"{target.name}-{seed}"[:80]

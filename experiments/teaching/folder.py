@@ -1,0 +1,138 @@
+"""The folder of a mystery, which works on any machine."""
+
+from pathlib import Path
+
+import msgspec
+
+from splitbrain.cluster.whole_files import draft_of_folder, write_atomically
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.counterexample import file as counterexample
+from splitbrain.experiments.counterexample.resolve import resolve_document
+from splitbrain.experiments.counterexample.shrink.paths import Document, replaced, without
+from splitbrain.experiments.counterexample.story import story_of
+from splitbrain.experiments.decoding import decode_json
+from splitbrain.experiments.exporters.files import writing
+from splitbrain.experiments.plurals import plural
+from splitbrain.experiments.run.trial import SeveralRuns, Trial, plan_of, try_document
+from splitbrain.experiments.spec.systems import short_name
+from splitbrain.experiments.teaching import answer
+from splitbrain.experiments.teaching.hints import hints_of
+from splitbrain.experiments.teaching.mistake import Mistake, mistake_in
+from splitbrain.experiments.teaching.obfuscation import FILE, PLACE
+from splitbrain.experiments.teaching.own_files import modules_beside, packed
+from splitbrain.experiments.teaching.sheet import EXPERIMENT, Sheet, fingerprint, fold, text_of
+from splitbrain.experiments.teaching.suspects import Suspects
+
+FACTS, README = "mystery.json", "README.md"
+LINES = 30  # of the story
+LEFT_OUT = ("description", "name")  # keys of the experiment that could reveal the answer
+
+
+def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
+    """Write a failing run into a new folder, and the answer into a file beside it.
+
+    Args:
+        document: an experiment of one run that fails.
+        suspects: how many there are to choose from.
+
+    Raises: BadRequest if the run passes, the folder exists or can't be written, or a file would reveal the bug.
+    """
+    refuse_taken(folder)
+    document, trial = _one_run(document)
+    mistake = mistake_in(document, count=suspects)
+    hints = list(hints_of(document, trial, mistake.suspects if mistake else Suspects({}, ())))
+    sheet = _sheet(document, trial, mistake, hints)
+    files = _files(document, trial, mistake)
+    files |= {README: text_of(sheet).encode(), FACTS: msgspec.json.format(msgspec.json.encode(sheet))}
+    with writing(folder), draft_of_folder(folder) as draft:
+        for name, content in files.items():
+            (draft / name).parent.mkdir(parents=True, exist_ok=True)
+            (draft / name).write_bytes(content)
+        refuse_taken(folder)  # again, so that the answer of a mystery that was made meanwhile stays
+        if mistake is not None:
+            write_atomically(answer.place_of_answer(folder), answer.text_of(mistake.answer(hints)).encode())
+    return sheet
+
+
+def refuse_taken(folder: Path) -> None:
+    """Raises BadRequest if the folder's path exists already."""
+    if folder.exists():
+        raise BadRequest(f"{folder} exists already; choose another folder, or delete it")
+
+
+def _one_run(document: Document) -> tuple[Document, Trial]:
+    """The document with a fixed seed and a list of faults, and its trial. Raises BadRequest if it does not fail."""
+    try:
+        document = {**document, "seed": plan_of(document).seed}
+    except SeveralRuns as error:
+        raise BadRequest(f"a mystery is one run, and this file describes {error}") from error
+    trial = try_document(document)
+    if not trial.violated:
+        raise BadRequest("this run passes every check, so there is no bug to find; give a faulty class with --mutant")
+    if isinstance(document.get("chaos", []), list):
+        return document, trial
+    resolved = resolve_document(document, violation=min(trial.violated))
+    if not resolved.is_explicit:
+        raise BadRequest(f"{resolved.note}; write its faults as a list of steps")
+    return resolved.document, try_document(resolved.document)
+
+
+def read_sheet(folder: Path) -> Sheet:
+    """The sheet of a mystery's folder. Raises BadRequest if it has none."""
+    try:
+        return decode_json((folder / FACTS).read_bytes(), Sheet)
+    except OSError as error:
+        where = "`splitbrain mystery` makes one and prints its folder"
+        raise BadRequest(f"there is no mystery in {folder}: it has no {FACTS}; {where}") from error
+    except msgspec.MsgspecError as error:
+        raise BadRequest(f"{folder / FACTS} can't be read: {error}; copy the folder again") from error
+
+
+def _sheet(document: Document, trial: Trial, mistake: Mistake | None, hints: list[str]) -> Sheet:
+    """The evidence of a run."""
+    violation = min(trial.violated)
+    reason = trial.reasons[violation]
+    story = story_of(plan_of(document), reason, most=LINES)
+    return Sheet(
+        system=_what_runs(document),
+        violation=violation,
+        reason=reason,
+        story=[line.written() for line in story],
+        last_ms=max((line.time_ns for line in story), default=0) / 1e6,
+        suspects=mistake.suspects.named if mistake else {},
+        answers=[fingerprint(name) for name in mistake.suspects.guilty] if mistake else [],
+        hints=[fold(hint) for hint in hints],
+        written_by=written_by(),
+    )
+
+
+def _what_runs(document: Document) -> str:
+    """The system of a document, or its services, in words."""
+    if services := document.get("services"):
+        return f"the {plural('service', len(services))} {', '.join(services)}"
+    system = document["system"]
+    return short_name(system if isinstance(system, str) else system.get("use") or next(iter(system)))
+
+
+def _files(document: Document, trial: Trial, mistake: Mistake | None) -> dict[str, bytes]:
+    """Name -> content of the experiment, the wrong code, and the user's own files that they need."""
+    document = {key: value for key, value in document.items() if key not in LEFT_OUT and value != []}
+    packing = packed(document if mistake is None else without(document, mistake.place))
+    document, own = {"name": "mystery", **packing.document}, dict(packing.files)
+    files = {}
+    if mistake is not None:
+        document = replaced(document, mistake.place, PLACE)
+        files[FILE] = mistake.sealed.encode()
+        own |= modules_beside(mistake.file) if mistake.file else {}
+        if mistake.file in own.values():
+            why = f"{mistake.file} also holds code that the correct class needs, so students could read the bug"
+            raise BadRequest(f"{why}; put {short_name(mistake.name)} into a file of its own")
+    marks = {"violation": min(trial.violated), "digest": trial.digest, "written by": written_by()}
+    head = "".join(f"# {key}: {value}\n" for key, value in marks.items())
+    files |= {name: path.read_bytes() for name, path in own.items()}
+    return {**files, EXPERIMENT: (head + counterexample.yaml_of(document)).encode()}
+
+
+def written_by() -> str:
+    """The name and version of this splitbrain; the digest is valid for that version."""
+    return f"splitbrain {counterexample.own_version()}"

@@ -1,0 +1,38 @@
+"""Hints for finding a mistake, from the most general to almost the answer."""
+
+from collections.abc import Iterator
+
+from splitbrain.cluster.streams import stream
+from splitbrain.experiments.counterexample.file import rule_of
+from splitbrain.experiments.counterexample.nearest import nearest, needed
+from splitbrain.experiments.counterexample.shrink.paths import Document
+from splitbrain.experiments.run.trial import Trial
+from splitbrain.experiments.teaching.suspects import Suspects
+
+ENOUGH = 3  # suspects; with fewer, a short list would give the answer away
+
+
+def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[str]:
+    """Hints, from the weakest to the strongest.
+
+    Args:
+        document: the failing run; variations of it are run to see which faults it needs.
+        trial: its result.
+    """
+    violation = min(trial.violated)
+    if rule := rule_of(violation):
+        yield f"{violation} failed. Its rule is: {rule}"
+    if not document.get("chaos"):
+        yield "The failure needs no fault at all."
+    elif names := needed(document):
+        steps = "this fault" if len(names) == 1 else "any one of these faults"
+        yield f"The run passes if {steps} is removed: {', '.join(names)}."
+    if (near := nearest(document, trial.reasons[violation])) is not None:
+        yield f"A similar run passes: the one {near.change}."
+        if near.here:
+            yield f"This happens in the failing run, but not in the similar run that passes: {near.here}"
+    if len(suspects.named) >= ENOUGH:
+        innocent = [name for name in suspects.named if name not in suspects.guilty]
+        stream(document["seed"], "hints").shuffle(innocent)
+        left = sorted([*suspects.guilty, *innocent[: max(1, len(innocent) // 3)]])
+        yield f"It is one of these: {', '.join(left)}."

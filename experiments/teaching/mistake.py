@@ -1,0 +1,68 @@
+"""The mistake in a failing run, as the teacher knows it."""
+
+import inspect
+from pathlib import Path
+from typing import NamedTuple
+
+from splitbrain.actors.node import Actor
+from splitbrain.chaos.zoo import FACTS, is_own
+from splitbrain.experiments.counterexample.shrink.paths import Document, at, without
+from splitbrain.experiments.counterexample.shrink.still_fails import place_of_mutant
+from splitbrain.experiments.plan.actors import class_of
+from splitbrain.experiments.plan.plan import Plan
+from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.teaching.answer import Answer
+from splitbrain.experiments.teaching.obfuscation import sealed, sealed_mutant
+from splitbrain.experiments.teaching.suspects import Suspects, methods_like, mutants_like, sentence
+
+
+class Mistake(NamedTuple):
+    """The mutant of a document."""
+
+    place: tuple[str | int, ...]  # where the document names it
+    name: str  # in the zoo, or path/to/file.py:ClassName
+    what: str  # its docstring's first sentence
+    breaks: str  # the property, if it is known
+    source: str  # its code
+    sealed: str  # a module that runs the mutant and hides its source
+    suspects: Suspects
+    file: Path | None  # the user's own; None: it is one of the zoo's
+
+    def answer(self, hints: list[str]) -> Answer:
+        """The answer that the teacher keeps."""
+        return Answer(
+            answers=list(self.suspects.guilty),
+            mutant=self.name,
+            breaks=self.breaks,
+            what=self.what,
+            hints=hints,
+            code=self.source,
+        )
+
+
+def mistake_in(document: Document, *, count: int) -> Mistake | None:
+    """The mistake of a document that names a mutant; None if it names none.
+
+    Args:
+        count: the number of suspects.
+    """
+    if (place := place_of_mutant(document)) is None:
+        return None
+    name, seed = str(at(document, place)), int(document["seed"])
+    wrong, right = (_class_at(place, plan_of(one)) for one in (document, without(document, place)))
+    what, source = sentence(wrong.__doc__ or ""), inspect.getsource(wrong)
+    if not is_own(name):
+        system = str(place[-2])
+        suspects = mutants_like(system, name, count=count, seed=seed)
+        code = sealed_mutant(system, name)
+        return Mistake(place, name, what, FACTS[system][name].breaks, source, code, suspects, None)
+    path, _, class_name = name.rpartition(":")
+    suspects = methods_like(wrong, right, count=count, seed=seed)
+    code = sealed(Path(path).read_text("utf-8"), class_name)
+    return Mistake(place, name, what, "", source, code, suspects, Path(path).resolve())
+
+
+def _class_at(place: tuple[str | int, ...], plan: Plan) -> type[Actor]:
+    """The class that a plan has for the system, or for the service, whose mutant a document names there."""
+    systems = {part.name: part.system for part in plan.services}
+    return class_of(systems[str(place[1])] if place[0] == "services" else plan.system)

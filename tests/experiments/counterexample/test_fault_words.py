@@ -1,0 +1,42 @@
+"""The sentences for faults name real faults, and agree with the number of their nodes."""
+
+import pytest
+from support.command import SMALL
+
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.counterexample.fault_words import BEGINS, ENDS, NOUNS, beginning, ending
+from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.spec.document import parse
+
+TOPOLOGY = topology_of(plan_of(parse(SMALL, "small.yaml").plain()))
+
+
+def record(fault: str, nodes: tuple[int, ...], detail: str) -> FaultRecord:
+    return FaultRecord(number=0, fault=fault, planned_ns=0, injected_ns=0, healed_ns=1, nodes=nodes, detail=detail)
+
+
+def test_the_tables_name_only_faults_that_exist():
+    assert {*BEGINS, *ENDS, *NOUNS} <= set(FAULTS)
+
+
+def test_each_fault_has_a_start_and_an_end_that_differ():
+    for name in FAULTS:
+        fault = record(name, (0,), "n1 {braces}")
+        assert beginning(fault, TOPOLOGY) != ending(fault, TOPOLOGY)
+
+
+@pytest.mark.parametrize(
+    ("fault", "nodes", "detail", "sentence"),
+    [
+        ("crash", (0,), "n1", "n1 crashes"),
+        ("crash", (0, 2), "n1,n3", "n1, n3 crash"),
+        ("loss", (1,), "n2 30% lost, outgoing", "links of n2 begin to lose messages (30% lost, outgoing)"),
+        ("clock_drift", (1,), "n2 +1,000 ppm", "the clock of n2 begins to drift (+1,000 ppm)"),
+        ("partition", (0,), "n1 <-x- n2,n3", "a one-way partition drops messages from n2, n3 to n1"),
+        ("Flood", (0,), "n1 twice", "the Flood begins: n1 twice"),
+    ],
+)
+def test_a_fault_begins_with_a_sentence(fault, nodes, detail, sentence):
+    assert beginning(record(fault, nodes, detail), TOPOLOGY) == sentence
