@@ -152,7 +152,7 @@ def finalise(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], Non
 def seal_growing(
     folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None], *, may_grow: Callable[[], bool]
 ) -> Recording:
-    """Like `finalise`, for the one journal of a simulation that goes on; `may_grow` as in `read_flushes`. It is kept."""
+    """Like `finalise`, for the one journal of a running simulation, which is kept. `may_grow`: see `read_flushes`."""
     (path,) = _journals(folder)
     sealing, count = Sealing(folder, plan, follow), 0
     for entries in read_flushes(path, event_types(plan), may_grow=may_grow):
