@@ -170,6 +170,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "cluster.control": ("cluster.models.link_rule",),
     "cluster.engine.machine": ("cluster.models.capacity",),
     "cluster.journal": ("cluster.journal_reader",),
+    "cluster.sim.fabric": ("cluster.sim.control",),
     "experiments.checkers": ("old_tables",),
     "experiments.checkers.final_state.delays": ("experiments.checkers.final_state.missed_replicas",),
     "experiments.checkers.internal.liveness": (

@@ -21,6 +21,10 @@ WATCH_EVERY_S = 0.2
 Watch = Callable[[Progress], None]
 
 
+class CutOff(Exception):
+    """A run has taken more steps than `SimLoop.most_bulks` allows."""
+
+
 class SimLoop(Loop):
     """Runs each step by `handle`, so that subclasses can see or change steps. `FastLoop` gives the same results."""
 
@@ -43,6 +47,8 @@ class SimLoop(Loop):
         self._failing: NodeId | None = None  # the node with code that failed outside its own step
         self._watched_s = time.monotonic()
         self.interrupts = Interrupts()
+        self.most_bulks: int | None = None  # of BULK steps each; counted, so that a run is cut off at the same step
+        self._bulks = 0
         journal.copy_to = self.digest.add_events
 
     def skip_digest(self) -> None:
@@ -123,7 +129,7 @@ class SimLoop(Loop):
     def run_until(self, end_ns: int, watch: Watch) -> None:
         """Handle everything that is due before `end_ns`, or until the director ends the run."""
         heap, steps = self.heap, self.digest.steps
-        while heap and heap[0][0] < end_ns:
+        while heap and heap[0][0] < end_ns:  # as `step`, without a call for each entry
             due = heapq.heappop(heap)
             steps.append(due)
             self.now_ns, _, kind, node, sender, what = due
@@ -136,8 +142,21 @@ class SimLoop(Loop):
                 self.end_bulk(watch)
         self.now_ns = end_ns
 
+    def step(self, watch: Watch) -> bool:
+        """Handle the first entry of the heap. Returns whether the director ends the run now."""
+        due = heapq.heappop(self.heap)
+        self.digest.steps.append(due)
+        self.now_ns, _, kind, node, sender, what = due
+        if kind != CALL:
+            self.handle(kind, node, sender, what)
+        elif self.call_director():
+            return True
+        if len(self.digest.steps) >= BULK:
+            self.end_bulk(watch)
+        return False
+
     def end_bulk(self, watch: Watch) -> None:
-        """Do the work that is due every BULK steps."""
+        """Do the work that is due every BULK steps. Raises CutOff."""
         self.digest.drain()
         self._journal.flush_if_full()
         self.interrupts.look()
@@ -145,6 +164,9 @@ class SimLoop(Loop):
         if now_s - self._watched_s > WATCH_EVERY_S:
             self._watched_s = now_s
             watch(with_word(self.counter.progress(self.now_ns), self._director))
+        self._bulks += 1
+        if self.most_bulks is not None and self._bulks > self.most_bulks:
+            raise CutOff
 
     def hexdigest(self) -> str:
         """The digest over all that has happened so far."""

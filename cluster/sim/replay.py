@@ -5,6 +5,7 @@ their way to it and its disk are found by running up to there again.
 """
 
 from collections import defaultdict, deque
+from contextlib import suppress
 from typing import Any, NamedTuple, Protocol
 
 import msgspec
@@ -20,7 +21,7 @@ from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.named import Names, named
-from splitbrain.cluster.sim.fabric import SimControl, run_workload
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.cluster.sim.trace import TracedLoop, TraceLine
 
 LAST = 12  # lines of each node that are kept, and those about a moment on either side
@@ -176,21 +177,10 @@ class ReplayLoop(TracedLoop):
 
 def replay(loop: ReplayLoop, director: Director, *, until_ns: int | None) -> None:
     """Run a setup again up to a moment (all that is due at it included), or until the loop stops it."""
-    setup = loop.setup
-    end_ns = setup.duration_ns + setup.drain_ns if until_ns is None else until_ns + 1
-    director.begin(SimControl(loop), loop.record)
-    loop.schedule_director()
-    try:
-        for node in range(len(setup.topology.regions)):
-            loop.start(node)
-        run_workload(loop, end_ns, lambda _: None)
-        if end_ns > setup.duration_ns or director.over:
-            director.finish(loop.now_ns)
-            loop.run_until(min(end_ns, loop.now_ns + setup.drain_ns), lambda _: None)
-            loop.record_loads(idle=False)
-            loop.record(loop.traffic())
-    except Seen:
-        pass
+    simulator = Simulator(loop, director)
+    with suppress(Seen):
+        simulator.start()
+        simulator.run_until(None if until_ns is None else until_ns + 1)
 
 
 class NodeSnapshot(msgspec.Struct, frozen=True, kw_only=True):

@@ -8,11 +8,12 @@ from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.due import DELIVER
 from splitbrain.cluster.engine.turns import key_of
-from splitbrain.cluster.fabric import Progress, Setup
+from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NOBODY, Journal
 from splitbrain.cluster.models.node_impairments import NodeImpairments
-from splitbrain.cluster.sim.fabric import SimControl
+from splitbrain.cluster.sim.control import SimControl
 from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.cluster.sim.simulation import Phase, Simulator
 from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 
 
@@ -88,18 +89,10 @@ def script_of(setup: Setup, director: Director) -> tuple[Turn, ...]:
     If a node's code fails, the script ends before that step, for a host would end there.
     """
     loop = ScriptRecordingLoop(setup, Journal(None, host="sim", origin_ns=0), director)
-    director.begin(ScriptRecordingControl(loop), loop.record)
-    loop.schedule_director()
-    for node in range(len(setup.topology.regions)):
-        loop.start(node)
+    simulator = Simulator(loop, director)
+    simulator.start(ScriptRecordingControl(loop))
     try:
-        loop.run_until(setup.duration_ns, _watch)
-        director.finish(loop.now_ns)
-        loop.run_until(loop.now_ns + setup.drain_ns, _watch)
+        simulator.run_until(None, last=Phase.DRAIN)  # hosts record their traffic themselves
     except Exception:
         return tuple(loop.script[:-1])
     return tuple(loop.script)
-
-
-def _watch(_: Progress) -> None:
-    """Ignore the progress."""

@@ -9,8 +9,8 @@ from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.protocols.raft.messages import Vote
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run import runner
 
@@ -49,7 +49,7 @@ def overhear(plan: Plan) -> list[CapturedMessage]:
     loop = SimLoop(runner.setup_of(plan, name="overheard"), Journal(None, host="sim", origin_ns=0), controller)
     loop.recorder = eavesdropper
     with contextlib.suppress(Exception):  # an exception in a node ends the run
-        run_loop(loop, controller, lambda _: None)
+        Simulator(loop, controller).run()
     return eavesdropper.heard
 
 

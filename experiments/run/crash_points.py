@@ -8,7 +8,7 @@ from splitbrain.cluster.fabric import Progress
 from splitbrain.cluster.journal import InvariantBroken, Journal
 from splitbrain.cluster.sim.checked_loop import WithInvariants
 from splitbrain.cluster.sim.crash_points import CrashPoint, Write, WritesLoop
-from splitbrain.cluster.sim.fabric import run_loop
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
@@ -112,7 +112,7 @@ def _run(plan: Plan, point: CrashPoint | None) -> tuple[WritesLoop, Recording]:
     director, journal = runner.controller_of(plan), Journal(None, host="sim", origin_ns=0)
     loop = _CheckedLoop(runner.setup_of(plan, name="crash-points"), journal, director, point=point)
     loop.skip_digest()
-    if run_loop(loop, director, lambda _: None):
+    if Simulator(loop, director).run():
         raise KeyboardInterrupt  # it ended only this run, but is meant for all
     journal.flush()
     return loop, record(plan_actors.topology_of(plan), plan.duration_ns, plan.warm_up_ns, journal.entries)

@@ -14,8 +14,9 @@ import msgspec
 
 from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import code_that_failed, loop_of, run_loop
-from splitbrain.cluster.sim.loop import SimLoop, Watch
+from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
+from splitbrain.cluster.sim.loop import CutOff
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.expect.judgement import Holds
@@ -39,10 +40,6 @@ CRASHED = "no handler fails"
 
 MOST_BULKS = 800
 """Bulks of `splitbrain.cluster.sim.digest.BULK` steps after which a hunt cuts a run off: a mutant may do too much."""
-
-
-class CutOff(Exception):
-    """A run takes far more steps than a hunt has time for. It is not checked, because a partial run proves nothing."""
 
 
 class SeveralRuns(ValueError):
@@ -164,13 +161,12 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
     loop = loop_of(runner.setup_of(plan, name="trial"), journal, controller, watched=False)
     if not with_digest:
         loop.skip_digest()
-        if not whole:
-            _limit(loop)
+        loop.most_bulks = None if whole else MOST_BULKS
     failure, failed, is_cut_off = None, "", False
     try:
-        if run_loop(loop, controller, lambda _: None):
+        if Simulator(loop, controller).run():
             raise KeyboardInterrupt
-    except CutOff:
+    except CutOff:  # it is not checked, because a partial run proves nothing
         is_cut_off = True
     except Exception as error:
         failure = error
@@ -189,20 +185,6 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
         ended_ns=loop.now_ns,
         is_cut_off=is_cut_off,
     )
-
-
-def _limit(loop: SimLoop) -> None:
-    """Cut a run off that takes too many steps; counted, not timed, so that it ends at the same step each time."""
-    end_bulk, bulks = loop.end_bulk, 0
-
-    def counted(watch: Watch) -> None:
-        nonlocal bulks
-        bulks += 1
-        end_bulk(watch)
-        if bulks > MOST_BULKS:
-            raise CutOff
-
-    loop.end_bulk = counted  # type: ignore[method-assign]
 
 
 def violations(plan: Plan, recording: Recording) -> dict[str, str]:

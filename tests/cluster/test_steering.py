@@ -13,7 +13,8 @@ from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import SimControl, loop_of, run_loop
+from splitbrain.cluster.sim.control import SimControl
+from splitbrain.cluster.sim.fabric import loop_of, run_loop
 from splitbrain.cluster.sim.script import ScriptRecordingControl, ScriptRecordingLoop, script_of
 
 STEPS = (

@@ -16,7 +16,7 @@ from splitbrain.actors.state.log import Log
 from splitbrain.cluster.engine.invariant_checker import InvariantChecker
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.checked_loop import CheckedLoop
-from splitbrain.cluster.sim.fabric import SimControl
+from splitbrain.cluster.sim.control import SimControl
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
 from splitbrain.experiments.run.runner import controller_of, setup_of

@@ -15,8 +15,8 @@ from splitbrain.cluster.control import Control
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import Entry, Journal
+from splitbrain.cluster.sim.control import SimControl
 from splitbrain.cluster.sim.digest import NoDigest
-from splitbrain.cluster.sim.fabric import SimControl
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.topology import Topology

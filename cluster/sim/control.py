@@ -1,0 +1,49 @@
+"""The fault primitives on the simulator."""
+
+from splitbrain.actors.message import Message, NodeId
+from splitbrain.cluster.control import Control, LinkRule
+from splitbrain.cluster.models.node_impairments import NodeImpairments
+from splitbrain.cluster.sim.loop import SimLoop
+
+
+class SimControl(Control):
+    """Applies faults to a simulator's loop."""
+
+    def __init__(self, loop: SimLoop) -> None:
+        super().__init__(loop.setup.topology, loop.setup.density)
+        self._loop = loop
+
+    @property
+    def now_ns(self) -> int:
+        return self._loop.now_ns
+
+    def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
+        self._loop.apply_rules(rules)
+
+    def stop_nodes(self, nodes: tuple[NodeId, ...]) -> None:
+        for node in nodes:
+            self._loop.crash(node)
+
+    def start_nodes(self, nodes: tuple[NodeId, ...]) -> None:
+        for node in nodes:
+            damage = self.take_damage(node)
+            if damage is not None:
+                self._loop.damages[node] = damage
+            self._loop.start(node)
+            if self.is_paused(node):
+                self._loop.pause(node)
+
+    def pause_nodes(self, nodes: tuple[NodeId, ...]) -> None:
+        for node in nodes:
+            self._loop.pause(node)
+
+    def resume_nodes(self, nodes: tuple[NodeId, ...]) -> None:
+        for node in nodes:
+            self._loop.resume(node)
+
+    def apply_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
+        self._loop.change_impairments(impairments)
+
+    def deliver(self, nodes: tuple[NodeId, ...], message: Message) -> None:
+        for node in nodes:
+            self._loop.hand(node, message)

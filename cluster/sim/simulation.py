@@ -1,0 +1,135 @@
+"""One simulated run from the start of its nodes to its end. Its caller runs it whole, up to a time, or step by step.
+
+A run has three phases: the warm-up, the workload, and the drain, in which all faults are healed and open operations may
+still end. A phase ends only when the run goes beyond its last moment, so the size of the portions makes no difference.
+"""
+
+from enum import IntEnum
+
+from splitbrain.cluster.control import Control
+from splitbrain.cluster.director import Director
+from splitbrain.cluster.engine.due import Due
+from splitbrain.cluster.fabric import unwatched
+from splitbrain.cluster.sim.control import SimControl
+from splitbrain.cluster.sim.loop import SimLoop, Watch
+
+
+class Phase(IntEnum):
+    """The phases of a run, in order."""
+
+    WARM_UP, WORKLOAD, DRAIN, ENDED = range(4)
+
+
+class Simulator:
+    """Takes a loop and its director through the phases of a run. Errors of a node's code reach the caller."""
+
+    def __init__(self, loop: SimLoop, director: Director, *, watch: Watch = unwatched) -> None:
+        self.loop = loop
+        self._director = director
+        self._watch = watch
+        setup = loop.setup
+        has_warm_up = 0 < setup.warm_up_ns < setup.duration_ns
+        self.phase = Phase.WARM_UP if has_warm_up else Phase.WORKLOAD
+        self._phase_end_ns = setup.warm_up_ns if has_warm_up else setup.duration_ns
+        self._is_stopped = False  # the director has ended the workload early
+        self.is_before_steps = False  # nothing has happened yet at `loop.now_ns`
+
+    def start(self, control: Control | None = None) -> None:
+        """Start the director and all nodes. The director's faults act on `control`, by default on the loop."""
+        loop = self.loop
+        self._director.begin(control or SimControl(loop), loop.record)
+        loop.schedule_director()
+        for node in range(len(loop.setup.topology.regions)):
+            loop.start(node)
+
+    def run(self) -> bool:
+        """Do a whole run: start, all phases, release. Returns whether it was interrupted.
+
+        An interrupt ends it between two steps. The faults are healed then too, and after an error.
+        """
+        self.start()
+        interrupted = False
+        with self.loop.interrupts:
+            try:
+                self.run_until(None, last=Phase.DRAIN)
+                self.loop.interrupts.look()
+            except KeyboardInterrupt:
+                interrupted = True
+            finally:
+                self.end_workload()
+        self._end_phase()
+        self.release()
+        return interrupted
+
+    def run_until(self, end_ns: int | None, *, last: Phase = Phase.ENDED) -> None:
+        """Handle everything that is due before `end_ns`; None: up to the end.
+
+        Args:
+            last: stop at the last moment of this phase, without ending it.
+        """
+        loop = self.loop
+        while self.phase != Phase.ENDED and (end_ns is None or loop.now_ns < end_ns):
+            if loop.now_ns < self._phase_end_ns:
+                until_ns = self._phase_end_ns if end_ns is None else min(end_ns, self._phase_end_ns)
+                self.is_before_steps = False
+                loop.run_until(until_ns, self._watch)
+                if loop.now_ns < until_ns:
+                    self._stop()
+                else:
+                    self.is_before_steps = True
+            elif self.phase < last:
+                self._end_phase()
+            else:
+                return
+
+    def next_entry(self) -> Due | None:
+        """The entry that `step` handles next; None if that ends a phase."""
+        heap = self.loop.heap
+        return heap[0] if heap and heap[0][0] < self._phase_end_ns else None
+
+    def next_ns(self) -> int:
+        """The time of the next step."""
+        entry = self.next_entry()
+        return self._phase_end_ns if entry is None else entry[0]
+
+    def step(self) -> None:
+        """Handle the next entry or, if this phase has no more, end the phase. The run must not have ended."""
+        self.is_before_steps = False
+        if self.next_entry() is None:
+            self.loop.now_ns = self._phase_end_ns
+            self._end_phase()
+        elif self.loop.step(self._watch):
+            self._stop()
+
+    def takes_faults(self) -> bool:
+        """Whether the workload has time left, so that the director may still inject a fault."""
+        return self.phase < Phase.DRAIN and not self._is_stopped and self.loop.now_ns < self.loop.setup.duration_ns
+
+    def end_workload(self) -> None:
+        """Let the director heal all faults, and begin the drain now, unless it has begun."""
+        if self.phase < Phase.DRAIN:
+            self.phase, self._phase_end_ns = Phase.DRAIN, self.loop.now_ns + self.loop.setup.drain_ns
+            self._director.finish(self.loop.now_ns)
+
+    def release(self) -> None:
+        """Release the actors, whose state is of no use after that: a service closes its flows."""
+        for node in self.loop.nodes.values():
+            if hasattr(node, "actor"):  # else its constructor has failed
+                node.end()
+
+    def _stop(self) -> None:
+        self._is_stopped, self._phase_end_ns = True, self.loop.now_ns
+
+    def _end_phase(self) -> None:
+        """Record the load of the CPUs, which metrics need for each phase separately, and begin the next phase."""
+        loop = self.loop
+        self.is_before_steps = False
+        loop.record_loads(idle=self.phase == Phase.WARM_UP)
+        if self.phase == Phase.WARM_UP:
+            self.phase = Phase.WORKLOAD
+            self._phase_end_ns = loop.now_ns if self._is_stopped else loop.setup.duration_ns
+        elif self.phase == Phase.WORKLOAD:
+            self.end_workload()
+        else:
+            self.phase = Phase.ENDED
+            loop.record(loop.traffic())
