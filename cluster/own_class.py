@@ -42,6 +42,7 @@ class Source(NamedTuple):
     text: str
 
 
+added_folders: set[str] = set()  # those that `load_source` has added to `sys.path`
 _sent: dict[str, str] = {}  # files that another process sent, or that a repeated run kept: path -> text
 _copies: dict[str, str] = {}  # files that runs have kept: path -> text, for when there is no file any more
 _announcers: list[Callable[[str], None]] = []  # each gets the path of a file before a class is loaded from it
@@ -184,13 +185,14 @@ def load_source(source: Source) -> ModuleType:
     """Load a file's text as a module, once in a process. It can import from its own and from the current folder."""
     path = Path(source.path)
     name = f"{PREFIX}{path.stem}_{crc32(repr(source).encode()):08x}"
+    for folder in map(str, (path.parent, Path.cwd())):  # also for a loaded file: its handlers may import
+        if folder not in sys.path:
+            sys.path.append(folder)
+            added_folders.add(folder)
     if name in sys.modules:
         return sys.modules[name]
     module = ModuleType(name)
     module.__dict__.update(__file__=source.path, __source__=source)
-    for place in (path.parent, Path.cwd()):
-        if str(place) not in sys.path:
-            sys.path.append(str(place))
     sys.modules[name] = module
     try:
         exec(compile(source.text, source.path, "exec"), module.__dict__)

@@ -120,3 +120,8 @@ def keep_modules(sources: dict[str, Source]) -> None:
     _COPIES.sources.update(sources)
     if _COPIES not in sys.meta_path:
         sys.meta_path.append(_COPIES)
+
+
+def finders_of_copies() -> list[SentModules]:
+    """The finders that `keep_modules` has added to `sys.meta_path`."""
+    return [_COPIES] if _COPIES in sys.meta_path else []

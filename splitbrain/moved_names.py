@@ -183,6 +183,7 @@ PARTED: dict[str, tuple[str, ...]] = {
         "experiments.checkers.final_state.write_anomalies",
     ),
     "experiments.checkers.final_state.transfers": ("experiments.checkers.final_state.delays",),
+    "experiments.cli.check": ("experiments.run.checking",),
     "experiments.cli.group_view": ("experiments.cli.group_answer",),
     "experiments.cli.output": ("experiments.cli.plain_console", "experiments.plurals", "experiments.short_path"),
     "experiments.compare.parameters": ("experiments.plan.parameters",),

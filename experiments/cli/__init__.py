@@ -17,7 +17,7 @@ from importlib import import_module
 
 import click
 
-from splitbrain.experiments.run.collecting import SELDOM
+from splitbrain.experiments.run.collecting import SELDOM, own_process
 
 COMMANDS = {
     "run": "splitbrain.experiments.cli.run:run",
@@ -165,6 +165,7 @@ def repeat_lost_interrupt(unraisable: "sys.UnraisableHookArgs") -> None:
 
 def main() -> None:
     """The console script. Exits with 0 if everything holds, 1 if not; see `output` for the codes 2, 3 and 130."""
+    own_process()
     gc.set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and frees none of them
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # else NumPy starts busy-waiting threads that nothing here needs
     atexit.register(gc.freeze)  # else the interpreter searches all objects for cycles once more at exit

@@ -54,7 +54,7 @@ SKIPPED_KEPT = 1000
 
 
 def read_history(
-    path: Path,
+    path: Path | BinaryIO,
     *,
     format_name: str | None = None,
     lenient: bool = False,

@@ -117,13 +117,22 @@ def _rows(lines: Iterator[tuple[int, str]], header: Header) -> Iterator[tuple[in
         for number, line in lines:  # noqa: B007 - the caller reports it with each row
             yield line
 
-    csv.field_size_limit(LINE_BYTES)
+    reader = csv.reader(texts(), delimiter=header.separator, skipinitialspace=True)
     try:
-        for cells in csv.reader(texts(), delimiter=header.separator, skipinitialspace=True):
+        while (cells := _next_row(reader)) is not None:
             if any(map(str.strip, cells)) and not (cells[0].startswith("#") and len(cells) == 1):
                 yield number, cells
     except csv.Error as error:
         raise HistoryError(f"no table: {error}", line=number) from error
+
+
+def _next_row(reader: Iterator[list[str]]) -> list[str] | None:
+    """The cells of the next row, however long; None at the end."""
+    limit = csv.field_size_limit(LINE_BYTES)  # it holds for the whole process
+    try:
+        return next(reader, None)
+    finally:
+        csv.field_size_limit(limit)
 
 
 def _lines(file: BinaryIO, skip: Skip) -> Iterator[tuple[int, str]]:

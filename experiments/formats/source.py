@@ -11,7 +11,7 @@ import zlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
+from typing import Any, BinaryIO
 
 from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.lines import chunks
@@ -97,12 +97,13 @@ class Unfenced:
 
 
 @contextmanager
-def opened(path: Path) -> Iterator[Any]:
+def opened(path: Path | BinaryIO) -> Iterator[Any]:
     """A history's text in UTF-8, without a byte-order mark. `-` is standard input.
 
     Raises: HistoryError if it is no text, is packed and cut off, or is nested too deeply; OSError.
     """
-    file = sys.stdin.buffer if str(path) == "-" else path.open("rb")
+    is_stdin = str(path) == "-"
+    file = sys.stdin.buffer if is_stdin else path.open("rb") if isinstance(path, Path) else path
     try:
         yield decoded(file)
     except (EOFError, zlib.error, lzma.LZMAError, gzip.BadGzipFile) as error:
@@ -112,7 +113,7 @@ def opened(path: Path) -> Iterator[Any]:
     except UnicodeDecodeError as error:
         raise HistoryError(f"not {error.encoding}, though it begins as if it were: {error.reason}") from error
     finally:
-        if file is not sys.stdin.buffer:
+        if not is_stdin:
             file.close()
 
 

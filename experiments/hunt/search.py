@@ -16,7 +16,7 @@ from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.counterexample.shrink.still_fails import right_twin
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document
-from splitbrain.experiments.run.collecting import collect_last_run, seldom_collected
+from splitbrain.experiments.run.collecting import collect_last_run, own_process, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.spec.models import file_model
@@ -240,10 +240,15 @@ def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, 
 def _outcomes(tasks: Iterator[SeedBatch], effort: Effort) -> Iterator[tuple[int, Any]]:
     jobs = min(effort.jobs or cores(), max(2, -(-effort.runs // CHUNK)), MAX_JOBS)  # a pool starts them all at once
     if effort.address is not None:
-        return map_function(try_seeds, tasks, address=effort.address)
+        return map_function(_try_seeds_on_ray, tasks, address=effort.address)
     if jobs > 1:
         return in_pools(try_seeds, tasks, jobs)
     return _in_this_process(tasks)
+
+
+def _try_seeds_on_ray(batch: SeedBatch) -> list[Attempt]:
+    own_process()
+    return try_seeds(batch)
 
 
 def _in_this_process(tasks: Iterator[SeedBatch]) -> Iterator[tuple[int, Any]]:

@@ -28,7 +28,8 @@ from splitbrain.actors.lazy_table import LazyTable
 from splitbrain.actors.settings import Unit
 
 PACKAGES = re.compile(
-    r"splitbrain\.(actors|chaos|cluster\.(journal|control|models)|experiments\.workloads)(\.[a-z][a-z0-9_]*)*"
+    r"splitbrain\.(nodes|faults|"
+    r"(actors|chaos|cluster\.(journal|control|models)|experiments\.workloads)(\.[a-z][a-z0-9_]*)*)"
 )
 """The modules that a text may make this process import."""
 MAX_PARTS = 10_000  # of one value or type

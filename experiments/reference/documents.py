@@ -1,4 +1,4 @@
-"""Documents generated from the code: docs/metrics.md, docs/file-format.md, docs/store.md; samples in others.
+"""Documents generated from the code: metrics, the file format, the store and the API; samples in others.
 
 `python -m splitbrain.experiments.reference.documents` writes them; a test fails when they are out of date.
 """
@@ -15,6 +15,7 @@ from splitbrain.actors.workload import Phase, Retry
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.reference import glossary
+from splitbrain.experiments.reference.api import api_md
 from splitbrain.experiments.reference.key_tables import allowed_values, default_of
 from splitbrain.experiments.reference.limit_table import limits_md
 from splitbrain.experiments.reference.samples import with_answers
@@ -337,7 +338,12 @@ def main() -> None:
 
 def documents() -> dict[str, str]:
     """File name -> its expected content."""
-    return {"metrics.md": metrics_md(), "file-format.md": file_format_md(), "store.md": store_md()}
+    return {
+        "metrics.md": metrics_md(),
+        "file-format.md": file_format_md(),
+        "store.md": store_md(),
+        "reference/api.md": api_md(),
+    }
 
 
 if __name__ == "__main__":

@@ -34,14 +34,26 @@ def release_last_run() -> None:
     clear_caches()
 
 
+_is_own_process = False
+
+
+def own_process() -> None:
+    """Declare that this process is splitbrain's: the command, or a worker. A program that calls the library is not."""
+    global _is_own_process
+    _is_own_process = True
+
+
 _times = count()  # counts the calls of `seldom_collected`
 
 
 @contextmanager
 def seldom_collected() -> Iterator[None]:
-    """`collect_seldom` for the length of a `with` block. Does nothing if it is already in effect."""
+    """`collect_seldom` for the length of a `with` block. Does nothing if it is already in effect.
+
+    Nor does it before `own_process`: `gc.unfreeze` would undo the freeze of a program that calls the library.
+    """
     before = gc.get_threshold()
-    if before[0] == COLLECT_AFTER:
+    if before[0] == COLLECT_AFTER or not _is_own_process:
         yield
         return
     if next(_times):

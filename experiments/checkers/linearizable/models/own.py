@@ -16,6 +16,11 @@ def load_model(named: str) -> Model:
         found = load_class(named)
     except NoSuchClass as error:
         raise UnusableModel(str(error)) from error
+    return model_of(found, named)
+
+
+def model_of(found: type, named: str) -> Model:
+    """An instance of a user's class, as for `load_model`. Errors call the class `named`. Raises UnusableModel."""
     missing = [part for part in ("functions", "initial", "step") if not hasattr(found, part)]
     if missing and not issubclass(found, Model):
         raise UnusableModel(f"{named}: the class has no {', '.join(missing)}")

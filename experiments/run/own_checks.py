@@ -1,0 +1,113 @@
+"""Judges a history by whatever a Python program passes: a name, a `Model`, a `Checker` or a function."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import msgspec
+
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.checkers import CHECKERS, foreign
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.columns import columns_of
+from splitbrain.experiments.checkers.foreign import UNSAID
+from splitbrain.experiments.checkers.linearizable import linearizable
+from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, Model, UnusableModel
+from splitbrain.experiments.checkers.linearizable.models.own import model_of
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.formats.values import Truth, freeze
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.run.checking import Read, bad_operation, judge_by_name, notes_on
+
+
+def judge_by(model: Any, read: Read, target: str, run: Recording | None = None) -> tuple[str, Verdict, list[str]]:
+    """The name of the model or checker, its verdict, and notes on what was assumed.
+
+    Args:
+        target: what errors call the history.
+        run: the recording that the history is from, if there is one.
+
+    Raises: BadRequest; whatever the user's code raises.
+    """
+    model = next((name for name, kind in MODELS.items() if kind is model), model)
+    if isinstance(model, str):
+        if model in CHECKERS and model not in foreign.NAMES:
+            raise BadRequest(f"{model} needs more than a history; list it under `check` in the experiment")
+        if read.lines is not None and isinstance(read.options.initial, bool | tuple):  # a file's booleans are Truths
+            read = read._replace(options=read.options._replace(initial=freeze(read.options.initial)))
+        verdict = judge_by_name(read, model, target)
+        return model, verdict, notes_on(read, verdict, model)
+    name = model.name if isinstance(model, Checker) else getattr(model, "__name__", type(model).__name__)
+    if read.options.consistency is not None or read.options.within_ns is not None:
+        raise BadRequest(f"consistency and within go with the name of a built-in checker, not with {name}")
+    read = read if read.lines is None else _with_booleans(read)
+    if isinstance(model, type | Model):
+        verdict = _linearizable(model, name, read, target)
+    elif isinstance(model, Checker):
+        verdict = _by_checker(model, read, run)
+    elif callable(model):
+        verdict = _by_function(model, name, read)
+    else:
+        raise BadRequest(f"the model is of type {name}; pass a name, a Model or its class, a Checker or a function")
+    return name, verdict, list(read.notes)
+
+
+def _with_booleans(read: Read) -> Read:
+    """A file's history with Python's True and False, which is what the user's code compares with."""
+
+    def plain(value: Any) -> Any:
+        if isinstance(value, Truth):
+            return value.value
+        return tuple(map(plain, value)) if isinstance(value, tuple) else value
+
+    operations = [
+        msgspec.structs.replace(operation, value=plain(operation.value), result=plain(operation.result))
+        for operation in read.history
+    ]
+    return read._replace(history=replace(columns_of(operations), timed=read.history.timed))
+
+
+def _linearizable(model: type | Model, name: str, read: Read, target: str) -> Verdict:
+    options = read.options
+    try:
+        rules = model if isinstance(model, Model) else model_of(model, name)
+        return linearizable(
+            read.history,
+            model=rules if options.initial is UNSAID else rules.starting_from(options.initial),
+            timeout_s=options.timeout_s,
+            clock_bound_ns=options.clock_bound_ns,
+            name=options.name,
+            called=name,
+        )
+    except BadOperation as error:
+        raise bad_operation(error, read, target) from error
+    except UnusableModel as error:
+        raise BadRequest(str(error)) from error
+
+
+def _by_checker(checker: Checker, read: Read, run: Recording | None) -> Verdict:
+    if run is not None and checker.of_run is not None:
+        if read.options.initial is not UNSAID:
+            raise BadRequest(f"{checker.name} judges the whole run, and takes no initial value")
+        return _verdict(checker.of_run(run), checker.name, len(read.history))
+    if not checker.judges_files:
+        raise BadRequest(f"{checker.name} has `of_run`, so it needs a run and not only a history")
+    return _by_function(checker.function, checker.name, read)
+
+
+def _by_function(function: Callable[..., object], name: str, read: Read) -> Verdict:
+    given = {} if read.options.initial is UNSAID else {"initial": read.options.initial}
+    return _verdict(function(list(read.history), **given), name, len(read.history))
+
+
+def _verdict(result: object, name: str, operations: int) -> Verdict:
+    """What a user's function returned, as a verdict. True for an empty history is unknown: nothing was tested."""
+    if isinstance(result, Verdict):
+        if isinstance(result.valid, bool) or result.valid == "unknown":
+            return result
+        raise BadRequest(f"{name} returned a Verdict with valid={result.valid!r}; it must be True, False or 'unknown'")
+    if not isinstance(result, bool):
+        raise BadRequest(f"{name} returned {type(result).__name__}; return a Verdict, True or False")
+    if result and not operations:
+        return Verdict(valid="unknown", checked=0, reason="there are no operations")
+    return Verdict(valid=result, checked=operations, reason="" if result else "it returned False")

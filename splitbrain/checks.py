@@ -1,0 +1,43 @@
+"""For user-defined checkers and models, which `splitbrain.check` takes.
+
+from splitbrain.checks import REFUSED, Model, Operation, Verdict
+"""
+
+from typing import TYPE_CHECKING
+
+from splitbrain.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from splitbrain.actors.history import Operation, Outcome
+    from splitbrain.actors.message import Value
+    from splitbrain.experiments.checkers.checker import Checker
+    from splitbrain.experiments.checkers.linearizable.models.base import REFUSED, UNSEEN, Model
+    from splitbrain.experiments.checkers.linearizable.models.collections import (
+        Counter,
+        FifoQueue,
+        Set,
+        Stack,
+        UnorderedQueue,
+    )
+    from splitbrain.experiments.checkers.linearizable.models.key_value import CasRegister, KeyValue, Register
+    from splitbrain.experiments.checkers.linearizable.models.locks import FencingLock, Lease, Mutex
+    from splitbrain.experiments.checkers.linearizable.models.registers import MultiRegister
+    from splitbrain.experiments.checkers.verdict import Verdict
+    from splitbrain.experiments.metrics.sample import Metric, Sample
+    from splitbrain.experiments.recording.recording import Recording
+else:
+    __getattr__, __dir__ = lazy_exports(__name__)
+
+# fmt: off
+__all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
+    # Checkers
+    "Checker", "Verdict", "Operation", "Outcome", "Value", "Recording",
+    # Models
+    "Model", "REFUSED", "UNSEEN",
+    # Built-in models
+    "Register", "CasRegister", "KeyValue", "MultiRegister", "Counter", "Set", "FifoQueue", "UnorderedQueue", "Stack",
+    "Mutex", "FencingLock", "Lease",
+    # Metrics
+    "Metric", "Sample",
+]
+# fmt: on

@@ -1,0 +1,153 @@
+"""`run`, `hunt` and `load_run`. Each imports what it needs, so that a call does not pay for the others."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.cluster.own_imports import OwnImports
+from splitbrain.results import Run, Runs
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.hunt.hunting import Outcome as HuntResult
+    from splitbrain.experiments.run.request import Wanted
+
+
+def run(
+    experiment: str | Path | Mapping[str, Any],
+    *,
+    fabric: str | None = None,
+    seed: int | None = None,
+    repeat: int | None = None,
+    duration: str | None = None,
+    variant: str | None = None,
+    sets: Mapping[str, str] | None = None,
+    store: str | Path = "runs",
+    address: str | None = None,
+    current_code: bool = False,
+) -> Runs:
+    """Run an experiment, judge its runs and store them. A violation raises nothing: see `ok` of the result.
+
+    Args:
+        experiment: a file, a run's `plan.json`, the name of a stored run or of a built-in experiment such as
+            `leader-election`, or a mapping with the keys of a file.
+        fabric: "sim" or "ray". This, `seed`, `repeat` and `duration` ("30s") replace the experiment's values.
+        variant: the only one to run.
+        sets: dotted path -> value as the file would write it, such as {"cluster.nodes": "5"}.
+        store: the folder that holds the runs.
+        address: of a running Ray cluster; without it the Ray fabric starts one.
+        current_code: for a stored run: execute your Python files as they are now, not the copies that it kept.
+
+    Raises:
+        InvalidFile: a mistake in the experiment, or an exception in one of your Python files.
+        BadRequest: a wrong argument.
+        StoreError: the store can't be read or written.
+        FabricError: the fabric failed; the run's folder is kept.
+        KeyboardInterrupt: after the interrupted run's folder was closed.
+    """
+    from splitbrain.experiments.run.kept_code import folder_of, running_code_of
+    from splitbrain.experiments.run.request import Changes, plans_of, plans_of_mapping
+
+    assigned = tuple(f"{path}={value}" for path, value in (sets or {}).items())
+    changes = Changes(fabric=fabric, seed=seed, sets=assigned, repeat=repeat, duration=duration, variant=variant)
+    if isinstance(experiment, Mapping):
+        with OwnImports():
+            return _run_all(plans_of_mapping(experiment, changes), Path(store), address)
+    with OwnImports(), running_code_of(folder_of(experiment, Path(store)), current=current_code):
+        return _run_all(plans_of(str(experiment), Path(store), changes), Path(store), address)
+
+
+def _run_all(wanted: Wanted, store: Path, address: str | None) -> Runs:
+    """Run all plans that were asked for; the first that fails or is interrupted raises."""
+    from splitbrain.cluster.fabric import FabricError, unwatched
+    from splitbrain.experiments.judge import judge_group
+    from splitbrain.experiments.judge.claims import judge_claims
+    from splitbrain.experiments.run.batch import Batch, run_batch
+    from splitbrain.experiments.run.execute import new_group
+    from splitbrain.experiments.spec import InvalidFile
+    from splitbrain.experiments.store import open_run
+    from splitbrain.experiments.store.folder import trusted
+
+    batch = Batch(plans=wanted.plans, store=store, group=new_group(), source=wanted.source, address=address)
+    ended = {}
+    for index, done in run_batch(batch, unwatched):
+        if isinstance(done, InvalidFile):
+            raise done
+        if isinstance(done, Exception):
+            raise FabricError(f"a run was lost: {done}")
+        if done.summary.failed is not None:
+            raise FabricError(done.summary.failed)
+        if done.summary.interrupted:
+            raise KeyboardInterrupt
+        ended[index] = done
+    finished = [ended[index] for index in sorted(ended)]
+    together = [(done.plan, done.summary) for done in finished]
+    expected, claims = judge_group(together), judge_claims(together)
+    ok = all(done.summary.ok for done in finished) and all(line.holds is True for line in expected)
+    ok = ok and all(claim.as_declared for claim in claims)
+    return Runs([Run(trusted(open_run(done.path))) for done in finished], batch.group, ok, expected, claims)
+
+
+def hunt(
+    experiment: str | Path,
+    *,
+    runs: int = 1000,
+    until_found: bool = False,
+    seed: int = 0,
+    mutant: str | None = None,
+    sets: Mapping[str, str] | None = None,
+    jobs: int | None = None,
+    budget_s: float | None = None,
+    store: str | Path = "runs",
+    address: str | None = None,
+    shrink_runs: int = 2000,
+) -> HuntResult:
+    """Search seeds and fault schedules for runs that violate a property, and shrink what is found.
+
+    Args:
+        experiment: a file, or the name of a built-in experiment.
+        runs: the most seeds to try.
+        until_found: stop at the first violation.
+        seed: the first one.
+        mutant: a faulty variant of the system: a name in `splitbrain list mutants`, or `file.py:ClassName`.
+        sets: as for `run`.
+        jobs: worker processes; by default one per core.
+        budget_s: stop searching after this many seconds.
+        store: the folder under which the findings are written, to `found/`.
+        address: of a Ray cluster whose workers try the seeds.
+        shrink_runs: the most runs to spend on shrinking a finding.
+
+    Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
+    """
+    from splitbrain.experiments.hunt.hunting import hunt as search
+    from splitbrain.experiments.hunt.hunting import quarry_of
+    from splitbrain.experiments.hunt.search import Effort
+    from splitbrain.experiments.run.kept_code import folder_of, running_code_of
+    from splitbrain.experiments.spec.catalogue import experiment_file
+
+    effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
+    with OwnImports(), running_code_of(folder_of(experiment, Path(store))):
+        quarry = quarry_of(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
+        outcome = search(quarry, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
+    if outcome.interrupted:
+        raise KeyboardInterrupt
+    return outcome
+
+
+def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = False) -> Run:
+    """A recorded run. Reading it executes none of the Python files that it names or holds.
+
+    Args:
+        name: a folder, an id, a unique prefix, `@last` or `@last~1`.
+        store: the folder that holds the runs.
+        trust: execute them after all: `check` then judges by your own model, and events are of your own classes.
+
+    Raises: StoreError if there is no such run, or it can't be read.
+    """
+    from splitbrain.experiments.store import find_run
+    from splitbrain.experiments.store.folder import trusted
+
+    with OwnImports():
+        stored = find_run(Path(store), str(name))
+        return Run(trusted(stored) if trust else stored)

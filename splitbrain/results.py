@@ -1,0 +1,137 @@
+"""What `run` and `load_run` return. Each method imports what it needs, so that opening a run stays fast."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from splitbrain.cluster.own_imports import OwnImports
+
+if TYPE_CHECKING:
+    import duckdb
+
+    from splitbrain.experiments.checkers.verdict import Verdict
+    from splitbrain.experiments.judge import Judged
+    from splitbrain.experiments.judge.claims import JudgedClaim
+    from splitbrain.experiments.notebook.plots import Plot
+    from splitbrain.experiments.recording import Recording
+    from splitbrain.experiments.store import StoredRun
+    from splitbrain.experiments.store.summary import GroupExpected
+
+
+class Run(NamedTuple):
+    """A recorded run."""
+
+    stored: StoredRun  # its folder
+
+    def __repr__(self) -> str:
+        plan, origin = self.stored.plan, self.stored.origin
+        ended = "ok" if self.ok else "not ok" if self.stored.state == "complete" else self.stored.state
+        return f"<run {origin.run}: {plan.title} on {plan.fabric}, seed {plan.seed}, {ended}>"
+
+    @property
+    def ok(self) -> bool:
+        """Whether all checks and expectations held; False for a run that was cut off."""
+        return self.stored.summary is not None and self.stored.summary.ok
+
+    @property
+    def metrics(self) -> dict[str, float]:
+        """Name -> value, as `splitbrain list metrics` explains them; empty for a run that was cut off."""
+        return self.stored.summary.metrics if self.stored.summary else {}
+
+    @property
+    def verdicts(self) -> dict[str, Verdict]:
+        """Checker -> its verdict."""
+        return self.stored.summary.verdicts if self.stored.summary else {}
+
+    def recording(self) -> Recording:
+        """Operations, events and faults. Raises StoreError if they can't be read."""
+        from splitbrain.experiments.run.kept_code import running_code_of
+        from splitbrain.experiments.store import open_run
+        from splitbrain.experiments.store.folder import trusted
+        from splitbrain.experiments.store.recorded import recording_of
+
+        stored = open_run(self.stored.path)  # it may have ended since
+        if not self.stored.is_trusted:
+            return recording_of(stored)
+        with OwnImports(), running_code_of(stored.path, say=lambda _: None):
+            return recording_of(trusted(stored))
+
+    def check(self) -> Judged:
+        """Judge the run again, as `splitbrain check` does: the result has `verdicts`, `metrics` and `ok`.
+
+        Unless the run is trusted, a verdict that needs code of your own is the stored one, and is listed in `stored`.
+
+        Raises: StoreError if the recording can't be read.
+        """
+        from splitbrain.experiments.run.kept_code import running_code_of
+        from splitbrain.experiments.run.recheck import recheck
+        from splitbrain.experiments.store.recorded import recording_of
+
+        with OwnImports(), running_code_of(self.stored.path if self.stored.is_trusted else None, say=lambda _: None):
+            return recheck(self.stored, recording_of(self.stored))
+
+    def history(self) -> duckdb.DuckDBPyRelation:
+        """One row per operation; `.df()` converts it to a pandas frame, `.arrow()` to an Arrow table."""
+        return Runs([self], self.stored.origin.group, self.ok, ()).history()
+
+    def plot(self, kind: str = "latency") -> Plot:
+        """A plot over the run's time, for a notebook: "latency", "throughput" or "roles".
+
+        Raises: KeyError for any other kind, StoreError if the recording can't be read.
+        """
+        from splitbrain.experiments.notebook.plots import PLOTS
+
+        return PLOTS[kind](self.recording())
+
+
+class Runs(NamedTuple):
+    """What `run` returns: the runs of one experiment, read from their folders."""
+
+    runs: list[Run]  # one for each variant, matrix point and seed
+    group: str  # the name by which commands find these runs
+    ok: bool  # all checks and expectations hold, in every run and for all together
+    expect: Sequence[GroupExpected]  # the expectations on several runs together
+    claims: Sequence[JudgedClaim] = ()  # statements of a text, each with the measured value
+
+    def __repr__(self) -> str:
+        good = sum(run.ok for run in self.runs)
+        return f"<group {self.group}: {good} of {len(self.runs)} runs ok{'' if self.ok else ', not ok as a whole'}>"
+
+    def history(self) -> duckdb.DuckDBPyRelation:
+        """One row per operation, from all runs."""
+        return self._relation("history")
+
+    def events(self) -> duckdb.DuckDBPyRelation:
+        """One row per event: roles, faults, commits, ... `fields` is JSON."""
+        return self._relation("events")
+
+    def seconds(self) -> duckdb.DuckDBPyRelation:
+        """Counts and percentiles by second, region and function."""
+        return self._relation("metrics")
+
+    def metrics(self) -> list[dict[str, Any]]:
+        """One row per run: its variant, seed, parameters and all its metrics."""
+        from splitbrain.experiments.notebook.frames import figures
+
+        return figures([run.stored for run in self.runs])
+
+    def verdicts(self) -> list[dict[str, Verdict]]:
+        """The checkers' verdicts on each run."""
+        return [run.verdicts for run in self.runs]
+
+    def plot(self, metric: str = "latency_p50_ms") -> Plot:
+        """A plot of one metric with a dot per run, grouped by variant and matrix point."""
+        from splitbrain.experiments.notebook.plots import spread
+        from splitbrain.experiments.plan import point_name
+
+        groups: dict[str, list[float]] = {}
+        for run in self.runs:
+            values = groups.setdefault(point_name(run.stored.plan), [])
+            values += [run.metrics[metric]] if metric in run.metrics else []
+        return spread(metric, groups)
+
+    def _relation(self, table: str) -> duckdb.DuckDBPyRelation:
+        from splitbrain.experiments.notebook.frames import relation
+
+        return relation([run.stored for run in self.runs], table)
