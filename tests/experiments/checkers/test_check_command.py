@@ -1,6 +1,5 @@
 """`splitbrain check FILE` and `splitbrain export`: the contract of `--json`, exit codes and options."""
 
-import importlib
 import json
 import os
 import threading
@@ -14,8 +13,7 @@ from click.testing import CliRunner
 from support.command import SMALL, splitbrain, write
 
 from splitbrain.experiments.cli.check import check, models
-
-command: Any = importlib.import_module("splitbrain.experiments.cli.check")  # the name is that of its function too
+from splitbrain.experiments.run import checking
 
 WRITE = '{"client": 1, "key": "a", "f": "write", "value": 1, "call": 0, "return": 5}\n'
 READ = '{"client": 2, "key": "a", "f": "read", "value": 1, "call": 10, "return": 15}\n'
@@ -174,7 +172,7 @@ def test_standard_input_and_pipes(tmp_path: Path) -> None:
 
 
 def test_the_time_that_reading_takes_counts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(command, "read_history", lambda *_, **__: time.sleep(600))
+    monkeypatch.setattr(checking, "read_history", lambda *_, **__: time.sleep(600))
     found = answer(tmp_path, WRITE, "--model", "register", "--timeout", "10ms")
     assert (found["valid"], found["explanation"]) == (
         "unknown",
@@ -186,7 +184,7 @@ def test_memory_that_gives_out_is_told_in_one_line(tmp_path: Path, monkeypatch: 
     def short(*_: Any) -> None:
         raise MemoryError
 
-    monkeypatch.setattr(command.foreign, "judge", short)
+    monkeypatch.setattr(checking.foreign, "judge", short)
     found = answer(tmp_path, WRITE, "--model", "register")
     assert (found["valid"], found["explanation"]) == ("unknown", "memory was not enough to judge 1 operations")
 
