@@ -6,7 +6,7 @@ from typing import Literal, TypeVar
 import msgspec
 
 MAX_JSON_DEPTH = 128
-"""Far more than any plan or summary has, and little enough for every function that recurses into a value."""
+"""Far deeper than any plan or summary, yet shallow enough for every function that recurses into a value."""
 _SQUARE = bytes.maketrans(b"{(})", b"[[]]")
 _NO_STRUCTURE = bytes(set(range(256)) - set(b'"[]{}()'))
 T = TypeVar("T")
@@ -15,7 +15,7 @@ T = TypeVar("T")
 def decoded(data: bytes, errors: Literal["strict", "replace"] = "strict") -> str:
     """Decode UTF-8, UTF-16 or UTF-32, and remove the byte-order mark if there is one.
 
-    Legacy code pages are never guessed, because a wrong guess would silently give other letters.
+    Legacy code pages are never guessed, because a wrong guess would silently give other characters.
 
     Args:
         errors: replace: undecodable bytes become U+FFFD; for text that is only displayed.

@@ -4,8 +4,8 @@ import re
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 
-PARTLY = 3  # the most suggestions that contain the word
-SHORTEST_BEGINNING = 4  # letters that a word needs to count as an abbreviation, such as avail
+PARTLY = 3  # at most this many suggestions contain the word
+SHORTEST_BEGINNING = 4  # characters that a word needs to count as an abbreviation, such as avail
 LISTED = 9  # names listed in a message if none is similar
 
 

@@ -10,8 +10,8 @@ if TYPE_CHECKING:
 
 
 def __getattr__(name: str) -> Any:
-    """The object of this name in numpy."""
+    """Import numpy, and cache the requested attribute in this module."""
     import numpy
 
-    found = globals()[name] = getattr(numpy, name)
-    return found
+    attribute = globals()[name] = getattr(numpy, name)
+    return attribute

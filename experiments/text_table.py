@@ -1,4 +1,4 @@
-"""A table without lines, in which no word and no figure is ever cut, however narrow the terminal is."""
+"""A borderless table that never truncates a word or a number, however narrow the terminal is."""
 
 from collections.abc import Sequence
 from copy import copy
@@ -13,16 +13,16 @@ ANY_WIDTH = 10_000
 
 
 class TextTable(Table):
-    """Columns as wide as their texts. Where they don't fit, sentences get several lines, figures never.
+    """Columns are as wide as their texts. If they don't fit, sentences wrap; numbers never do.
 
-    Where even single words don't fit, the right half of the columns comes below the left half.
+    If even single words don't fit, the right half of the columns is printed below the left half.
     """
 
     def __init__(self, *columns: str, right: int | None = None) -> None:
-        """See the class.
+        """Create an empty table with these column headers.
 
         Args:
-            right: this column and all after it hold figures, and are right-aligned.
+            right: index of the first numeric column; it and all later ones are right-aligned.
         """
         super().__init__(*columns, box=None, pad_edge=False)
         for column in self.columns[right:] if right is not None else ():
@@ -31,7 +31,7 @@ class TextTable(Table):
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         ranges = _ranges(console, self)
         gaps = len(self.columns) - 1
-        if gaps > 1 and sum(one.minimum for one in ranges) + SMALL_GAP * gaps > options.max_width:
+        if gaps > 1 and sum(bounds.minimum for bounds in ranges) + SMALL_GAP * gaps > options.max_width:
             middle = 1 + gaps // 2
             return [self._part(self.columns[1:middle]), "", self._part(self.columns[middle:])]
         gap = _gap(ranges, options.max_width)
@@ -42,33 +42,37 @@ class TextTable(Table):
         return super().__rich_console__(console, options.update(width=max(options.max_width, sum(widths) + gap * gaps)))
 
     def _part(self, columns: Sequence[Column]) -> "TextTable":
-        """A table of the first column and these."""
+        """A table of the first column, followed by `columns`."""
         part = copy(self)
-        part.columns = [replace(column, _index=place) for place, column in enumerate((self.columns[0], *columns))]
+        part.columns = [replace(column, _index=index) for index, column in enumerate((self.columns[0], *columns))]
         return part
 
 
 def natural_width(console: Console, table: TextTable) -> int:
     """The width of a table in characters, if nothing limits it."""
-    return sum(one.maximum for one in _ranges(console, table)) + GAP * (len(table.columns) - 1)
+    return sum(bounds.maximum for bounds in _ranges(console, table)) + GAP * (len(table.columns) - 1)
 
 
 def _gap(ranges: Sequence[Measurement], width: int) -> int:
     """The spaces between columns: fewer only if that avoids wrapping, or if single words would not fit."""
-    gaps, longest, shortest = len(ranges) - 1, sum(one.maximum for one in ranges), sum(one.minimum for one in ranges)
+    gaps, longest, shortest = (
+        len(ranges) - 1,
+        sum(bounds.maximum for bounds in ranges),
+        sum(bounds.minimum for bounds in ranges),
+    )
     if longest + GAP * gaps <= width:
         return GAP
     return SMALL_GAP if longest + SMALL_GAP * gaps <= width or shortest + GAP * gaps > width else GAP
 
 
 def fitted(ranges: Sequence[Measurement], room: int) -> list[int]:
-    """The width of each column: that of its longest text, less where they don't fit, but never below a word."""
-    widths = [one.maximum for one in ranges]
+    """The width of each column: its longest text, narrowed to fit `room`, but never below its longest word."""
+    widths = [bounds.maximum for bounds in ranges]
     while sum(widths) > room:
-        spare = [place for place, one in enumerate(ranges) if widths[place] > one.minimum]
-        if not spare:
+        shrinkable = [index for index, bounds in enumerate(ranges) if widths[index] > bounds.minimum]
+        if not shrinkable:
             break
-        widths[max(spare, key=lambda place: widths[place])] -= 1
+        widths[max(shrinkable, key=lambda index: widths[index])] -= 1
     return widths
 
 
@@ -80,6 +84,6 @@ def _ranges(console: Console, table: TextTable) -> list[Measurement]:
     options = console.options.update(width=ANY_WIDTH)
     ranges = [table._measure_column(console, options, column) for column in table.columns]
     return [
-        Measurement(one.maximum, one.maximum) if column.no_wrap else one
-        for column, one in zip(table.columns, ranges, strict=True)
+        Measurement(bounds.maximum, bounds.maximum) if column.no_wrap else bounds
+        for column, bounds in zip(table.columns, ranges, strict=True)
     ]

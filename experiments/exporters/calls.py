@@ -1,4 +1,4 @@
-"""Calls between services as operations, each with its own name and that of the operation that caused it."""
+"""Turns calls between services into operations, each with its id and the id of the operation that caused it."""
 
 from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator
@@ -14,22 +14,22 @@ from splitbrain.experiments.recording.services import caller
 KINDS = (CallBegan, CallEnded)
 
 Name: TypeAlias = tuple[int, int]
-"""An operation: its process, and which of that one's operations it is, counted from 1."""
+"""The id of an operation: its process, and its serial number in that process, counted from 1."""
 
 
 class Call(NamedTuple):
-    """A call from its beginning on."""
+    """A call that has begun."""
 
     name: Name
     cause: Name | None  # the operation for which it was made; None: the service started it itself
-    root: Name  # the first cause of all: what a client or a service began by itself
-    node: NodeId  # that called
+    root: Name  # the start of its chain of causes: an operation that a client or a service began by itself
+    node: NodeId  # the caller
     began_ns: int
     event: CallBegan
 
 
 class Calls:
-    """Joins entries, given in order of time, to calls."""
+    """Pairs the start and end of each call. Entries must come in order of time."""
 
     def __init__(self, topology: Topology, workloads: Collection[str], before: Iterable[Entry] = ()) -> None:
         """Args:
@@ -40,7 +40,7 @@ class Calls:
         self._workloads = workloads
         self._serials: Counter[int] = Counter()
         self._open = OpenCalls[Call]()
-        self._roots: dict[Name, tuple[int, Name]] = {}  # call -> when it began, and its first cause
+        self._roots: dict[Name, tuple[int, Name]] = {}  # call -> its start time and its root cause
         self._ended: deque[tuple[Call, Operation]] = deque()
         for entry in before:
             self.take(entry)
@@ -48,7 +48,7 @@ class Calls:
         self._ended.clear()
 
     def take(self, entry: Entry) -> None:
-        """Take one entry in, if it is of a call."""
+        """Add an entry; it is ignored unless it begins or ends a call."""
         time_ns, node, item = entry
         if isinstance(item, CallBegan):
             self._serials[item.process] += 1
@@ -62,7 +62,7 @@ class Calls:
             self._ended.append((call, self._operation(call, end, time_ns)))
 
     def ended_before(self, time_ns: int | None) -> Iterator[tuple[Call, Operation]]:
-        """The next calls that ended before that time; None: all."""
+        """Remove and yield the calls that ended before `time_ns`; all ended calls if it is None."""
         while self._ended:
             call, operation = self._ended[0]
             if time_ns is not None and (operation.ended_ns or 0) >= time_ns:
@@ -80,8 +80,10 @@ class Calls:
         return min((call.began_ns for call in self._open.notes()), default=now_ns)
 
     def forget(self, before_ns: int) -> None:
-        """Forget what caused calls that began before that time."""
-        self._roots = {name: known for name, known in self._roots.items() if known[0] >= before_ns}
+        """Forget the root causes of calls that began before `before_ns`."""
+        self._roots = {
+            name: began_and_root for name, began_and_root in self._roots.items() if began_and_root[0] >= before_ns
+        }
 
     def _operation(self, call: Call, end: CallEnded, ended_ns: int) -> Operation:
         began = call.event

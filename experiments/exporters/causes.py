@@ -1,8 +1,8 @@
-"""Causes and effects in a run that was recorded with its messages: handler runs, and the messages between them.
+"""The causal graph of a run that was recorded with its messages: handler runs (steps), and the messages between them.
 
-Both ends of a message are joined by (sender, receiver, due time), in the order of sending; see
-`splitbrain.cluster.engine.message_recorder`. What is older than every operation that is still open is forgotten, so
-that a long run needs little memory.
+A send is matched to its delivery by (sender, receiver, due time), in the order of sending; see
+`splitbrain.cluster.engine.message_recorder`. Anything older than the oldest open operation is dropped, so that a long
+run needs little memory.
 """
 
 from bisect import bisect_left, bisect_right
@@ -22,7 +22,7 @@ REQUESTS = (Request.__name__, TimedRequest.__name__, IncarnationRequest.__name__
 
 
 class Message:
-    """One message on its way to one receiver; a duplicate is a message of its own."""
+    """A message to one receiver; each duplicate is a separate message."""
 
     __slots__ = ("asked_ns", "bytes", "due_ns", "handled", "kind", "left_ns", "process", "sender", "source", "target")
 
@@ -32,7 +32,7 @@ class Message:
         self.source = source
         self.target = target
         self.kind = kind
-        self.sender = sender  # the step that asked for it
+        self.sender = sender  # the step that sent it
         self.asked_ns = min(asked_ns, left_ns) if asked_ns >= 0 else left_ns
         self.left_ns = left_ns
         self.due_ns: int | None = left_ns  # None: its link dropped it
@@ -55,7 +55,7 @@ class Step:
         self.served_ns = min(max(ran.served_ns, self.arrived_ns), time_ns)
         self.time_ns = time_ns  # when the handler ran, after the modelled CPU's time
         self.took_ns = ran.took_ns  # on the real clock
-        self.message: Message | None = None  # that it handled
+        self.message: Message | None = None  # the message that this step handled
         self.sent: list[Message] = []
 
     @property
@@ -72,16 +72,16 @@ class Sync(NamedTuple):
 
 
 class Causes:
-    """Joins entries, given in order of time, to steps and messages."""
+    """Builds the graph of steps and messages. Entries must come in order of time."""
 
     def __init__(self, topology: Topology) -> None:
         self._topology = topology
         self.steps: dict[StepKey, Step] = {}
-        self.requests: dict[int, list[Step]] = defaultdict(list)  # process -> steps that took a request of its
+        self.requests: dict[int, list[Step]] = defaultdict(list)  # process -> the steps that handled its requests
         self._begun: dict[tuple[int, int], StepKey] = {}  # (time, process) -> the first step that began an operation
         self._ended: dict[tuple[int, int], StepKey] = {}
         self._on_the_way: dict[tuple[NodeId, NodeId, int], deque[Message]] = {}
-        self._synced: dict[NodeId, list[int]] = defaultdict(list)  # ends of syncs
+        self._synced: dict[NodeId, list[int]] = defaultdict(list)  # by node, the end times of its disk syncs
         self._entries = 0
 
     def take(self, entry: Entry) -> Step | Sync | list[Message] | None:
@@ -109,11 +109,11 @@ class Causes:
         return None
 
     def begin_step(self, process: int, time_ns: int) -> Step | None:
-        """The step in which a process began the operation that it invoked at this time."""
+        """The step in which a process invoked an operation at `time_ns`."""
         return self._seen(self._begun, process, time_ns)
 
     def end_step(self, process: int, time_ns: int) -> Step | None:
-        """The step in which a process ended the operation whose end is this time."""
+        """The step in which an operation of a process ended at `time_ns`."""
         return self._seen(self._ended, process, time_ns)
 
     def waited_for_disk(self, node: NodeId, from_ns: int, to_ns: int) -> bool:
@@ -122,7 +122,7 @@ class Causes:
         return bisect_right(ends, to_ns) > bisect_right(ends, from_ns)
 
     def requests_since(self, process: int, time_ns: int) -> list[Step]:
-        """The steps that took a request of a process, from that time on."""
+        """The steps that handled a request of a process at or after `time_ns`."""
         steps = self.requests.get(process, [])
         return steps[bisect_left(steps, time_ns, key=attrgetter("time_ns")) :]
 
@@ -135,7 +135,7 @@ class Causes:
         self._entries = 0
         for key in [key for key, step in self.steps.items() if step.end_ns < before_ns]:
             step = self.steps.pop(key)
-            step.message, step.sent = None, []  # else one step would keep all before it
+            step.message, step.sent = None, []  # otherwise one step would keep all its predecessors in memory
         for table in (self._begun, self._ended):
             for moment in [moment for moment in table if moment[0] < before_ns]:
                 del table[moment]
@@ -147,7 +147,7 @@ class Causes:
             self._synced[node] = ends[bisect_right(ends, before_ns) :]
 
     def is_request(self, message: Message) -> bool:
-        """Whether it is a request of a client, or of a service that calls another."""
+        """Whether a message is a request from a client, or from a service that calls another."""
         if message.source in self._topology.clients:
             return True
         return message.process >= FIRST_PROCESS and message.kind in REQUESTS
@@ -171,18 +171,18 @@ class Causes:
         if message.sender is not None:
             message.sender.sent.append(message)
         if message.due_ns is not None:
-            place = (message.source, message.target, message.due_ns)
-            self._on_the_way.setdefault(place, deque()).append(message)
+            key = (message.source, message.target, message.due_ns)
+            self._on_the_way.setdefault(key, deque()).append(message)
 
     def _handled(self, time_ns: int, node: NodeId, item: Handled) -> Step:
         step = self.steps[node, item.step] = Step(node, time_ns, item)
-        place = (item.source, node, item.due_ns)
-        waiting = self._on_the_way.get(place)
+        key = (item.source, node, item.due_ns)
+        waiting = self._on_the_way.get(key)
         if item.source >= 0 and waiting:
-            message = next((one for one in waiting if one.kind == item.kind), waiting[0])
+            message = next((candidate for candidate in waiting if candidate.kind == item.kind), waiting[0])
             waiting.remove(message)
             if not waiting:
-                del self._on_the_way[place]
+                del self._on_the_way[key]
             message.handled, step.message = step, message
             if message.process >= 0 and self.is_request(message):
                 self.requests[message.process].append(step)

@@ -19,14 +19,14 @@ from splitbrain.experiments.exporters.causes import Message, Step, Sync
 from splitbrain.experiments.exporters.spans import Happened, Span
 from splitbrain.experiments.recording import FaultRecord
 
-FAULTS = 1  # the process of faults; those of regions follow
+FAULTS = 1  # pid of the process that shows faults; the pids of regions follow
 DISKS = 1_000_000  # threads of disks are numbered from here
 LEAST_NS = 1  # drawn length of a handler that took no time, since flows must end at slices
 Fields: TypeAlias = dict[str, Any]
 
 
 class Places:
-    """The process and the thread of each node."""
+    """Assigns each node its process and thread in the trace."""
 
     def __init__(self, topology: Topology) -> None:
         self._topology = topology
@@ -85,7 +85,7 @@ def events(
 
 
 def lines(events: Iterable[Fields]) -> Iterator[str]:
-    """The file, an event a line."""
+    """Yield the text of the file, with one event per line."""
     yield '{"displayTimeUnit":"ms","traceEvents":[\n'
     before = ""
     for event in events:
@@ -100,7 +100,7 @@ def micros(time_ns: int) -> float:
 
 
 def _slice(step: Step, places: Places) -> Fields:
-    """A handler run: the modelled CPU's time for its message, then the handler's own."""
+    """The slice of a handler run: the modelled CPU time for its message, then the handler's real time."""
     length_ns = max(LEAST_NS, step.end_ns - step.served_ns)
     args: Fields = {"step": step.number, "queued_us": micros(step.served_ns - step.arrived_ns)}
     if step.message is not None:
@@ -118,7 +118,7 @@ def _slice(step: Step, places: Places) -> Fields:
 
 
 def _flow(number: int, sender: Step, after: Step, *, places: Places) -> Iterator[Fields]:
-    """An arrow from the slice that sent a message to the one that took it."""
+    """An arrow from the slice that sent a message to the slice that handled it."""
     about = {"name": after.kind, "cat": "message", "id": number}
     yield {**about, "ph": "s", "ts": micros(sender.served_ns), **places.of(sender.node)}
     yield {**about, "ph": "f", "bp": "e", "ts": micros(after.served_ns), **places.of(after.node)}
@@ -132,7 +132,9 @@ def _sync(sync: Sync, places: Places) -> Fields:
 
 def _lost(message: Message, topology: Topology, places: Places) -> Fields:
     """A message that was not handled, marked where it was sent."""
-    fate = "dropped by its link" if message.due_ns is None else "not handled: its receiver was down, or the run ended"
+    outcome = (
+        "dropped by its link" if message.due_ns is None else "not handled: its receiver was down, or the run ended"
+    )
     return {
         "name": f"{message.kind} to {topology.name(message.target)} lost",
         "cat": "lost",
@@ -140,12 +142,12 @@ def _lost(message: Message, topology: Topology, places: Places) -> Fields:
         "s": "t",
         "ts": micros(message.left_ns),
         **places.of(message.source),
-        "args": {"fate": fate, "bytes": message.bytes},
+        "args": {"fate": outcome, "bytes": message.bytes},
     }
 
 
 def apart(span: Span) -> Iterator[Span]:
-    """An operation, and its calls that are off its path: these overlap the path, so each needs its own slice."""
+    """Yield an operation and its calls off the critical path. They overlap the path, so each needs its own slice."""
     if span.operation is not None:
         yield span
     waiting = list(span.children)
@@ -158,7 +160,7 @@ def apart(span: Span) -> Iterator[Span]:
 
 
 def _operation(number: int, span: Span, topology: Topology, *, places: Places, whole: bool) -> Iterator[Fields]:
-    """An operation with its hops on the path and their parts: nested asynchronous slices under one number."""
+    """An operation with the hops of its critical path and their parts, as nested asynchronous slices with one id."""
     operation = span.operation
     assert operation is not None
     about = {"cat": "operation", "id": f"op{number}", **places.of(operation.node)}
@@ -202,5 +204,5 @@ def _fault(fault: FaultRecord, topology: Topology, end_ns: int) -> Iterator[Fiel
         yield {**about, "name": f"{name} ends", "ph": "i", "s": "g", "ts": micros(healed_ns)}
 
 
-def _named(kind: str, name: str, place: Fields) -> Fields:
-    return {"name": kind, "ph": "M", **place, "args": {"name": name}}
+def _named(kind: str, name: str, track: Fields) -> Fields:
+    return {"name": kind, "ph": "M", **track, "args": {"name": name}}

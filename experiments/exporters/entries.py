@@ -26,41 +26,41 @@ from splitbrain.experiments.recording.stored_values import OPERATION, from_json,
 from splitbrain.experiments.store import StoredRun, StoreError, load_recording, tables
 from splitbrain.experiments.store.verified import required_table
 
-ROWS = 4096  # that are fetched at a time
+ROWS = 4096  # rows fetched at a time
 
 
 def entries(
     stored: StoredRun, kinds: Iterable[type[Event]], *, from_ns: int = 0, to_ns: int | None = None
 ) -> Iterator[Entry]:
-    """The events of nodes, of some kinds and from a period of time, in order of time.
+    """Yield the nodes' events of some kinds within a period, in order of time.
 
     Args:
-        kinds: of events; `Invoke` and `Return` are not among them: see `operations`.
+        kinds: event classes; `Invoke` and `Return` are ignored, since `operations` yields them.
 
     Raises: StoreError if the run is not over, or its tables can't be read.
     """
-    with _explained(stored):  # a class of the user's own may be gone
+    with _as_store_error(stored):  # a user-defined class may no longer exist
         types = (*event_types(stored.plan), *FABRIC_EVENTS)
-    known = {str(kind.__struct_config__.tag): kind for kind in types}
-    wanted = [str(kind.__struct_config__.tag) for kind in kinds if kind not in (Invoke, Return)]
+    types_by_tag = {str(kind.__struct_config__.tag): kind for kind in types}
+    tags = [str(kind.__struct_config__.tag) for kind in kinds if kind not in (Invoke, Return)]
     query = f"""SELECT time_ns, node, kind, fields FROM {parquet.FILE}
                WHERE list_contains(?, kind) AND time_ns >= ? AND time_ns <= ?"""
-    values = [_table(stored, tables.EVENTS), wanted, from_ns, _end(to_ns)]
-    with _explained(stored):
+    values = [_table(stored, tables.EVENTS), tags, from_ns, _end(to_ns)]
+    with _as_store_error(stored):
         for time_ns, node, kind, fields in _rows(query, values):
             values_in_order = from_json(fields).values()
-            yield Entry(time_ns, node, msgspec.convert([kind, *values_in_order], known[kind], str_keys=True))
+            yield Entry(time_ns, node, msgspec.convert([kind, *values_in_order], types_by_tag[kind], str_keys=True))
 
 
 def operations(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None) -> Iterator[Operation]:
-    """The operations that began and ended within a stretch of time, in order of their end; those without one last.
+    """Yield the operations that began and ended within a period, by end time; those that never ended come last.
 
     Raises: see `entries`.
     """
     columns = ", ".join(f'"{name}"' for name in OPERATION)
     query = f"""SELECT {columns} FROM {parquet.FILE} WHERE invoke_ns >= ? AND coalesce(ended_ns, invoke_ns) <= ?
                 ORDER BY ended_ns NULLS LAST, invoke_ns"""
-    with _explained(stored):
+    with _as_store_error(stored):
         for row in _rows(query, [_table(stored, tables.HISTORY), from_ns, _end(to_ns)]):
             yield operation_of(row)
 
@@ -70,7 +70,7 @@ def begun_before(stored: StoredRun, time_ns: int) -> dict[int, int]:
     if time_ns <= 0:
         return {}
     query = f"SELECT process, count(*) FROM {parquet.FILE} WHERE invoke_ns < ? GROUP BY process"
-    with _explained(stored):
+    with _as_store_error(stored):
         return dict(_rows(query, [_table(stored, tables.HISTORY), time_ns]))
 
 
@@ -81,28 +81,28 @@ def count_operations(stored: StoredRun, *, from_ns: int, to_ns: int | None) -> t
     """
     query = f"""SELECT count(*), count(*) - count(ended_ns) FROM {parquet.FILE}
                 WHERE (ended_ns IS NULL OR ended_ns >= ?) AND invoke_ns <= ?"""
-    with _explained(stored):
+    with _as_store_error(stored):
         total, unfinished = next(_rows(query, [_table(stored, tables.HISTORY), from_ns, _end(to_ns)]))
     return total, unfinished
 
 
 def count_events(stored: StoredRun, kind: type[Event], *, from_ns: int, to_ns: int | None) -> int:
-    """How many events of a kind a period has. Raises: see `entries`."""
+    """The number of events of a kind within a period. Raises: see `entries`."""
     query = f"SELECT count(*) FROM {parquet.FILE} WHERE kind = ? AND time_ns >= ? AND time_ns <= ?"
     values = [_table(stored, tables.EVENTS), str(kind.__struct_config__.tag), from_ns, _end(to_ns)]
-    with _explained(stored):
+    with _as_store_error(stored):
         return int(next(_rows(query, values))[0])
 
 
 def longest_ns(stored: StoredRun) -> int:
     """How long the longest operation was open. Raises: see `entries`."""
     query = f"SELECT coalesce(max(ended_ns - invoke_ns), 0) FROM {parquet.FILE}"
-    with _explained(stored):
+    with _as_store_error(stored):
         return int(next(_rows(query, [_table(stored, tables.HISTORY)]))[0])
 
 
 def outline(stored: StoredRun) -> Recording:
-    """A run's recording without what grows with its length: faults and traffic, but no operation, message or event.
+    """A small recording of a run: its faults and traffic counts, without operations, messages or other events.
 
     Raises: see `entries`.
     """
@@ -114,7 +114,7 @@ def outline(stored: StoredRun) -> Recording:
 def recorded(stored: StoredRun) -> tuple[Recording, list[tuple[int, Traffic]]]:
     """A run's recording, and its hosts' message counts over time.
 
-    A run that was cut off has only its journals; of its messages only the total is known.
+    An interrupted run has only its journals, so only its total number of messages is known.
     """
     recording, traffic = load_recording(stored.path), []
     if tables.written(stored.path):
@@ -132,17 +132,17 @@ def _end(to_ns: int | None) -> int:
 
 
 def _rows(query: str, values: list[Any]) -> Iterator[tuple[Any, ...]]:
-    with small_connection() as connection:  # which keeps rows in their order
-        found = connection.execute(query, values)
+    with small_connection() as connection:  # this connection preserves the order of rows
+        cursor = connection.execute(query, values)
         for _ in count():
-            rows = found.fetchmany(ROWS)
+            rows = cursor.fetchmany(ROWS)
             if not rows:
                 return
             yield from rows
 
 
 @contextmanager
-def _explained(stored: StoredRun) -> Iterator[None]:
+def _as_store_error(stored: StoredRun) -> Iterator[None]:
     try:
         yield
     except (duckdb.Error, msgspec.MsgspecError, LookupError, TypeError, ValueError) as error:

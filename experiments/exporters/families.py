@@ -6,7 +6,7 @@ Kind = Literal["counter", "gauge", "histogram"]
 
 
 class Family(NamedTuple):
-    """Metrics of one name. A counter's samples end in `_total`, which its name here does not."""
+    """A Prometheus metric family. For a counter, `name` lacks the `_total` that its samples end in."""
 
     name: str
     kind: Kind

@@ -1,4 +1,4 @@
-"""Writes the file that a user names for a command's result, whole or not at all."""
+"""Writes a command's output file, completely or not at all."""
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

@@ -8,7 +8,7 @@ from splitbrain.actors.events.groups import InGroup
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.message import NodeId
 
-MAX_GROUPS = 100  # of a service that have series of their own; each series costs Prometheus memory
+MAX_GROUPS = 100  # per service, groups with their own series; each series costs Prometheus memory
 
 
 class GroupMeters:
@@ -38,7 +38,7 @@ class GroupMeters:
                 self._leaders[group] += 1
 
     def stopped(self, node: NodeId) -> None:
-        """A node that has stopped leads no group."""
+        """Record that a node has stopped, and so leads no group any more."""
         for group in list(self.led.get(node, ())):
             self._step_down(node, group)
 

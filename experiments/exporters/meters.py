@@ -32,15 +32,15 @@ ROLES = ("leader", "candidate", "follower")
 
 
 class Metric(NamedTuple):
-    """One metric of a family at one moment: a single value, or of a histogram its buckets' counts and its sum."""
+    """One metric of a family at one moment: a single value, or a histogram's bucket counts and sum."""
 
     family: str
     labels: Labels
-    values: tuple[float, ...]  # of a histogram: cumulative counts by BOUNDS_NS and +Inf, then the sum in s
+    values: tuple[float, ...]  # for a histogram: cumulative counts by BOUNDS_NS and +Inf, then the sum in s
 
 
 class PrometheusCollector:
-    """Counts one run. Events must come in order of time; `metrics` returns all that has been counted so far."""
+    """Collects the metrics of one run. Events must come in order of time; `metrics` returns the current values."""
 
     watches: tuple[type[Event], ...] = (
         Abandoned,
@@ -167,15 +167,15 @@ class PrometheusCollector:
 
     def _end(self, region: str, function: str, *, outcome: str, took_ns: int | None) -> None:
         self._ended[region, function, outcome] += 1
-        buckets = self._latencies[region, function]  # also without an answer: the answered share is then 0
+        buckets = self._latencies[region, function]  # created even without an answer, so that the answered share is 0
         if took_ns is not None:
             buckets[bisect_left(BOUNDS_NS, took_ns)] += 1
             self._latency_ns[region, function] += took_ns
 
-    # what has been counted
+    # Reading the metrics
 
     def metrics(self, now_ns: int) -> Iterator[Metric]:
-        """All metrics, those of one family together."""
+        """Yield all metrics, grouped by family."""
         yield Metric("splitbrain_run_info", tuple(self._about.items()), (1,))
         yield self._of("splitbrain_run_elapsed_seconds", now_ns / 1e9)
         for (region, function, outcome), count in self._ended.items():
@@ -203,10 +203,10 @@ class PrometheusCollector:
             yield self._of("splitbrain_sent_bytes", self._bytes)
 
     def _of_services(self, meters: ServiceMeters) -> Iterator[Metric]:
-        for (service, asker), outcome, count in meters.requests():
-            yield self._of("splitbrain_requests", count, service=service, caller=asker, outcome=outcome)
-        for (service, asker), values in meters.latencies():
-            labels = (self._run, ("service", service), ("caller", asker))
+        for (service, calling), outcome, count in meters.requests():
+            yield self._of("splitbrain_requests", count, service=service, caller=calling, outcome=outcome)
+        for (service, calling), values in meters.latencies():
+            labels = (self._run, ("service", service), ("caller", calling))
             yield Metric("splitbrain_request_latency_seconds", labels, values)
 
     def _of_nodes(self) -> Iterator[Metric]:

@@ -1,7 +1,7 @@
 """A recorded run as OpenMetrics text with timestamps, for `promtool tsdb create-blocks-from openmetrics`.
 
-A sample of every metric each step of the run's time, placed at the wall time at which the run began. The text's rules
-are OpenMetrics 1.0: a family's metrics together, a metric's timestamps growing, seconds, `# EOF` at the end.
+Every metric is sampled at each step of the run's time. Timestamps count from the wall time at which the run began. The
+text follows OpenMetrics 1.0: metrics grouped by family, increasing timestamps in seconds, `# EOF` at the end.
 """
 
 import re
@@ -19,9 +19,9 @@ from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 SECOND = 1_000_000_000
 LEAST_STEP_NS = 1_000_000
 HEAD_NS = 3 * 3600 * SECOND
-"""Prometheus still writes to the last 3 hours: a backfill there hides samples of its own, and ends its scraping."""
-MOST_SAMPLES = 2_000_000  # of a run; a longer one is sampled less often
-ENOUGH_NODES = 20  # samples that a node needs a step, at most about
+"""Prometheus's head block covers the last 3 hours. A backfill into it hides scraped samples, and ends its scraping."""
+MOST_SAMPLES = 2_000_000  # per run; a longer run is sampled less often
+ENOUGH_NODES = 20  # rough upper bound on the samples per node and step
 
 Key: TypeAlias = tuple[str, Labels]
 Change: TypeAlias = tuple[int, tuple[float, ...]]
@@ -29,7 +29,7 @@ Change: TypeAlias = tuple[int, tuple[float, ...]]
 
 
 class Series(NamedTuple):
-    """A run's metrics over its steps: when each changed."""
+    """A run's metrics over time, stored as the steps at which each one changed."""
 
     start_ns: int  # wall time of the first step
     times_ns: tuple[int, ...]  # of the steps, since the run's start
@@ -62,7 +62,7 @@ def series_of(
     events += [(when_ns, NOBODY, event) for when_ns, event in traffic] or [
         (recording.end_ns, NOBODY, recording.traffic)
     ]
-    events.sort(key=lambda one: one[0])
+    events.sort(key=lambda timed: timed[0])
     times_ns = (*range(0, recording.end_ns - LEAST_STEP_NS, step_ns), recording.end_ns)
     end_s = float(seconds(start_ns + recording.end_ns))
     changes: dict[Key, list[Change]] = {
@@ -78,14 +78,14 @@ def series_of(
                 meters.observe(node, item, when_ns)
             at += 1
         for family, labels, values in meters.metrics(time_ns):
-            known = changes.setdefault((family, labels), [])
-            if not known or known[-1][1] != values:
-                known.append((number, values))
+            history = changes.setdefault((family, labels), [])
+            if not history or history[-1][1] != values:
+                history.append((number, values))
     return Series(start_ns, times_ns, changes, step_ns)
 
 
 def _events_of(recording: Recording) -> Iterator[tuple[int, NodeId, Event | Operation]]:
-    """All events and operations that the meters count, unsorted."""
+    """All events and operations that the collector counts, unsorted."""
     for seen in of_kinds(recording.events, *PrometheusCollector.watches):
         yield seen.time_ns, seen.node, seen.event
     for fault in recording.faults:
@@ -105,10 +105,10 @@ def _injected(fault: FaultRecord) -> FaultInjected:
 
 def lines(runs: Iterable[Series]) -> Iterator[str]:
     """The text of several runs, line by line, each with its line feed."""
-    known = list(runs)
+    all_runs = list(runs)
     for family in FAMILIES.values():
         begun = False
-        for run in known:
+        for run in all_runs:
             for (name, labels), changes in run.changes.items():
                 if name != family.name:
                     continue
@@ -127,7 +127,7 @@ def _header(family: Family) -> Iterator[str]:
 
 
 def _metric(run: Series, family: Family, labels: Labels, *, changes: list[Change]) -> Iterator[str]:
-    """A metric's samples at all steps: of a counter from the start, where it was 0; of a gauge from its first value."""
+    """A metric's samples at each step. A counter or histogram starts at 0 with the run, a gauge at its first value."""
     names = sample_names(family, labels)
     first, values = changes[0]
     if family.kind != "gauge":
@@ -154,17 +154,17 @@ def sample_names(family: Family, labels: Labels) -> list[str]:
 
 
 def samples(family: Family, values: tuple[float, ...]) -> tuple[float, ...]:
-    """The values of a metric's samples: of a histogram the buckets, the count (the last bucket again), and the sum."""
+    """The values of a metric's samples. A histogram has its buckets, its count (the last bucket again) and its sum."""
     return values if family.kind != "histogram" else (*values[:-1], values[-2], values[-1])
 
 
 def braces(labels: Labels) -> str:
-    """Labels as the text has them."""
+    """Labels in the syntax of the text format."""
     return "{" + ",".join(f'{name}="{escaped(value)}"' for name, value in labels) + "}"
 
 
 def escaped(value: str) -> str:
-    """A label's value as the text has it."""
+    """A label value, escaped for the text format."""
     return label_value(value).replace("\\", "\\\\").replace("\n", "\\n").replace('"', '\\"')
 
 

@@ -22,18 +22,18 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.exporters.spans import Span, Traced
 from splitbrain.experiments.recording import FaultRecord
 
-BATCH = 200  # operations a request, at most
+BATCH = 200  # the most operations in one request
 MAX_REQUEST_BYTES = 2_000_000  # of JSON, which is larger than protobuf; gRPC takes 4 MiB by default
-MAX_TEXT_LENGTH = 20_000  # of each text of a span that fits no request; JSON takes up to 12 bytes a character
-INTERNAL, CLIENT, PRODUCER = 1, 3, 4  # kinds of spans
-OK, ERROR = 1, 2  # states of spans
+MAX_TEXT_LENGTH = 20_000  # per text of a span too large for any request; JSON takes up to 12 bytes a character
+INTERNAL, CLIENT, PRODUCER = 1, 3, 4  # span kinds
+OK, ERROR = 1, 2  # status codes
 SCOPE = {"name": "splitbrain"}
 Fields: TypeAlias = dict[str, Any]
 _encode = json.JSONEncoder(separators=(",", ":")).encode
 
 
 class Writer:
-    """Makes requests of one run."""
+    """Builds the OTLP requests of one run."""
 
     def __init__(self, topology: Topology, run: str, *, start_ns: int) -> None:
         """`start_ns`: the wall time of the run's start, since 1970."""
@@ -52,28 +52,28 @@ class Writer:
         numbered = enumerate(traced)
         for first in numbered:
             batch = chain([first], islice(numbered, BATCH - 1))
-            yield from self._packed(span for number, one in batch for span in self._spans(number, one))
+            yield from self._packed(span for number, trace in batch for span in self._spans(number, trace))
         yield from self._packed((NOBODY, self._fault(fault, end_ns)) for fault in faults)
 
     def _packed(self, spans: Iterable[tuple[NodeId, Fields]]) -> Iterator[Fields]:
-        """Requests that hold each of these spans once. A span comes with its node."""
-        held: dict[NodeId, list[Fields]] = {}
+        """Pack (node, span) pairs into requests of at most MAX_REQUEST_BYTES, truncating spans that are too large."""
+        batch: dict[NodeId, list[Fields]] = {}
         empty_bytes = cache(lambda node: _size_bytes(self._request({node: []})))
         size_bytes = 0
-        for node, whole in spans:
-            span, span_bytes = whole, _size_bytes(whole)
+        for node, original in spans:
+            span, span_bytes = original, _size_bytes(original)
             if empty_bytes(node) + span_bytes > MAX_REQUEST_BYTES:
-                span = _truncated(whole)
+                span = _truncated(original)
                 span_bytes = _size_bytes(span)
                 self.truncated += 1
-            if held and size_bytes + empty_bytes(node) + span_bytes > MAX_REQUEST_BYTES:
-                yield self._request(held)
-                held, size_bytes = {}, 0
-            size_bytes += span_bytes + (0 if node in held else empty_bytes(node))
-            held.setdefault(node, []).append(span)
+            if batch and size_bytes + empty_bytes(node) + span_bytes > MAX_REQUEST_BYTES:
+                yield self._request(batch)
+                batch, size_bytes = {}, 0
+            size_bytes += span_bytes + (0 if node in batch else empty_bytes(node))
+            batch.setdefault(node, []).append(span)
             self.spans += 1
-        if held:
-            yield self._request(held)
+        if batch:
+            yield self._request(batch)
 
     def _spans(self, number: int, traced: Traced) -> Iterator[tuple[NodeId, Fields]]:
         trace_id = _digest(f"{self._run}/{traced.root or number}", 16)
@@ -104,7 +104,7 @@ class Writer:
         }
 
     def _about(self, span: Span, operation: Operation, traced: Traced) -> Fields:
-        """The name, attributes and status of an operation's or a call's own span."""
+        """The name, attributes and status of the top span of an operation or a call."""
         about = {
             "splitbrain.part": span.kind,
             "splitbrain.on_path": span.on_path,
@@ -149,18 +149,18 @@ class Writer:
 
 
 def lines(requests: Iterable[Fields]) -> Iterator[str]:
-    """A request a line."""
+    """Yield one line of JSON per request."""
     for request in requests:
         yield _encode(request) + "\n"
 
 
 def _size_bytes(fields: Fields) -> int:
-    """With the comma or line feed that follows."""
+    """The encoded size, including the comma or line feed that follows."""
     return len(_encode(fields)) + 1  # the text is ASCII
 
 
 def _truncated(span: Fields) -> Fields:
-    """A span with each text cut to MAX_TEXT_LENGTH, and an attribute that says so."""
+    """A span with each text cut to MAX_TEXT_LENGTH, and marked with the attribute `splitbrain.truncated`."""
 
     def cut(value: Any) -> Any:
         if isinstance(value, dict):
@@ -183,5 +183,5 @@ def _value(value: Any) -> Fields:
 
 
 def _digest(text: str, size_bytes: int) -> str:
-    """An id: the same for the same run each time, and never all zeros."""
+    """A trace or span id in hexadecimal, derived from `text` so that every export of a run has the same ids."""
     return blake2b(text.encode(), digest_size=size_bytes).hexdigest()

@@ -1,7 +1,7 @@
-"""The path of one operation across nodes: its span, with hops that follow each other without a gap.
+"""The critical path of one operation across nodes: a span whose hops follow each other without a gap.
 
-They are found backwards, from the step that ended the operation to the message that caused it, and so on. A call that a
-service made for the operation is one hop, with hops of its own inside.
+The hops are found backwards, from the step that ended the operation to the message that caused that step, and so on. A
+call that a service made for the operation is one hop, with its own hops nested inside.
 """
 
 from collections.abc import Iterable, Sequence
@@ -28,20 +28,20 @@ class Span(msgspec.Struct, frozen=True, kw_only=True):
     start_ns: int
     end_ns: int
     children: tuple["Span", ...] = ()
-    target: NodeId | None = None  # of a message and a link
+    target: NodeId | None = None  # set for a message and a link
     on_path: bool = True
-    operation: Operation | None = None  # of an operation and a call
-    id: str = ""  # of an operation and a call
+    operation: Operation | None = None  # set for an operation and a call
+    id: str = ""  # set for an operation and a call
 
 
 class Traced(msgspec.Struct, frozen=True, kw_only=True):
-    """An operation with its span; or a call that is in no operation's span."""
+    """An operation with its span, or a call that lies outside every operation's span."""
 
     operation: Operation
     span: Span
     whole: bool  # whether its path was found from end to end
-    parent: str = ""  # the id of the operation that it was called for, and outlasted
-    root: str = ""  # the id of the first cause of all; its own, if it has no parent
+    parent: str = ""  # for a call that outlasted the operation that caused it: that operation's id
+    root: str = ""  # the id of its root cause; its own id if it has no parent
 
 
 class Made(NamedTuple):
@@ -58,7 +58,7 @@ def _end(operation: Operation) -> int:
 
 
 class Way(NamedTuple):
-    """The first and last step of an operation, and its start and end."""
+    """The bounds of an operation: its first and last step, and its start and end time."""
 
     process: int
     begin: Step | None
@@ -72,7 +72,7 @@ def trace(operation: Operation, causes: Causes, made: Sequence[Made] = (), *, na
 
     Args:
         made: the calls that services made for it.
-        name: its own, see `Span.id`.
+        name: the operation's id, which becomes `Span.id`.
     """
     begin, last = _steps(operation, causes)
     way = Way(operation.process, begin, last, operation.invoke_ns, _end(operation))
@@ -99,7 +99,7 @@ def trace_call(operation: Operation, causes: Causes, made: Sequence[Made], *, se
 
 
 def _steps(operation: Operation, causes: Causes) -> tuple[Step | None, Step | None]:
-    """The steps in which it began and ended."""
+    """The steps in which an operation began and ended."""
     process = operation.process
     return causes.begin_step(process, operation.invoke_ns), causes.end_step(process, _end(operation))
 
@@ -108,18 +108,20 @@ def _named(span: Span, operation: Operation, name: str) -> Span:
     return msgspec.structs.replace(span, operation=operation, id=name)
 
 
-def _children(way: Way, causes: Causes, made: Sequence[Made]) -> tuple[list[Span], bool]:
-    """The spans on and beside the path, and whether the path is known from end to end."""
-    hops, whole = Path(way, causes, made).hops()
+def _children(bounds: Way, causes: Causes, made: Sequence[Made]) -> tuple[list[Span], bool]:
+    """The spans on and off the critical path, and whether the path is known from end to end."""
+    hops, complete = Path(bounds, causes, made).hops()
     children = [hop.span(causes) for hop in hops]
-    if hops and hops[-1].after.time_ns < way.end_ns:  # on Ray, messages leave once all handlers that were due have run
+    if (
+        hops and hops[-1].after.time_ns < bounds.end_ns
+    ):  # on Ray, messages leave once all handlers that were due have run
         node = hops[-1].after.node
-        children.append(_span("turn", "turn", node, start_ns=hops[-1].after.time_ns, end_ns=way.end_ns))
-    children += _beside(hops, causes, way)
+        children.append(_span("turn", "turn", node, start_ns=hops[-1].after.time_ns, end_ns=bounds.end_ns))
+    children += _beside(hops, causes, bounds)
     on_path = {hop.call.traced.span.id for hop in hops if hop.call is not None}
-    whole = whole and all(one.traced.whole for one in made if one.traced.span.id in on_path)
-    spans = [one.traced.span for one in made if one.traced.span.id not in on_path]
-    return [*children, *(msgspec.structs.replace(span, on_path=False) for span in spans)], whole
+    complete = complete and all(finished.traced.whole for finished in made if finished.traced.span.id in on_path)
+    spans = [finished.traced.span for finished in made if finished.traced.span.id not in on_path]
+    return [*children, *(msgspec.structs.replace(span, on_path=False) for span in spans)], complete
 
 
 class Hop:
@@ -136,7 +138,7 @@ class Hop:
 
     @property
     def is_wait(self) -> bool:
-        """Whether one node did nothing for the operation meanwhile."""
+        """Whether the operation waited inside one node during this hop."""
         return self.call is None and self.message is None and self.before is not None
 
     def span(self, causes: Causes) -> Span:
@@ -165,23 +167,23 @@ class Path:
         last = self._way.last
         if last is None:
             return [], False
-        found: list[Hop] = []
-        step, whole = last, True
+        backwards: list[Hop] = []
+        step, complete = last, True
         while step is not self._begin:
             chain = self._chain(step)
             if chain and chain[-1].before is self._begin:
-                found += chain
+                backwards += chain
                 break
             cut = self._joined(step, chain)
             if cut is None:
-                found += chain
+                backwards += chain
                 earliest = step if not chain else _before(chain[-1])
-                found.append(Hop(None, earliest, None, start_ns=self._way.start_ns))
-                whole = False
+                backwards.append(Hop(None, earliest, None, start_ns=self._way.start_ns))
+                complete = False
                 break
             hops, step = cut
-            found += hops
-        return _merged_waits(found[::-1]), whole
+            backwards += hops
+        return _merged_waits(backwards[::-1]), complete
 
     def _chain(self, step: Step) -> list[Hop]:
         """Follow the causes back from a step, as long as they belong to this operation."""
@@ -192,7 +194,7 @@ class Path:
         return hops
 
     def _cause_of(self, step: Step) -> Hop | None:
-        """The hop that led to a step; None if it is unknown, another operation's or older than this one."""
+        """The hop that led to a step; None if it is unknown, belongs to another operation, or predates this one."""
         message, invoked_ns = step.message, self._way.start_ns
         made = self._made.get((step.node, step.number))
         if made is not None and made.begin is not None and not self._is_older(made.begin):
@@ -215,21 +217,23 @@ class Path:
     def _joined(self, last: Step, chain: list[Hop]) -> tuple[list[Hop], Step] | None:
         """Cut a chain that does not reach the start, at the first node that already had this operation's request.
 
-        Returns the hops from there on, with the wait in that node and the request's hop to it, and the step that sent
-        the request.
+        Returns: the hops from there on, including the wait in that node and the request's hop to it, and the step that
+        sent the request. None if there is no such node.
         """
         steps = [last, *map(_before, chain)]
-        for place in range(len(steps) - 1, -1, -1):
-            step = steps[place]
+        for index in range(len(steps) - 1, -1, -1):
+            step = steps[index]
             if self._begin is not None and step.node == self._begin.node and step.number > self._begin.number:
-                return [*chain[:place], Hop(self._begin, step, None, start_ns=self._way.start_ns)], self._begin
-            known = [one for one in self._anchors if one.node == step.node and one.number <= step.number]
-            for anchor in known:
+                return [*chain[:index], Hop(self._begin, step, None, start_ns=self._way.start_ns)], self._begin
+            arrivals = [
+                request for request in self._anchors if request.node == step.node and request.number <= step.number
+            ]
+            for anchor in arrivals:
                 hop = self._cause_of(anchor)
                 if hop is None:
                     continue
                 wait = [] if anchor is step else [Hop(anchor, step, None, start_ns=anchor.time_ns)]
-                return [*chain[:place], *wait, hop], _before(hop)
+                return [*chain[:index], *wait, hop], _before(hop)
         return None
 
 
@@ -283,25 +287,27 @@ def message_span(message: Message, after: Step, start_ns: int, *, causes: Causes
     )
 
 
-def _beside(hops: list[Hop], causes: Causes, way: Way) -> list[Span]:
-    """The messages that steps on the path sent besides, as far as they were handled before the operation's end.
+def _beside(hops: list[Hop], causes: Causes, bounds: Way) -> list[Span]:
+    """The spans of other messages that steps on the path sent, if they were handled before the operation ended.
 
     Messages of calls are left out, since they have their own spans; so are requests for other operations.
     """
     on_path = {id(hop.message) for hop in hops}
-    found = []
+    spans = []
     for before in dict.fromkeys(hop.before for hop in hops if hop.before is not None):
         for message in before.sent:
             after = message.handled
-            if after is None or after.time_ns > way.end_ns:
+            if after is None or after.time_ns > bounds.end_ns:
                 continue
             if id(message) in on_path or message.source == message.target:
                 continue
-            is_asked = message.process >= FIRST_PROCESS or causes.is_request(message)
-            if is_asked and message.process != way.process:
+            is_request = message.process >= FIRST_PROCESS or causes.is_request(message)
+            if is_request and message.process != bounds.process:
                 continue
-            found.append(message_span(message, after, max(before.time_ns, way.start_ns), causes=causes, on_path=False))
-    return found
+            spans.append(
+                message_span(message, after, max(before.time_ns, bounds.start_ns), causes=causes, on_path=False)
+            )
+    return spans
 
 
 def _span(

@@ -1,6 +1,6 @@
-"""An endpoint that Prometheus scrapes during a run: `/metrics` on the loopback.
+"""An endpoint that Prometheus scrapes during a run: `/metrics` on the loopback interface.
 
-It serves what it was given last; a request never reaches the run.
+It serves the latest snapshot that was passed to `show`, so a request never touches the run.
 """
 
 import threading
@@ -19,13 +19,13 @@ CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
 
 class Endpoint:
-    """Serves metrics while it is entered.
+    """A context manager that serves metrics from a background thread.
 
     Raises: BadRequest if the port can't be bound.
     """
 
     def __init__(self, port: int) -> None:
-        """`port`: 0 takes any that is free."""
+        """`port`: 0 picks a free port."""
         self._text = b""
         try:
             self._server = ThreadingHTTPServer((HOST, port), self._handler())
@@ -49,10 +49,10 @@ class Endpoint:
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                found = self.path.split("?")[0] == PATH
-                text = endpoint._text if found else f"the metrics are at {PATH}\n".encode()
-                self.send_response(200 if found else 404)
-                self.send_header("Content-Type", CONTENT_TYPE if found else "text/plain; charset=utf-8")
+                is_metrics = self.path.split("?")[0] == PATH
+                text = endpoint._text if is_metrics else f"the metrics are at {PATH}\n".encode()
+                self.send_response(200 if is_metrics else 404)
+                self.send_header("Content-Type", CONTENT_TYPE if is_metrics else "text/plain; charset=utf-8")
                 self.send_header("Content-Length", str(len(text)))
                 self.end_headers()
                 self.wfile.write(text)
@@ -73,7 +73,7 @@ class Endpoint:
 
 
 def lines(metrics: Iterable[Metric]) -> Iterator[str]:
-    """Metrics in Prometheus's text format 0.0.4, those of one family together."""
+    """Metrics in Prometheus's text format 0.0.4. They must come grouped by family."""
     last = ""
     for name, labels, values in metrics:
         family = FAMILIES[name]

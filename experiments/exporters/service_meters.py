@@ -19,9 +19,9 @@ class ServiceMeters:
     """Counts requests of clients and of services alike. Times are ns."""
 
     def __init__(self) -> None:
-        self._open: dict[int, tuple[Asks, int]] = {}  # by client process, with the time from which latency counts
-        self._calls = OpenCalls[tuple[Asks, int]]()  # the same of services
-        self._ended: Counter[tuple[Asks, str]] = Counter()  # with the outcome
+        self._open: dict[int, tuple[Asks, int]] = {}  # client process -> its route, and when its latency began
+        self._calls = OpenCalls[tuple[Asks, int]]()  # the same for the calls of services
+        self._ended: Counter[tuple[Asks, str]] = Counter()  # by route and outcome
         self._latencies: dict[Asks, list[int]] = defaultdict(lambda: [0] * (len(BOUNDS_NS) + 1))
         self._latency_ns: Counter[Asks] = Counter()
 
@@ -32,7 +32,7 @@ class ServiceMeters:
     def answered(self, event: Return, time_ns: int) -> None:
         """Record the outcome of a client's request."""
         if event.process in self._open:
-            self._know(self._open.pop(event.process), event, time_ns)
+            self._complete(self._open.pop(event.process), event, time_ns)
 
     def called(self, node: NodeId, event: CallBegan, caller: str, time_ns: int) -> None:
         """Record the start of a call to another service."""
@@ -40,37 +40,37 @@ class ServiceMeters:
 
     def end_calls(self, node: NodeId, event: CallEnded | NodeStopped, time_ns: int) -> None:
         """Record the outcome of a call, or end all calls of a server that crashed."""
-        for asked, end in self._calls.ended_by(node, event):
-            self._know(asked, Return(end.process, end.outcome, end.value, end.error), time_ns)
+        for pending, end in self._calls.ended_by(node, event):
+            self._complete(pending, Return(end.process, end.outcome, end.value, end.error), time_ns)
 
-    def _know(self, asked: tuple[Asks, int], event: Return, time_ns: int) -> None:
-        asks, since_ns = asked
-        self._end(asks, event.outcome, time_ns - since_ns if is_answered(event) else None)
+    def _complete(self, pending: tuple[Asks, int], event: Return, time_ns: int) -> None:
+        route, since_ns = pending
+        self._end(route, event.outcome, time_ns - since_ns if is_answered(event) else None)
 
     def operation(self, service: str, operation: Operation) -> None:
-        """A client's operation of a recorded history, at its end."""
+        """Count a client's operation from a recorded history, at its end."""
         answered = is_answered(operation) and operation.return_ns is not None
         took_ns = (operation.return_ns or 0) - operation.intended_ns if answered else None
         self._end((service, operation.workload), operation.outcome, took_ns)
 
-    def _end(self, asks: Asks, outcome: str, took_ns: int | None) -> None:
-        self._ended[asks, outcome] += 1
+    def _end(self, route: Asks, outcome: str, took_ns: int | None) -> None:
+        self._ended[route, outcome] += 1
         if took_ns is not None:
-            self._latencies[asks][bisect_left(BOUNDS_NS, took_ns)] += 1
-            self._latency_ns[asks] += took_ns
+            self._latencies[route][bisect_left(BOUNDS_NS, took_ns)] += 1
+            self._latency_ns[route] += took_ns
 
     def requests(self) -> Iterator[tuple[Asks, str, int]]:
-        """How many ended so far, by service, caller and outcome."""
-        return ((asks, outcome, count) for (asks, outcome), count in self._ended.items())
+        """The number of requests that have ended, by route and outcome."""
+        return ((route, outcome, count) for (route, outcome), count in self._ended.items())
 
     def latencies(self) -> Iterator[tuple[Asks, tuple[float, ...]]]:
-        """A histogram of each, as `Metric.values` has it."""
-        for asks, counts in self._latencies.items():
-            yield asks, histogram(counts, self._latency_ns[asks])
+        """The latency histogram of each route, in the form of `Metric.values`."""
+        for route, counts in self._latencies.items():
+            yield route, histogram(counts, self._latency_ns[route])
 
 
 def histogram(counts: list[int], total_ns: int) -> tuple[float, ...]:
-    """The running counts of buckets, then the sum in seconds."""
+    """The cumulative counts of the buckets, then the sum in seconds."""
     running, total = [], 0
     for count in counts:
         total += count

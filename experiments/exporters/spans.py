@@ -1,17 +1,18 @@
 """Spans of operations across nodes: where each one spent its time, from its invoke to its return.
 
-An operation's span holds hops, one after another, which fill it without gaps: a message from the handler run that asked
-for it to the one that took it, or a wait inside a node. A hop's own parts fill it likewise: `handler` (real time),
-`disk` (behind the barrier until all saves are durable), `turn` (until the loop let it go, on the real clock), `link`,
-`queue` and `cpu`. So the parts add up to the operation's time.
+An operation's span is filled, without gaps, by consecutive hops. A hop is a message from the handler run that sent it
+to the one that handled it, or a wait inside a node. A hop is filled in turn by its parts: `handler` (real time), `disk`
+(held at the durability barrier), `turn` (until the event loop released it, on the real clock), `link`, `queue` and
+`cpu`. So the parts add up to the operation's latency.
 
-The hops are found backwards, from the step that ended the operation to the message that caused it, and so on. Where
-that leads to something older than the operation's request (a batch that an earlier acknowledgement set off), the
-request waited in that node until then. Other messages of the same steps that were handled while the operation was open,
-such as those to a quorum's other members, are included with `on_path` false.
+The hops are found backwards, from the step that ended the operation to the message that caused that step, and so on. If
+this leads to something older than the operation's request (a batch that an earlier acknowledgement triggered), the
+request waited in that node until then. Other messages from the same steps that were handled while the operation was
+open, such as those to a quorum's other members, are included with `on_path` false.
 
-A call that a service made for the operation is a span with its own hops. On the path it replaces those hops; a call
-that no caller waited for is off the path. One that outlasted the operation is a separate span that names its parent.
+A call that a service made for the operation is a span with its own hops, and is a single hop of the operation's path. A
+call that no caller waited for is off the path. One that outlasted the operation is a separate span that names its
+parent.
 """
 
 from collections import Counter, defaultdict
@@ -40,7 +41,7 @@ class Happened(msgspec.Struct, frozen=True, kw_only=True):
 
     step: Step | None = None
     sync: Sync | None = None
-    lost: Message | None = None  # that its link dropped, or that was not handled
+    lost: Message | None = None  # a message that its link dropped, or that was never handled
     traced: Traced | None = None
 
 
@@ -57,7 +58,7 @@ def check_recorded(stored: StoredRun) -> None:
 
 
 def happenings(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None) -> Iterator[Happened]:
-    """All steps and lost messages of a run and the operations that began and ended in a stretch of time.
+    """All steps and lost messages of a run and the operations that began and ended within a period.
 
     Steps come in order of time, and each operation after all that happened up to its end.
 
@@ -103,7 +104,7 @@ class Upcoming:
         self._next = next(found, None)
 
     def ended_before(self, time_ns: int | None) -> Iterator[Operation]:
-        """The next operations that ended before that time; None: all."""
+        """Yield the next operations that ended before `time_ns`; all of them if it is None."""
         while self._next is not None and self._next.ended_ns is not None:
             if time_ns is not None and self._next.ended_ns >= time_ns:
                 return
@@ -115,14 +116,14 @@ class Tracer:
     """Traces operations and calls as they end. A call is kept until its parent has ended."""
 
     def __init__(self, causes: Causes, calls: Calls, begun: Mapping[int, int]) -> None:
-        """`begun`: how many operations of each client process are left out, since they came before."""
+        """`begun`: by client process, the number of operations that precede the traced period."""
         self._causes = causes
         self._calls = calls
         self._serials = Counter(begun)
         self._made: dict[Name, list[Made]] = defaultdict(list)
 
     def ended_before(self, time_ns: int | None, waiting: Upcoming) -> Iterator[Traced]:
-        """The traces of all that ended before that time (None: all), except calls whose parent is still open."""
+        """Trace everything that ended before `time_ns` (None: no limit), except calls whose parent is still open."""
         for call, operation in self._calls.ended_before(time_ns):
             parts = self._made.pop(call.name, ())
             made = trace_call(operation, self._causes, parts, service=call.event.service, name=_id(call.name))
@@ -137,8 +138,8 @@ class Tracer:
             yield trace(operation, self._causes, self._made.pop(name, ()), name=_id(name))
 
     def rest(self) -> Iterator[Traced]:
-        """Calls for operations that never ended."""
-        return (made.traced for those in self._made.values() for made in those)
+        """The traces of calls whose parent operation never ended."""
+        return (made.traced for calls in self._made.values() for made in calls)
 
     def _is_open(self, name: Name) -> bool:
         process, serial = name

@@ -1,7 +1,7 @@
 """Reads histories from the files of other tools. Start with `read_history` below; `building.py` turns what the readers
 return into a history. To add a format, write its file here and add its line to FORMATS.
 
-Each reader gives the operations of a file in chunks, so that the file is never in memory as a whole.
+Each reader yields the operations of a file in chunks, so that the file is never in memory as a whole.
 """
 
 from collections.abc import Callable, Iterator
@@ -26,7 +26,7 @@ class Format(NamedTuple):
     """How a format is read."""
 
     read: Callable[[BinaryIO, Callable[[HistoryError], None] | None, Notes], Iterator[Rows]]
-    failed: str  # how to read a failed compare-and-set without a cause: see `read_history`
+    failed: str  # default meaning of a failed compare-and-set that has no error: see `read_history`
 
 
 FORMATS: dict[str, Format] = {
@@ -39,14 +39,14 @@ FORMATS: dict[str, Format] = {
 
 
 class Foreign(NamedTuple):
-    """A history from a file."""
+    """A history imported from a file, with notes on how it was read."""
 
     history: Columns
     format: str
     failed: str
-    skipped: list[HistoryError]  # lines left out, with --lenient; the first thousand
+    skipped: list[HistoryError]  # lines skipped by --lenient; at most the first SKIPPED_KEPT
     skipped_count: int
-    notes: tuple[str, ...] = ()  # what was assumed, and what left out
+    notes: tuple[str, ...] = ()  # what was assumed, and what was ignored
     lines: Ints = np.empty(0, np.int64)  # the line in which each operation begins
 
 
@@ -61,14 +61,15 @@ def read_history(
     failed: str | None = None,
     independent: bool | None = None,
 ) -> Foreign:
-    """Read a file of any format, packed or not, in any encoding that can be detected; `-` is standard input.
+    """Read a history in any format, compressed or not, in any encoding that can be detected; `-` is standard input.
 
     Args:
-        format_name: in FORMATS; None: by content.
-        lenient: leave out lines and events that can't be read or contradict others, instead of refusing the file.
-        failed: "observed": a compare-and-set that failed says that the state was not the one it expected; "dropped": it
-            says nothing. None: the format's default.
-        independent: values are [key value]; None: if all look like that and no register could hold them.
+        format_name: a key of FORMATS; None: detect it from the content.
+        lenient: skip lines and events that can't be read or contradict others, instead of rejecting the file.
+        failed: "observed": a failed compare-and-set shows that the state was not the expected one; "dropped": it shows
+            nothing. None: the format's default.
+        independent: whether values are [key value] pairs; None: they are if all are pairs that no plain register could
+            hold.
 
     Raises: HistoryError with the line; OSError.
     """
@@ -106,7 +107,7 @@ def read_history(
 
 
 def _is_fenced(head: bytes) -> bool:
-    """Whether a fence comes before the first record, as in a history that was copied from a page."""
+    """Whether a Markdown code fence precedes the first record, as in a history copied from a web page."""
     fence = FENCE.search(head)
     if fence is None:
         return False
@@ -118,17 +119,17 @@ def _is_fenced(head: bytes) -> bool:
 
 
 def _is_instant(history: Columns) -> bool:
-    """Whether all calls and returns have one time."""
+    """Whether all calls and returns have the same time."""
     time_ns = history.invoke_ns[0]
     return bool(time_ns == history.invoke_ns[-1] and np.isin(history.return_ns, (time_ns, NEVER_NS)).all())
 
 
 def _begin(file: Source, notes: Notes) -> str:
     """Detect a file's format and return its name. Skips the lines above the first record."""
-    found = look_at(file.head)
-    if found.title:
-        shown = found.title[0][:60].decode(errors="replace")
-        notes.add(f"left out above the first record: {shown}{', ...' if len(found.title) > 1 else ''}")
-    if found.lines:
-        file.leave_out(found.lines)
-    return found.format
+    recognised = look_at(file.head)
+    if recognised.title:
+        shown = recognised.title[0][:60].decode(errors="replace")
+        notes.add(f"left out above the first record: {shown}{', ...' if len(recognised.title) > 1 else ''}")
+    if recognised.lines:
+        file.leave_out(recognised.lines)
+    return recognised.format

@@ -19,7 +19,7 @@ TIMES = ("called", "ended")
 
 
 class Rows:
-    """A chunk of operations as lists, one item each."""
+    """A chunk of operations as parallel lists, with one item per operation."""
 
     __slots__ = (
         "called", "client", "ended", "error", "final", "function", "key", "line", "outcome", "result", "timed", "value",
@@ -31,16 +31,16 @@ class Rows:
         self.key: Sequence[Any] = []
         self.value: Sequence[Any] = []
         self.result: Sequence[Any] = []
-        self.called: Sequence[int | float] | NDArray[Any] = []  # fractions: see `times`
-        self.ended: Sequence[int | float] | NDArray[Any] = []  # NEVER_NS: the client never learned of an end
+        self.called: Sequence[int | float] | NDArray[Any] = []  # times may be fractional: see `times.py`
+        self.ended: Sequence[int | float] | NDArray[Any] = []  # NEVER_NS: the operation never returned
         self.outcome: Sequence[int] = []
         self.error: Sequence[Any] = []
         self.line: Sequence[int] = []
-        self.final: Sequence[bool] = []  # see `Columns.final`; empty: none is
-        self.timed = True  # False: times count events
+        self.final: Sequence[bool] = []  # see `Columns.final`; empty if no operation is final
+        self.timed = True  # False: the times are only positions in the file's order of events
 
     def only(self, rows: Sequence[int]) -> "Rows":
-        """These rows alone."""
+        """Keep only the rows with these indexes, in place. Returns self."""
         if len(rows) < len(self.line):
             for name in set(self.__slots__) - ({"timed"} if len(self.final) else {"timed", "final"}):
                 column = getattr(self, name)
@@ -61,11 +61,11 @@ class HistoryBuilder:
         self._functions, self._keys, self._errors, self._clients = Names(), Names(), Names(), Names()
         self._chunks: dict[str, list[NDArray[Any]]] = {}
         self.timed = True
-        self.unit = "ns"  # of the times, once it is finished
-        self.lines: Ints = np.empty(0, np.int64)  # the line in which each operation begins, after `finish`
+        self.unit = "ns"  # of the times in the file; set by `finish`
+        self.lines: Ints = np.empty(0, np.int64)  # the line on which each operation begins; set by `finish`
 
     def add(self, rows: Rows) -> None:
-        """Take a chunk, whose values must be frozen. Raises HistoryError if a time does not fit."""
+        """Append a chunk, whose values must be frozen. Raises HistoryError if a time is out of range."""
         if not len(rows.line):
             return
         try:
@@ -92,7 +92,7 @@ class HistoryBuilder:
             self._chunks.setdefault(name, []).append(column)
 
     def _clients_of(self, clients: Sequence[Any]) -> Ints:
-        """Clients as numbers: a number stays what it is, any other name gets a negative one."""
+        """Client ids as integers: an integer is kept, and any other name is mapped to a negative one."""
         if set(map(type, clients)) <= {int}:
             try:
                 return np.array(clients, dtype=np.int64)
@@ -103,7 +103,7 @@ class HistoryBuilder:
         return np.array([client if _is_number(client) else next(codes) for client in clients], dtype=np.int64)
 
     def finish(self, *, failed: str, skip: Callable[[HistoryError], None] | None = None) -> Columns:
-        """The history. Raises HistoryError with the line if it contradicts itself, or has no operation.
+        """Build the history. Raises HistoryError with the line if it contradicts itself, or has no operation.
 
         Args:
             skip: called for each operation that contradicts others, which is then left out.
@@ -124,8 +124,8 @@ class HistoryBuilder:
                 column = {name: np.delete(values, error.row) for name, values in column.items()}
         called, ended, outcome = column["called"], column["ended"], column["outcome"]
         values, results = self._values.build("value"), self._values.build("result")
-        for one in (values, results):
-            one.table = as_python_has_it(one.table) if isinstance(one.table, list) else one.table
+        for built in (values, results):
+            built.table = as_python_has_it(built.table) if isinstance(built.table, list) else built.table
         if len(called) < len(values.codes):
             kept = column["at"]
             values, results = values.take(kept), results.take(kept)
@@ -156,7 +156,7 @@ class HistoryBuilder:
 
 
 def _numbers(lines: Sequence[int]) -> Ints:
-    if isinstance(lines, range):  # numpy would ask it for each number
+    if isinstance(lines, range):  # np.array would iterate over the range in Python
         return np.arange(lines.start, lines.stop, lines.step, dtype=np.int64)
     return np.array(lines, dtype=np.int64)
 
@@ -199,26 +199,26 @@ def check_times(column: dict[str, NDArray[Any]]) -> None:
     _refuse(np.abs(called) > LIMIT_NS, line, lambda row: f"call {called[row]} is out of range")
     _refuse((ended != NEVER_NS) & (np.abs(ended) > LIMIT_NS), line, lambda row: f"return {ended[row]} is out of range")
     _refuse(ended < called, line, lambda row: f"it returns at {ended[row]}, before its call at {called[row]}")
-    # A client's operations in order of call; of one moment first those that left its number free, then by return.
+    # Sort each client's operations by call time. Ties: those that never returned come first, the others by return time.
     order = np.lexsort((np.where(ended == NEVER_NS, -NEVER_NS, ended), called, client))
     same = client[order][1:] == client[order][:-1]
-    known = ended[order][:-1] != NEVER_NS  # one that never returned leaves its number free
-    overlap = np.flatnonzero(same & known & (ended[order][:-1] > called[order][1:]))
+    returned = ended[order][:-1] != NEVER_NS  # after an operation that never returned, its client id may be reused
+    overlap = np.flatnonzero(same & returned & (ended[order][:-1] > called[order][1:]))
     if len(overlap):
         first = overlap[np.argmin(line[order][1:][overlap])]
-        one, two = order[first], order[first + 1]
+        earlier, later = order[first], order[first + 1]
         raise Contradiction(
-            f"client {client[two]} calls at {called[two]} while its operation of line {line[one]} is open "
-            f"({called[one]} to {ended[one]})",
-            line=int(line[two]),
-            row=int(two),
+            f"client {client[later]} calls at {called[later]} while its operation of line {line[earlier]} is open "
+            f"({called[earlier]} to {ended[earlier]})",
+            line=int(line[later]),
+            row=int(later),
         )
 
 
-def _refuse(wrong: NDArray[np.bool_], line: Ints, what: Any) -> None:
-    rows = np.flatnonzero(wrong)
+def _refuse(invalid: NDArray[np.bool_], line: Ints, message_of: Any) -> None:
+    rows = np.flatnonzero(invalid)
     if len(rows):
-        raise Contradiction(what(rows[0]), line=int(line[rows[0]]), row=int(rows[0]))
+        raise Contradiction(message_of(rows[0]), line=int(line[rows[0]]), row=int(rows[0]))
 
 
 def columns_from(rows: Iterable[Rows], *, failed: str = "dropped") -> Columns:

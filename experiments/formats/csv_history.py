@@ -20,9 +20,9 @@ from splitbrain.experiments.formats.record_events import events_of
 from splitbrain.experiments.formats.values import DEEPEST, TOO_DEEP, TooDeep, freeze
 
 SEPARATORS = (",", ";", "\t", "|")
-NEEDED = 3  # columns that are known, at least
+NEEDED = 3  # a header must have at least this many recognised columns
 WORDS = {"": None, "nil": None, "null": None, "NULL": None, "None": None, "True": True, "False": False}
-GUARD = "'"  # before a text that a spreadsheet would take for a formula
+GUARD = "'"  # prefix that stops a spreadsheet from treating a text as a formula
 OF_SPREADSHEETS = frozenset(("#N/A", "#VALUE!", "#REF!", "#DIV/0!", "#NAME?", "#NUM!", "#NULL!", "########"))
 OPENING = ("(", "[", "{")
 FORMULA = ("=", "+", "-", "@", "\t", "\r")
@@ -35,7 +35,7 @@ class Header(NamedTuple):
     separator: str
 
     def value(self, name: str, cell: str) -> Any:
-        """What a cell under a name holds."""
+        """Parse a cell of the column `name`."""
         if cell.startswith(GUARD) and cell[1:2] in FORMULA:
             cell = cell[1:]
         meaning = meaning_of(name)
@@ -46,20 +46,23 @@ class Header(NamedTuple):
 
 
 def header_of(line: str) -> Header | None:
-    """The names of columns, if this line holds any that a history has."""
+    """Parse a line as a header; None if it does not name the columns of a history."""
     for separator in SEPARATORS:
         try:
             names = [name.strip() for name in next(csv.reader([line], delimiter=separator), [])]
-        except csv.Error:  # a line without end, or with a carriage return inside
+        except csv.Error:  # an overlong line, or one with a carriage return inside
             return None
-        known = {meaning_of(name) for name in names} - {None}
-        if len(known) >= NEEDED and known & {"f", "type"}:
+        meanings = {meaning_of(name) for name in names} - {None}
+        if len(meanings) >= NEEDED and meanings & {"f", "type"}:
             return Header(names, separator)
     return None
 
 
 def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Rows]:
-    """The operations in chunks: a row holds one, or one event. Raises HistoryError with the line, unless skipped."""
+    """Yield the operations in chunks; a CSV row holds an operation or an event.
+
+    Raises: HistoryError with the line, unless `skip` is given.
+    """
     notes = notes or Notes()
     tables = _tables(file, skip, notes)
     first = next(tables, None)
@@ -72,7 +75,7 @@ def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Row
 
 
 def _of_one_run(tables: Iterable[Table]) -> Iterator[Table]:
-    """The tables. Raises HistoryError if our own export holds several runs, since their clients are different ones."""
+    """Pass the tables through. Raises HistoryError if an export holds several runs, whose clients are unrelated."""
     runs: dict[Any, None] = {}
     for table in tables:
         runs |= dict.fromkeys(table["run"])
@@ -83,7 +86,7 @@ def _of_one_run(tables: Iterable[Table]) -> Iterator[Table]:
 
 def _tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
     lines = _lines(file, skip)
-    header = next((found for _, line in lines if (found := header_of(line))), None)
+    header = next((candidate for _, line in lines if (candidate := header_of(line))), None)
     if header is None:
         raise HistoryError("no line names the columns: process,type,f,value,time or client,f,value,call,return")
     records: list[dict[str, Any]] = []
@@ -92,9 +95,9 @@ def _tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
         if any(cells[len(header.names) :]):
             skip_or_raise(HistoryError(f"{len(cells)} cells under {len(header.names)} names", line=number), skip)
             continue
-        wrong = next((cell for cell in cells if cell in OF_SPREADSHEETS), None)
-        if wrong is not None:
-            skip_or_raise(HistoryError(f"{wrong} is a spreadsheet's error, and no value", line=number), skip)
+        error_cell = next((cell for cell in cells if cell in OF_SPREADSHEETS), None)
+        if error_cell is not None:
+            skip_or_raise(HistoryError(f"{error_cell} is a spreadsheet's error, and no value", line=number), skip)
             continue
         try:
             records.append({name: header.value(name, cell) for name, cell in zip(header.names, cells, strict=False)})
@@ -109,7 +112,7 @@ def _tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
 
 
 def _rows(lines: Iterator[tuple[int, str]], header: Header) -> Iterator[tuple[int, list[str]]]:
-    """The cells of each row that has any and is no comment, with the line in which it ends."""
+    """Yield the line number and cells of each row but blanks and comments. A multi-line row gets its last line."""
     number = 0
 
     def texts() -> Iterator[str]:
@@ -146,7 +149,7 @@ def _lines(file: BinaryIO, skip: Skip) -> Iterator[tuple[int, str]]:
 
 
 def value_of(cell: str) -> Any:
-    """What a cell holds: nothing, a number, a list, or else a text. Raises TooDeep."""
+    """Parse a cell as None, a boolean, a number or a collection, or else keep it as text. Raises TooDeep."""
     if cell in WORDS:
         return WORDS[cell]
     is_collection = cell.lstrip()[:1] in OPENING

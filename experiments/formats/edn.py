@@ -1,4 +1,4 @@
-"""EDN, as far as histories need it: a stream of forms out of a file, in bounded memory and without recursion.
+"""A parser for the subset of EDN that histories use. It streams forms in bounded memory and without recursion.
 
 Source: the EDN specification (github.com/edn-format/edn). Keywords and symbols become texts without their colon, lists
 and vectors tuples, sets sorted tuples, maps `Map`s; a tagged literal or a record becomes what it tags. Comments,
@@ -18,8 +18,8 @@ from splitbrain.experiments.formats.values import DEEPEST, TOO_DEEP, Truth, pair
 
 CHUNK_CHARACTERS = 1 << 20
 FORM_CHARACTERS = 1 << 24
-"""The longest text, number or name: 16 Mi characters."""
-OPERATION_FORMS = 1_000_000  # forms in one operation
+"""The longest string, number or name: 16 Mi characters."""
+OPERATION_FORMS = 1_000_000  # the most forms that one operation may have
 
 TOKEN = re.compile(
     r"""[\s,]*+(?:;[^\n]*+(?:\n[\s,]*+|$))*+
@@ -34,7 +34,7 @@ FLAT = re.compile(
     re.VERBOSE,
 )
 LINES = re.compile(r"""[\s,]*+(?P<maps>(?:\{[^{}()"#;\\^'`~@\n]*+\}\n)++)""")
-"""Maps, one a line, in which are only words, numbers and vectors, these perhaps in one another."""
+"""Consecutive maps, one per line, that hold only keywords, symbols, numbers and (possibly nested) vectors."""
 WORD_END = re.compile(r"(?<=[a-zA-Z_*+!?/.-])(?=[ \]]|$)")
 PAIR = re.compile(r""":([^\s,;"(){}\[\]\\]+)[\s,]+("[^"]*"|\[[^\]]*\]|[^\s,;"(){}\[\]\\]+)""")
 ITEM = re.compile(r"[^\s,]+")
@@ -57,11 +57,11 @@ WORDS: dict[str, Any] = {
 
 
 class Map(dict[Any, Any]):
-    """An EDN map, while its event is taken apart."""
+    """An EDN map. Maps that become values of a history are converted to tuples of pairs by `thaw`."""
 
 
 class Form(NamedTuple):
-    """A form at the top, or an item of the one list or vector at the top, and the line in which it begins."""
+    """A top-level form, or an item of the single top-level list or vector, with the line on which it begins."""
 
     value: Any
     line: int
@@ -75,7 +75,7 @@ class Open:
     def __init__(self, kind: str) -> None:
         self.kind = kind
         self.items: list[Any] = []
-        self.skip = 0  # forms that come next and are to be left out
+        self.skip = 0  # how many of the next forms to discard (after `#_` or `^`)
         self.tags = 0
 
 
@@ -86,12 +86,12 @@ class Reader:
         self._file = file
         self._text = ""
         self._at = 0
-        self._line = 1  # of `_counted`
+        self._line = 1  # the line number at offset `_counted`
         self._counted = 0
-        self._slow = 0  # up to here forms are read one by one
+        self._slow = 0  # the `_lines` fast path is off up to this offset
         self._pending = b""
         self._over = False
-        self.inside: str | None = None  # the bracket of the one collection at the top
+        self.inside: str | None = None  # the opening bracket of the single top-level collection, if there is one
         self.finished = False
 
     def forms(self) -> Iterator[Form]:
@@ -109,7 +109,7 @@ class Reader:
             yield form
 
     def line(self) -> int:
-        """The line that the reader has come to."""
+        """The current line number."""
         self._line += self._text.count("\n", self._counted, self._at)
         self._counted = self._at
         return self._line
@@ -152,63 +152,63 @@ class Reader:
         return True
 
     def _flat(self) -> Form | None:
-        """The next form, if it is a map of keywords to simple values within what was read: the common case, quickly."""
-        found = None if self.finished else FLAT.match(self._text, self._at)
-        if found is None:
+        """Fast path for the common case: the next form, if it is a buffered map of keywords to simple values."""
+        match = None if self.finished else FLAT.match(self._text, self._at)
+        if match is None:
             return None
-        begin = found.start("map")
+        begin = match.start("map")
         self._line += self._text.count("\n", self._counted, begin)
-        self._counted, self._at = begin, found.end()
+        self._counted, self._at = begin, match.end()
         entries = Map()
-        for key, value in PAIR.findall(found["map"]):
+        for key, value in PAIR.findall(match["map"]):
             entries[key] = simple(value)
         return Form(entries, self._line)
 
     def _lines(self) -> list[Form]:
-        """The next forms, if they are maps of simple words on a line each: all that were read, at once."""
-        found = None if self.finished or self._at < self._slow else LINES.match(self._text, self._at)
-        if found is None:
+        """Fastest path: parse at once all buffered lines that each hold one simple map; empty if there are none."""
+        match = None if self.finished or self._at < self._slow else LINES.match(self._text, self._at)
+        if match is None:
             return []
-        maps = _by_json(found["maps"])
+        maps = _by_json(match["maps"])
         if maps is None:
-            self._slow = found.end()
+            self._slow = match.end()
             return []
-        self._at = found.start("maps")
+        self._at = match.start("maps")
         first = self.line()
-        self._at = found.end()
+        self._at = match.end()
         return [Form(entries, line) for line, entries in enumerate(maps, first)]
 
     def _token(self) -> tuple[str, str]:
         """(kind, text) of the next token."""
         while True:
-            found = TOKEN.match(self._text, self._at)
-            whole = found is not None and (found.end() < len(self._text) or self._over)
-            if found is not None and whole:
-                self._at = found.end()
-                kind = found.lastgroup or ""
-                return kind, found[kind]
-            if found is None and len(self._text) - self._at > UNDOUBTED:
-                self._refuse_what_no_more_text_can_mend()
+            match = TOKEN.match(self._text, self._at)
+            complete = match is not None and (match.end() < len(self._text) or self._over)
+            if match is not None and complete:
+                self._at = match.end()
+                kind = match.lastgroup or ""
+                return kind, match[kind]
+            if match is None and len(self._text) - self._at > UNDOUBTED:
+                self._raise_unless_in_string()
             if len(self._text) - self._at > FORM_CHARACTERS:
                 raise HistoryError("a form of more than 16 MiB", line=self.line())
             if not self._fill() and TOKEN.match(self._text, self._at) is None:
                 self._skip_space()
                 rest = self._text[self._at : self._at + 200]
-                what = "a text that is not closed" if rest.startswith('"') else f"unreadable: {rest[:40]!r}"
-                raise HistoryError(what, line=self.line())
+                problem = "a text that is not closed" if rest.startswith('"') else f"unreadable: {rest[:40]!r}"
+                raise HistoryError(problem, line=self.line())
 
-    def _refuse_what_no_more_text_can_mend(self) -> None:
+    def _raise_unless_in_string(self) -> None:
         self._skip_space()
         rest = self._text[self._at : self._at + 20]
         if rest and rest[0] != '"':
             raise HistoryError(f"unreadable: {rest!r}", line=self.line())
 
     def _skip_space(self) -> None:
-        found = SPACE.match(self._text, self._at)
-        self._at = found.end() if found else self._at
+        match = SPACE.match(self._text, self._at)
+        self._at = match.end() if match else self._at
 
     def _next(self) -> Form | None:
-        """The next form by the general way."""
+        """The next form, by the general parser; None at the end of the file."""
         stack: list[Open] = []
         line, count = 0, 0
         top = Open("")
@@ -219,7 +219,7 @@ class Reader:
                 line = self.line()
             if count > OPERATION_FORMS:
                 raise HistoryError(f"more than {OPERATION_FORMS:,} forms in one operation", line=line)
-            place = stack[-1] if stack else top
+            parent = stack[-1] if stack else top
             if kind == "end":
                 self._end(stack, line)
                 return None
@@ -239,17 +239,17 @@ class Reader:
                     continue
                 value = _closed(stack.pop(), text, self)
             elif kind in ("discard", "meta"):
-                place.skip += 1
+                parent.skip += 1
                 continue
             elif kind in ("tag", "quote"):
                 continue
             else:
                 value = _atom(kind, text)
-            place = stack[-1] if stack else top
-            if place.skip:
-                place.skip -= 1
+            parent = stack[-1] if stack else top
+            if parent.skip:
+                parent.skip -= 1
             elif stack:
-                place.items.append(value)
+                parent.items.append(value)
             else:
                 return Form(value, line)
 
@@ -261,19 +261,19 @@ class Reader:
         self.finished = True
 
     def _close(self, text: str) -> None:
-        """The end of the list or vector at the top."""
+        """Handle the closing bracket of the top-level list or vector."""
         if not self.inside or CLOSING[self.inside] != text or self.finished:
             raise HistoryError(f"a closing {text} that nothing opened", line=self.line())
         self.finished = True
 
 
 def _by_json(text: str) -> list[Map] | None:
-    """Parse maps as JSON, which is fast; None if they have words that JSON lacks."""
+    """Parse maps by rewriting them as JSON, which is fast; None if they hold tokens that JSON lacks."""
     text = " ".join(text.replace(",", " ").replace("{", "[").replace("}", "]").replace("][", "] [").split())
     text = text.replace("[ ", "[").replace(" ]", "]").replace(" nil", " ~").replace("[nil", "[~")  # no map has a ~
     text = WORD_END.sub('"', text).replace(":", '"').replace("~", "null").replace(" ", ",")
     data = f"[{text}]".encode()
-    if is_deeper(data, DEEPEST):  # the general way names the line
+    if is_deeper(data, DEEPEST):  # fall back to the general parser, whose error names the line
         return None
     try:
         maps = msgspec.json.decode(data)
@@ -285,7 +285,7 @@ def _by_json(text: str) -> list[Map] | None:
 
 
 def _closed(opened: Open, text: str, reader: Reader) -> Any:
-    """The value of a collection."""
+    """The value of a collection that the bracket `text` closes. Raises HistoryError if it is malformed."""
     if CLOSING[opened.kind] != text:
         raise HistoryError(f"a closing {text} where {CLOSING[opened.kind]} was due", line=reader.line())
     items = opened.items
@@ -300,7 +300,7 @@ def _closed(opened: Open, text: str, reader: Reader) -> Any:
 
 
 def thaw(value: Any) -> Any:
-    """A value that can be a key or an item: maps become tuples of pairs."""
+    """Make a value hashable, for use as a key or an item: maps become tuples of pairs."""
     return pairs((key, thaw(item)) for key, item in value.items()) if isinstance(value, Map) else value
 
 
@@ -313,7 +313,7 @@ def _atom(kind: str, text: str) -> Any:
 
 
 def atom(text: str) -> Any:
-    """A word of EDN as a value; keywords, symbols and what looks like no number are texts."""
+    """The value of an EDN atom. Keywords, symbols and anything else that is not a number become strings."""
     if text in WORDS:
         return WORDS[text]
     if text[0] == ":":
@@ -326,7 +326,7 @@ def atom(text: str) -> Any:
 
 
 def simple(text: str) -> Any:
-    """A value of a flat map: a text without escapes, a vector of words, or a word."""
+    """Parse a value of a flat map: a string without escapes, a vector of atoms, or an atom."""
     first = text[0]
     if first == '"':
         return text[1:-1]
@@ -339,6 +339,6 @@ def unescaped(text: str) -> str:
     return re.sub(r"\\(u[0-9a-fA-F]{4}|.)", _escape, text, flags=re.DOTALL)
 
 
-def _escape(found: re.Match[str]) -> str:
-    mark = found[1]
+def _escape(match: re.Match[str]) -> str:
+    mark = match[1]
     return chr(int(mark[1:], 16)) if len(mark) == 5 else ESCAPES.get(mark, mark)

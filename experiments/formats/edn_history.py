@@ -14,13 +14,13 @@ from splitbrain.experiments.formats.notes import Notes
 from splitbrain.experiments.formats.times import LIMIT_NS
 from splitbrain.experiments.formats.values import Truth
 
-SEEKS = "seek-to-beginning?"  # of an `assign`, see `splitbrain.experiments.checkers.messages.polls`
-REBALANCES = "rebalance-log"  # of a transaction of that test
+SEEKS = "seek-to-beginning?"  # a field of `assign` operations: see `splitbrain.experiments.checkers.messages.polls`
+REBALANCES = "rebalance-log"  # a field of transactions in Jepsen's Kafka test
 KNOWN = {"process", "type", "f", "value", "time", "key", "error", "index", "node", "final?", SEEKS, REBALANCES}
 
 
 def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Rows]:
-    """The operations in chunks. Raises HistoryError with the line's number, unless `skip` takes it."""
+    """Yield the operations in chunks. Raises HistoryError with the line number, unless `skip` is given."""
     notes = notes or Notes()
     return Pairing(skip, notes).rows(_events(file, skip, notes))
 
@@ -57,13 +57,13 @@ class BadEvent(HistoryError):
 
 def event_of(form: Form) -> Event | None:
     """A map as an event; None for events of the nemesis. Raises BadEvent."""
-    given = form.value
-    if not isinstance(given, Map):
-        raise BadEvent(f"no map, but {str(given)[:40]!r}", form)
-    process, kind, function = (_word(given.get(name)) for name in ("process", "type", "f"))
+    fields = form.value
+    if not isinstance(fields, Map):
+        raise BadEvent(f"no map, but {str(fields)[:40]!r}", form)
+    process, kind, function = (_word(fields.get(name)) for name in ("process", "type", "f"))
     if process in NEMESIS:
         return None
-    is_txn = (process is None or function is None) and is_transaction(given.get("value"))
+    is_txn = (process is None or function is None) and is_transaction(fields.get("value"))
     if is_txn and function is None:
         function = "txn"
     if kind not in TYPES:
@@ -77,20 +77,20 @@ def event_of(form: Form) -> Event | None:
         )
     if not isinstance(function, str):
         raise BadEvent(":f is missing, or not a name", form)
-    time = given.get("time")
+    time = fields.get("time")
     if time is not None and (type(time) is not int or abs(time) > LIMIT_NS):
         raise BadEvent(f":time {time!r} is not a number of nanoseconds", form)
-    value, error, key = (thaw(given.get(name)) for name in ("value", "error", "key"))
-    if given.get(SEEKS) is Truth.TRUE:
+    value, error, key = (thaw(fields.get(name)) for name in ("value", "error", "key"))
+    if fields.get(SEEKS) is Truth.TRUE:
         key = FROM_BEGINNING
     if function in STEPS and kind != "invoke":
-        value = with_rebalances(value, thaw(given.get(REBALANCES)))
-    final = given.get("final?") or given.get("final")
+        value = with_rebalances(value, thaw(fields.get(REBALANCES)))
+    final = fields.get("final?") or fields.get("final")
     return Event(process, str(kind), function, key, value, time, error, form.line, final is Truth.TRUE)
 
 
 def _word(value: Any) -> Any:
-    """A field that may be a keyword or a text: `:ok`, "ok" and ":ok" are the same."""
+    """Normalise a field that may be a keyword or a string: `:ok`, "ok" and ":ok" are the same."""
     if isinstance(value, str):
         value = value.removeprefix(":")
         return int(value) if value.isdecimal() else value

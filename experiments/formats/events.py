@@ -1,4 +1,4 @@
-"""From one event a line (invoke, then ok, fail or info) to operations."""
+"""Pairs events (an invoke, then ok, fail or info) into operations."""
 
 from collections.abc import Callable, Iterator
 from itertools import chain
@@ -17,8 +17,8 @@ from splitbrain.experiments.formats.outcomes import TIMED_OUT, TYPES, UNSET, fai
 Skip = Callable[[HistoryError], None] | None
 ROWS = 65_536
 NEMESIS = ("nemesis", ":nemesis")
-NO_TIME = -1  # Jepsen's, in histories that were made without a clock
-LITTLE = 0.1  # of the history's length; smaller steps back are clock errors, larger ones a different order
+NO_TIME = -1  # the time that Jepsen writes in histories made without a clock
+LITTLE = 0.1  # share of the history's duration; a smaller step back is clock error, a larger one a different order
 TOUCHING = (
     "some operations begin at the time at which another process's ends, and were taken as concurrent with it; "
     "without times the order of the file counts"
@@ -27,7 +27,7 @@ __all__ = ["TIMED_OUT", "TYPES", "Event", "Opened", "Pairing", "Skip"]
 
 
 class Event(NamedTuple):
-    """A call of a process, or an answer to it, in the order of the file."""
+    """An invocation or a completion by a process, as the file lists it."""
 
     process: Any
     type: str  # a key of TYPES
@@ -37,11 +37,11 @@ class Event(NamedTuple):
     time: int | float | None  # ns; None: the file has no times, only an order
     error: Any
     line: int
-    final: bool = False  # marked as an operation of the last phase, after the system had time to recover
+    final: bool = False  # marked as part of the final phase, after the system had time to recover
 
 
 class Opened(NamedTuple):
-    """An invoke that was not answered yet."""
+    """An invocation that has not completed yet."""
 
     row: int  # how many operations were invoked before
     event: Event
@@ -49,18 +49,18 @@ class Opened(NamedTuple):
 
 
 class Unnamed(str):
-    """A process that the history does not name."""
+    """A generated name for a process that the history leaves unnamed."""
 
 
 class Back(NamedTuple):
-    """A time that goes back."""
+    """A step backwards in the file's times, with the error to report for it."""
 
     by: int | float
     error: HistoryError
 
 
 class Pairing:
-    """Joins the events of each process."""
+    """Pairs each invocation with its completion, process by process."""
 
     def __init__(self, skip: Skip, notes: Notes | None = None) -> None:
         self._skip = skip
@@ -68,19 +68,21 @@ class Pairing:
         self._open: dict[Any, Opened] = {}
         self._first_ns: int | float = 0
         self._last_ns: int | float | None = None
-        self._late = False  # whether the last event has a time that only keeps the order
+        self._late = False  # whether the last event's time was moved forward to preserve the file's order
         self._back: Back | None = None  # the largest step back
         self._ended: Event | None = None  # the last event that ended an operation
         self._timed: bool | None = None
         self._count = 0
         self._done: list[tuple[Opened, Event | None, int | float]] = []
-        self._ends: dict[Any, int | float] | None = None  # of processes, once a transaction came without an invoke
+        self._ends: dict[Any, int | float] | None = (
+            None  # last completion time by process; kept once a transaction lacks an invoke
+        )
 
     def rows(self, events: Iterator[Event]) -> Iterator[Rows]:
-        """All operations, in chunks in the order in which they ended; those that never did come last.
+        """Yield all operations in chunks, in order of completion; those that never completed come last.
 
-        Raises: HistoryError with the line: a process that invokes with an operation open, an end without an invoke,
-            times of another order than the file's. With `skip` such an event is left out.
+        Raises: HistoryError with the line, if a process invokes while it has an operation open, a completion has no
+        invoke, or the times contradict the file's order. With `skip` such an event is left out.
         """
         for event in self._without_placeholder(events):
             try:
@@ -97,7 +99,7 @@ class Pairing:
             yield self._flush()
 
     def _without_placeholder(self, events: Iterator[Event]) -> Iterator[Event]:
-        """The events; without their time if all have the same one, which then says nothing about their order."""
+        """The events, with their times removed if all are equal: such a time is a placeholder, and gives no order."""
         head: list[Event] = []
         for event in events:
             head.append(event)
@@ -128,7 +130,7 @@ class Pairing:
             self._count += 1
             return
         if opened is None and is_transaction(event.value):
-            opened = self._begun_unseen(event)
+            opened = self._open_without_invoke(event)
         if opened is None:
             raise HistoryError(f"process {event.process} has an {event.type} of {event.function} without an invoke")
         if event.function in TIMED_OUT:  # some logs put the error in place of the value
@@ -146,14 +148,14 @@ class Pairing:
             self._ends[event.process] = time_ns
 
     def _unnamed(self, event: Event) -> str:
-        """The process of a transaction that names none: that of the open invoke with the same request, or a new one."""
+        """A process for a transaction that has none: that of the open invoke with the same request, or a new one."""
         if event.type != "invoke":
             for name, opened in self._open.items():
-                if isinstance(name, Unnamed) and _asks(opened.event.value) == _asks(event.value):
+                if isinstance(name, Unnamed) and _request_of(opened.event.value) == _request_of(event.value):
                     return name
         return Unnamed(f"txn of line {event.line}")
 
-    def _begun_unseen(self, event: Event) -> Opened:
+    def _open_without_invoke(self, event: Event) -> Opened:
         """Open a transaction that has no invoke: it began when the previous one of its process ended."""
         if self._ends is None:
             self._notes.add(
@@ -164,7 +166,7 @@ class Pairing:
         return Opened(self._count - 1, event, self._ends.get(event.process, self._first_ns))
 
     def _time(self, event: Event) -> int | float:
-        """The event's time, or its place where the file has no times."""
+        """The event's time, or its position if the file has no times. The result never decreases."""
         time = event.time
         if time == NO_TIME and (self._last_ns is None or self._last_ns >= 0):
             time = None
@@ -213,15 +215,15 @@ class Pairing:
         return rows
 
 
-def _asks(value: Any) -> Any:
-    """What a transaction asks for: its micro-operations without what was read."""
+def _request_of(value: Any) -> Any:
+    """The request of a transaction: its micro-operations without the values that were read."""
     return [step[:2] if step[0] in ("r", "read") else step for step in value]
 
 
 def _end(invoke: Event, end: Event | None) -> tuple[int, Any, str | None]:
     """(outcome, result, error) of an operation."""
     if end is not None and end.type != "ok" and end.value != invoke.value and are_steps(end.value):
-        return TYPES[end.type], end.value, None  # what a transaction of a log had sent and polled by then
+        return TYPES[end.type], end.value, None  # keep what a log transaction had sent and polled so far
     if end is None or end.type == "info":
         return INFO, None, None
     if end.type == "ok":

@@ -1,4 +1,4 @@
-"""The fields of records by their usual names, and records as columns."""
+"""Maps the field names that tools commonly use to their meanings, and holds records as columns."""
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -26,14 +26,14 @@ NAMES: dict[str, tuple[str, ...]] = {
     "run": ("run",),
     "seeks": ("seektobeginning",),
 }
-"""Meaning of a field -> its names, by precedence; in lower case and without marks."""
+"""Meaning of a field -> its names in order of precedence, in lower case and without punctuation."""
 MEANING = {name: meaning for meaning, names in NAMES.items() for name in names}
 SAYING_NOTHING = frozenset(
     ("index", "id", "node", "region", "workload", "intendedns", "answered", "endedns", "place", "link", "")
 )
-"""Names of fields that are known, and that no verdict depends on."""
+"""Names of fields that are recognised but ignored, since no verdict depends on them."""
 UNSET: Any = msgspec.UNSET
-"""A missing result, which differs from None; for other fields both are the same."""
+"""Marks a missing result, which differs from a result of None. For other fields, missing means None."""
 
 
 def meaning_of(name: str) -> str | None:
@@ -56,13 +56,13 @@ def default_of(name: str) -> Any:
 
 
 class Table:
-    """Some records: a column for each meaning that any of them has, and the lines in which they begin."""
+    """A chunk of records: a column for each meaning that occurs, and the line on which each record begins."""
 
     def __init__(self, columns: Mapping[str, Sequence[Any]], lines: Sequence[int], notes: Notes) -> None:
         notes.unknown_fields(unknown(columns))
         self.names = tuple(columns)
         self.lines = lines
-        self.wrong: dict[int, str] = {}  # row -> what
+        self.wrong: dict[int, str] = {}  # row -> error message
         self._columns: dict[str, Sequence[Any]] = {}
         for name in sorted(columns, key=_rank, reverse=True):
             meaning = meaning_of(name)
@@ -83,24 +83,24 @@ class Table:
         self._columns[meaning] = column
 
     def read(self, meaning: str, how: Callable[[Any], Any]) -> Sequence[Any]:
-        """A column with each item parsed by `how`; records whose item raises ValueError are refused."""
-        found = []
+        """Parse each item of a column with `how`. A ValueError marks its record as invalid."""
+        parsed = []
         for row, item in enumerate(self[meaning]):
             try:
                 if type(item) in (list, dict) and how is not freeze:
-                    freeze(item)  # else the error would show all its brackets
-                found.append(how(item))
+                    freeze(item)  # raises TooDeep first; the error of `how` would print all the brackets
+                parsed.append(how(item))
             except ValueError as error:
                 self.refuse(row, str(error) if f"`{meaning}`" in str(error) else f"{meaning}: {error}")
-                found.append(None)
-        return found
+                parsed.append(None)
+        return parsed
 
     def refuse(self, row: int, message: str) -> None:
-        """Note a record's mistake; only its first one is kept."""
+        """Mark a record as invalid; only its first error is kept."""
         self.wrong.setdefault(row, message)
 
     def right(self, skip: Callable[[HistoryError], None] | None) -> Sequence[int]:
-        """The rows in which nothing is wrong. Raises HistoryError for the first other one, unless `skip` takes it."""
+        """The indexes of the valid rows. Raises HistoryError for the first invalid one, unless `skip` is given."""
         for row in sorted(self.wrong):
             error = HistoryError(self.wrong[row], line=self.lines[row])
             skip_or_raise(error, skip)
@@ -108,7 +108,7 @@ class Table:
 
 
 def _rank(name: str) -> int:
-    """The place of a name among those of the same meaning."""
+    """The precedence of a name among those of the same meaning; 0 is the highest."""
     meaning = meaning_of(name)
     return NAMES[meaning].index(_bare(name)) if meaning else 0
 
@@ -117,7 +117,7 @@ def _over(column: Sequence[Any], other: Sequence[Any] | None) -> Sequence[Any]:
     """A column whose missing items are filled from another."""
     if other is None:
         return column
-    return [two if one is UNSET or one is None else one for one, two in zip(column, other, strict=True)]
+    return [fallback if item is UNSET or item is None else item for item, fallback in zip(column, other, strict=True)]
 
 
 def table_of(records: Sequence[Mapping[str, Any]], lines: Sequence[int], notes: Notes) -> Table:

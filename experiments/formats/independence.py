@@ -1,4 +1,4 @@
-"""Jepsen's independent keys: histories whose values are [key value], one object a key."""
+"""Jepsen's independent keys: histories whose values are [key value] pairs, with one object per key."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -14,38 +14,38 @@ READS = ("read", "get")
 
 
 def keyed(history: Columns, independent: bool | None) -> Columns:
-    """The history with keys taken out of its values, where they are in there.
+    """Move the keys out of the values, if the values are [key value] pairs.
 
     Args:
-        independent: whether they are. None: they are if no operation has a key, every value is a pair, and the reads
-            were asked with one, or every compare has a pair inside its pair. Pairs that begin with the key of their
-            operation, as our own export writes them, are always taken apart.
+        independent: whether they are such pairs. None: they are if no operation has a key, every value is a pair, and a
+            read was invoked with [key nil] or every compare has a pair inside its pair. Pairs that begin with the key
+            of their operation, as our own export writes them, are always split.
 
-    Raises: HistoryError if they have to be, but a value is no pair.
+    Raises: HistoryError if the values must be split, but one is not a pair.
     """
     if not _repeats_keys(history) and (
         independent is False or (independent is None and not _looks_independent(history))
     ):
         return history
     values, results = history.value.decode(), history.result.decode()
-    keys, inner, back = [], [], []
+    keys, inner_values, inner_results = [], [], []
     for row, (value, result) in enumerate(zip(values, results, strict=True)):
         if not _is_pair(value):
             raise HistoryError(f"operation {row} has the value {value!r}, which is not a [key value] pair")
         keys.append(key_text(value[0]))
-        inner.append(value[1])
-        back.append(result[1] if _is_pair(result) and result[0] == value[0] else result)
+        inner_values.append(value[1])
+        inner_results.append(result[1] if _is_pair(result) and result[0] == value[0] else result)
     names, builder = Names(), ValueBuilder()
     codes = names.codes(keys)
-    builder.extend("value", inner)
-    builder.extend("result", back)
+    builder.extend("value", inner_values)
+    builder.extend("result", inner_results)
     return replace(
         history, key=codes, keys=names.listed(), value=builder.build("value"), result=builder.build("result")
     )
 
 
 def _repeats_keys(history: Columns) -> bool:
-    """Whether every value is a pair of its operation's own key and something else."""
+    """Whether every value is a pair that begins with its operation's key."""
     keys, values = history.keys, history.value
     return values.table is not None and all(
         _is_pair(values[row]) and values[row][0] == (keys[history.key[row]] or None) for row in range(len(history))

@@ -17,21 +17,21 @@ EVENT = re.compile(
     rb"(?:[ \t]+(?P<value>.*))?$"
 )
 ENTRY = re.compile(rb"\b(?:TRACE|DEBUG|INFO|WARN|ERROR)[\s\]]")
-"""In the first line of each entry of a log."""
+"""Matches the first line of a log entry."""
 OTHER = re.compile(ENTRY.pattern + rb"(?!.*jepsen\.(?:util|print):?\s)")
-"""In an entry of another logger than that of operations."""
+"""Matches an entry of any logger but the one that logs operations."""
 FINAL_PHASE = b"Waiting for recovery..."  # Maelstrom logs this before its final operations
 OPERATION = re.compile(rb"(?:^|[\s:\-])(?:\d{1,18}|:?nemesis)[ \t]+:\w")
 WORD = re.compile(rb"nil|-?\d{1,18}|:[\w-]+")
 
 
 def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Rows]:
-    """The operations in chunks. Raises HistoryError with the line's number, unless `skip` takes it."""
+    """Yield the operations in chunks. Raises HistoryError with the line number, unless `skip` is given."""
     return Pairing(skip, notes).rows(_events(file, skip))
 
 
 def _events(file: BinaryIO, skip: Skip) -> Iterator[Event]:
-    in_other = False  # whether the last entry is no operation; its further lines, such as a map, may look like anything
+    in_other = False  # inside an entry that is not an operation; its continuation lines may look like anything
     final = False
     for chunk in chunks(file, skip):
         for number, text in numbered(chunk):
@@ -50,26 +50,26 @@ def _events(file: BinaryIO, skip: Skip) -> Iterator[Event]:
 
 
 def event_of(text: bytes, number: int) -> Event | None:
-    """A line as an event; None for what is no operation of a client. Raises HistoryError without a line's number."""
-    found = EVENT.match(text)
-    if found is None:
+    """Parse a line as an event; None if it is not a client's operation. Raises HistoryError without a line number."""
+    match = EVENT.match(text)
+    if match is None:
         if OTHER.search(text) or not OPERATION.search(text):
-            return None  # other lines of a log, and the traces of exceptions
+            return None  # other log lines, and stack traces
         raise HistoryError(f"no line of a Jepsen log: {text[:60].decode(errors='replace')!r}")
-    if not found["process"].isdigit():
+    if not match["process"].isdigit():
         return None
     try:
-        function = found["f"].decode()
+        function = match["f"].decode()
     except UnicodeDecodeError as error:
         raise HistoryError("not UTF-8") from error
-    kind = found["type"].decode()
-    value, reason = _value_and_error(found["value"])
+    kind = match["type"].decode()
+    value, reason = _value_and_error(match["value"])
     key = UNMARKED if function == ASSIGN else None
-    return Event(int(found["process"]), kind, function, key, value, None, reason, number)
+    return Event(int(match["process"]), kind, function, key, value, None, reason, number)
 
 
 def _value_and_error(text: bytes | None) -> tuple[Any, Any]:
-    """The text after the function: its value, and why it failed."""
+    """Parse the text after the function name into the value and the error, if any."""
     text = (text or b"nil").strip()
     if WORD.fullmatch(text):
         return (None if text == b"nil" else text[1:].decode() if text[:1] == b":" else int(text)), None
@@ -78,7 +78,7 @@ def _value_and_error(text: bytes | None) -> tuple[Any, Any]:
     try:
         return value, next(forms, None)
     except HistoryError:
-        return value, text.decode(errors="replace")  # the words of an exception
+        return value, text.decode(errors="replace")  # the message of an exception, which is not EDN
 
 
 def first_form(text: bytes) -> Any:

@@ -1,4 +1,4 @@
-"""JSON, one event an object, with the fields of Jepsen's operations."""
+"""JSON with one event per object, which has the fields of Jepsen's operations."""
 
 from collections.abc import Iterator
 from typing import BinaryIO
@@ -11,7 +11,7 @@ from splitbrain.experiments.formats.record_events import events_of
 
 
 def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Rows]:
-    """The operations in chunks. Raises HistoryError with the line's number, unless `skip` takes it."""
+    """Yield the operations in chunks. Raises HistoryError with the line number, unless `skip` is given."""
     notes = notes or Notes()
     events = (event for table in tables(file, skip, notes) for event in events_of(table, skip))
     return Pairing(skip, notes).rows(events)

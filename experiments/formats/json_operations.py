@@ -1,4 +1,4 @@
-"""JSON, one operation an object, as `docs/histories.md` documents them."""
+"""JSON with one operation per object, as `docs/histories.md` describes it."""
 
 from collections.abc import Iterator
 from typing import BinaryIO
@@ -11,6 +11,6 @@ from splitbrain.experiments.formats.operations import rows_of
 
 
 def read(file: BinaryIO, skip: Skip, notes: Notes | None = None) -> Iterator[Rows]:
-    """The operations in chunks. Raises HistoryError with the line's number, unless `skip` takes it."""
+    """Yield the operations in chunks. Raises HistoryError with the line number, unless `skip` is given."""
     notes = notes or Notes()
     return (rows_of(table, skip, notes) for table in tables(file, skip, notes))

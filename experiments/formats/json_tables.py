@@ -1,4 +1,4 @@
-"""JSON objects out of a file: one a line as a rule, but also in an array, or over several lines each."""
+"""Reads the JSON objects of a file: usually one per line, but also from an array or spread over several lines."""
 
 import json
 import re
@@ -32,13 +32,13 @@ COLUMNS: tuple[Callable[[list[Any]], list[Any]], ...] = (
 
 
 def tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
-    """The objects of a file in chunks. Raises HistoryError with the line's number, unless `skip` takes it."""
+    """Yield the objects of a file in chunks. Raises HistoryError with the line number, unless `skip` is given."""
     parts = chunks(file, skip)
     first = next(parts, None)
     if first is None:
         return
     parts = chain([first], parts)
-    if not _is_whole(next(numbered(first), (0, b"{}"))[1]):
+    if not _is_one_per_line(next(numbered(first), (0, b"{}"))[1]):
         yield from _of_stream(parts, skip, notes)
         return
     lines = Lines()
@@ -46,12 +46,12 @@ def tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
         yield lines.table(chunk, notes) or _one_by_one(chunk, skip, notes)
 
 
-def _is_whole(line: bytes) -> bool:
-    """Whether the first line is an object by itself, or at least not the beginning of one or of an array."""
+def _is_one_per_line(line: bytes) -> bool:
+    """Whether the first line is a complete record, or at least does not begin a multi-line object or array."""
     try:
         record = json.loads(line)
         return isinstance(record, dict) and _unwrapped(record) == [record]
-    except RecursionError:  # either reader refuses it, with its line
+    except RecursionError:  # both readers reject it and name its line
         return not line.startswith(b"[")
     except ValueError as error:
         ended = isinstance(error, json.JSONDecodeError) and error.pos >= len(error.doc.rstrip())
@@ -59,14 +59,14 @@ def _is_whole(line: bytes) -> bool:
 
 
 class Lines:
-    """Decodes many lines at once, by a struct of the fields that lines have had so far."""
+    """Decodes many lines at once, into a struct with all the fields seen so far."""
 
     def __init__(self) -> None:
         self._names: dict[str, None] = {}
         self._decoder: Any = None
 
     def table(self, chunk: Chunk, notes: Notes) -> Table | None:
-        """All lines of a chunk; None if any of them needs a closer look."""
+        """Decode all lines of a chunk; None if they must be parsed one by one."""
         try:
             rows = self._rows(chunk.data)
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
@@ -74,12 +74,12 @@ class Lines:
         if rows is None or chunk.ends - len(rows) not in (0, -1):
             return None
         columns = {name: cells(rows) for name, cells in zip(self._names, COLUMNS, strict=False)}
-        columns |= {name: list(map(attrgetter(f"f{place}"), rows)) for name, place in self._further()}
+        columns |= {name: list(map(attrgetter(f"f{index}"), rows)) for name, index in self._further()}
         return Table(columns, range(chunk.line, chunk.line + len(rows)), notes)
 
     def _further(self) -> list[tuple[str, int]]:
-        """The fields behind those that COLUMNS has."""
-        return [(name, place) for place, name in enumerate(self._names) if place >= len(COLUMNS)]
+        """(name, index) of the fields for which COLUMNS has no getter."""
+        return [(name, index) for index, name in enumerate(self._names) if index >= len(COLUMNS)]
 
     def _rows(self, data: bytes) -> list[Any] | None:
         if self._decoder is not None:
@@ -89,9 +89,9 @@ class Lines:
                 pass
         lines = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode_lines(data)
         self._names |= dict.fromkeys(name for line in lines for name in line)
-        places = {f"f{place}": name for place, name in enumerate(self._names)}
-        fields = [(place, _kind(name), default_of(name)) for place, name in places.items()]
-        layout = msgspec.defstruct("Line", fields, rename=places, forbid_unknown_fields=True, gc=False)
+        names_by_slot = {f"f{slot}": name for slot, name in enumerate(self._names)}
+        fields = [(slot, _kind(name), default_of(name)) for slot, name in names_by_slot.items()]
+        layout = msgspec.defstruct("Line", fields, rename=names_by_slot, forbid_unknown_fields=True, gc=False)
         self._decoder = msgspec.json.Decoder(layout)
         return self._decoder.decode_lines(data)  # type: ignore[no-any-return]
 
@@ -136,37 +136,37 @@ def _of_stream(parts: Iterable[Chunk], skip: Skip, notes: Notes) -> Iterator[Tab
 
 
 def _records(parts: Iterator[Chunk], skip: Skip) -> Iterator[tuple[int, dict[str, Any]]]:
-    """Each object with the line in which it begins; an object that holds nothing but a list of them is that list."""
+    """Yield each record with the line on which it begins. An object that wraps a list of records is unwrapped."""
     decoder = json.JSONDecoder(parse_constant=NOT_FINITE.__getitem__)
     text, at, line, counted, more = "", 0, 1, 0, True
     while True:
         at = BETWEEN.match(text, at).end()  # type: ignore[union-attr]
         line, counted = line + text.count("\n", counted, at), at
-        wrong: Exception | None = None
+        failure: Exception | None = None
         if at < len(text):
             try:
                 record, at = decoder.raw_decode(text, at)
-                yield from ((line, one) for one in _unwrapped(record))
+                yield from ((line, inner) for inner in _unwrapped(record))
                 continue
             except (ValueError, RecursionError) as error:
-                wrong = error
+                failure = error
         if more and len(text) - at <= LINE_BYTES:
             part = next(parts, None)
             more = part is not None
             text, at, counted = text[at:] + (part.data.decode() if part else ""), 0, 0
             continue
-        if wrong is None:
+        if failure is None:
             return
-        skip_or_raise(HistoryError(_why(wrong), line=line), skip)
+        skip_or_raise(HistoryError(_why(failure), line=line), skip)
         at = text.find("\n", at) + 1 or len(text)
 
 
 def _unwrapped(record: Any) -> list[dict[str, Any]]:
-    """The records of an object: itself, those of the one list in it, or the rows of columns as pandas writes them."""
+    """The records in an object: itself, those of its only list, or the rows of a column-oriented pandas table."""
     if not isinstance(record, dict):
         raise ValueError(f"{str(record)[:40]!r} is not an object")
     columns, is_known = list(record.values()), any(map(meaning_of, record))
     if is_known and all(isinstance(column, dict) for column in columns):
         return [{name: column.get(row) for name, column in record.items()} for row in columns[0]]
-    lists = [one for one in columns if isinstance(one, list) and one and isinstance(one[0], dict)]
+    lists = [field for field in columns if isinstance(field, list) and field and isinstance(field[0], dict)]
     return lists[0] if len(lists) == 1 and not is_known else [record]

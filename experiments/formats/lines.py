@@ -1,4 +1,4 @@
-"""Lines of a file, many at a time and never more than the longest of them in memory."""
+"""Reads a file in chunks of lines, holding no more than a chunk or its longest line in memory."""
 
 from collections.abc import Callable, Iterator
 from typing import BinaryIO, NamedTuple
@@ -17,7 +17,7 @@ class Chunk(NamedTuple):
 
     data: bytes
     line: int
-    ends: int = 0  # of lines: the last one of a file may have none
+    ends: int = 0  # number of line feeds; the last line of a file may lack one
 
 
 def chunks(file: BinaryIO, skip: Callable[[HistoryError], None] | None = None) -> Iterator[Chunk]:
@@ -28,7 +28,7 @@ def chunks(file: BinaryIO, skip: Callable[[HistoryError], None] | None = None) -
 
     Raises: HistoryError if a line is longer than LINE_BYTES.
     """
-    rest, line, inside = b"", 1, False  # inside: of a line that is being left out
+    rest, line, inside = b"", 1, False  # inside: in the middle of a line that is being skipped
     first = True
     while True:
         read = file.read(CHUNK_BYTES)

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 
 class Notes:
-    """Sentences, each reported once."""
+    """A collection of notes, each of which is reported once."""
 
     def __init__(self) -> None:
         self._texts: dict[str, None] = {}
@@ -18,7 +18,7 @@ class Notes:
         self._fields.update(dict.fromkeys(names))
 
     def sentences(self) -> tuple[str, ...]:
-        """All sentences."""
+        """All notes, beginning with the one on unknown fields."""
         names = ", ".join(list(self._fields)[:10]) + (", ..." if len(self._fields) > 10 else "")
         unknown = (f"fields that are not known were left out: {names}",) if names else ()
         return (*unknown, *self._texts)

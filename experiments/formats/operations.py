@@ -1,4 +1,4 @@
-"""Rows from records of one operation each, for all formats."""
+"""Converts records that each hold one operation into `Rows`, for all formats."""
 
 import re
 from collections.abc import Sequence
@@ -20,7 +20,7 @@ from splitbrain.experiments.formats.outcomes import INVOKE, OBSERVED, failure, o
 from splitbrain.experiments.formats.times import LIMIT_NS, as_floats, column, known, moment, never_of
 from splitbrain.experiments.formats.values import SIMPLE, TooDeep, freeze, frozen
 
-NUMBER = re.compile(r"0|[1-9][0-9]{0,17}")  # of a client, where it stands as a text
+NUMBER = re.compile(r"0|[1-9][0-9]{0,17}")  # a client number that is written as a string
 SAYS = {
     "f": "which says what was asked: read, write, ...",
     "client": "which says who asked, one operation at a time",
@@ -30,7 +30,7 @@ SAYS = {
 
 
 def rows_of(table: Table, skip: Skip, notes: Notes) -> Rows:
-    """The operations of a table. Raises HistoryError with the line of an invalid one, unless `skip` takes it."""
+    """The operations of a table. Raises HistoryError with the line of an invalid one, unless `skip` is given."""
     rows = Rows()
     if not len(table):
         return rows
@@ -68,18 +68,18 @@ def _intervals(table: Table) -> tuple[NDArray[Any], NDArray[Any]]:
 def _moments(table: Table, meaning: str) -> NDArray[Any]:
     """A column of times; a missing one is NEVER_NS."""
     given = table[meaning]
-    if set(map(type, given)) == {int}:  # the common case, quickly
+    if set(map(type, given)) == {int}:  # fast path for the common case
         try:
-            found = np.array(given, np.int64)
-            if -LIMIT_NS <= found.min() <= found.max() <= LIMIT_NS:
-                return found
+            time_column = np.array(given, np.int64)
+            if -LIMIT_NS <= time_column.min() <= time_column.max() <= LIMIT_NS:
+                return time_column
         except OverflowError:
-            pass  # `times` says which of them
+            pass  # `times` reports which one is out of range
     return column([NEVER_NS if time is None else time for time in times(table, meaning)])
 
 
 def need(table: Table, *meanings: str) -> None:
-    """Raises HistoryError if no record has one of these."""
+    """Raise HistoryError if one of these fields occurs in no record."""
     for meaning in meanings:
         if meaning not in table:
             message = f"it has no `{meaning}`, {SAYS[meaning]}; its fields are {', '.join(table.names)}"
@@ -87,7 +87,7 @@ def need(table: Table, *meanings: str) -> None:
 
 
 def spread(table: Table, notes: Notes) -> None:
-    """Take `input` and `output` apart where they are objects, as histories of Porcupine have them."""
+    """Flatten `input` and `output` into columns if they are objects, as in Porcupine's histories."""
     if not any(isinstance(item, dict) for item in (*table["input"][:1], *table["result"][:1])):
         return
     parts: dict[str, list[Any]] = {name: list(table[name]) for name in ("f", "key", "value", "result", "error", "type")}
@@ -114,7 +114,7 @@ def spread(table: Table, notes: Notes) -> None:
 
 
 def clients(table: Table) -> Sequence[Any]:
-    """The client of each operation: numbers and texts."""
+    """The client of each operation, as an integer or a string."""
     given = table["client"]
     return given if set(map(type, given)) == {int} else table.read("client", _client)
 
@@ -156,7 +156,7 @@ def marks(table: Table, meaning: str) -> list[bool]:
 def keys_of(table: Table) -> Sequence[Any]:
     """The key of each record; FROM_BEGINNING for an `assign` that seeks to the beginning."""
     if "key" in table and not set(map(type, table["key"])) <= SIMPLE:
-        table.read("key", freeze)  # refuses those that are nested too deeply
+        table.read("key", freeze)  # rejects keys that are nested too deeply
     if "seeks" not in table:
         return table["key"]
     return [FROM_BEGINNING if seeks else key for key, seeks in zip(table["key"], marks(table, "seeks"), strict=True)]
@@ -167,8 +167,8 @@ def times(table: Table, meaning: str) -> Sequence[Any]:
     given = table[meaning]
     if not set(map(type, given)) <= {int, type(None)}:
         given = table.read(meaning, moment)
-    known = [time for time in given if time is not None] if None in given else given
-    if known and not -LIMIT_NS <= min(known) <= max(known) <= LIMIT_NS:
+    present = [time for time in given if time is not None] if None in given else given
+    if present and not -LIMIT_NS <= min(present) <= max(present) <= LIMIT_NS:
         for row, time in enumerate(given):
             if time is not None and abs(time) > LIMIT_NS:
                 table.refuse(row, f"{meaning} {time} is out of range")
@@ -184,31 +184,31 @@ def values(table: Table, meaning: str) -> Sequence[Any]:
         return table.read(meaning, freeze)
 
 
-def _values(table: Table, asked: Sequence[str]) -> tuple[Sequence[Any], Sequence[Any]]:
+def _values(table: Table, function_names: Sequence[str]) -> tuple[Sequence[Any], Sequence[Any]]:
     """The arguments and the results of operations; a read's result may be in `value`."""
     given = values(table, "value")
     if "input" in table:
         inputs = values(table, "input")
-        given = [two if one is None else one for one, two in zip(given, inputs, strict=True)]
+        given = [other if value is None else value for value, other in zip(given, inputs, strict=True)]
     if "result" not in table:
         return given, given
-    # In a table with filled-up cells, None may stand for a missing result.
+    # In a table whose empty cells were filled in, None may mean a missing result.
     result = [
-        one if two is UNSET or (two is None and one is not None and function in READS) else two
-        for one, two, function in zip(given, values(table, "result"), asked, strict=True)
+        value if other is UNSET or (other is None and value is not None and function in READS) else other
+        for value, other, function in zip(given, values(table, "result"), function_names, strict=True)
     ]
     return given, result
 
 
 def _outcomes(table: Table, returned: NDArray[np.bool_], notes: Notes) -> list[int]:
-    """By the type, else by the error, else by whether it returned."""
-    found: list[int] = np.where(returned, OK, INFO).tolist()
+    """The outcome of each operation: from its type, else from its error, else from whether it returned."""
+    outcomes: list[int] = np.where(returned, OK, INFO).tolist()
     if "type" not in table and "error" not in table:
-        return found
+        return outcomes
     words = table["type"]
     codes = {word: outcome_of(word) for word in {word for word in words if isinstance(word, str | bool)}}
     errors = values(table, "error")
-    for row, (word, code, error) in enumerate(zip(words, found, errors, strict=True)):
+    for row, (word, code, error) in enumerate(zip(words, outcomes, errors, strict=True)):
         if word is not None:
             given = codes.get(word) if isinstance(word, str | bool) else None
             if given is None or given == INVOKE:
@@ -217,24 +217,27 @@ def _outcomes(table: Table, returned: NDArray[np.bool_], notes: Notes) -> list[i
         elif error and code == OK:
             code = outcome_of_error(error)
             notes.add("operations with an error and no type were taken as of unknown outcome")
-        found[row] = code
-    return found
+        outcomes[row] = code
+    return outcomes
 
 
 def _failures(table: Table, rows: Rows) -> list[str | None]:
-    """The error of each operation, as far as it shows the state; compares that were answered with false count too."""
-    shown: list[str | None] = [None] * len(table)
+    """The error of each operation, if it is one that checkers know. Updates the outcomes and results in `rows`.
+
+    A compare or an acquire that returned false becomes a failure.
+    """
+    known_errors: list[str | None] = [None] * len(table)
     if FAIL not in rows.outcome and "result" not in table:
-        return shown
+        return known_errors
     results, outcomes, errors = list(rows.result), list(rows.outcome), values(table, "error")
     for row, outcome in enumerate(rows.outcome):
         if row in table.wrong:
             continue
         if outcome == FAIL:
-            outcomes[row], found, shown[row] = failure(rows.function[row], errors[row], table["result"][row])
-            if shown[row] in OBSERVED or outcomes[row] == OK:
-                results[row] = freeze(found)
+            outcomes[row], observed, known_errors[row] = failure(rows.function[row], errors[row], table["result"][row])
+            if known_errors[row] in OBSERVED or outcomes[row] == OK:
+                results[row] = freeze(observed)
         elif was_refused(rows.function[row], results[row]):
-            outcomes[row], shown[row] = FAIL, COMPARE_DIFFERED if plain(rows.function[row]) in COMPARES else None
+            outcomes[row], known_errors[row] = FAIL, COMPARE_DIFFERED if plain(rows.function[row]) in COMPARES else None
     rows.result, rows.outcome = results, outcomes
-    return shown
+    return known_errors

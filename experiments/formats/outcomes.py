@@ -21,7 +21,7 @@ WORDS = {
     **dict.fromkeys(("failed", "failure"), FAIL),
     **dict.fromkeys(("unknown", "timeout", "timed-out", "indeterminate", "pending", "maybe"), INFO),
 }
-OBSERVED = ("compare-failed", "wrong-type")  # errors that came with what was found, as our own export writes them
+OBSERVED = ("compare-failed", "wrong-type")  # errors that carry the observed value, as our own export writes them
 TIMED_OUT = ("timed-out", "timeout")
 COMPARED = re.compile(r"compare|\bcas\b|mismatch|precondition|not-(?:equal|expected)|unexpected|expected-.*but")
 TIME_OUT = re.compile(r"timed?-?out")
@@ -30,7 +30,7 @@ EMPTY = re.compile(r"empty|exhausted|no-(?:message|element|item)s?\b")
 
 
 def outcome_of(word: Any) -> int | None:
-    """The place in OUTCOMES that a word means, INVOKE for the beginning; None if it is none of these.
+    """The index in OUTCOMES that a word means, or INVOKE for an invocation; None if the word is unknown.
 
     False gives info, because an operation that did not succeed may still have happened.
     """
@@ -40,14 +40,14 @@ def outcome_of(word: Any) -> int | None:
 
 
 def outcome_of_error(error: Any) -> int:
-    """The outcome by the error alone: a certain failure, or unknown."""
+    """The outcome that an error implies: FAIL if it is a definite error, else INFO."""
     name = error[0] if isinstance(error, tuple) and error else error
     meaning = meaning_of(name) if isinstance(name, str) else None
     return FAIL if meaning is not None and meaning.outcome == "fail" else INFO
 
 
 def was_refused(function: str, answer: Any) -> bool:
-    """Whether an operation that was answered did nothing: a compare or an acquire that returned false."""
+    """Whether an operation returned without effect: a compare or an acquire that returned false."""
     return answer is Truth.FALSE and plain(function) in REFUSABLE
 
 
@@ -56,18 +56,18 @@ class Failure(NamedTuple):
 
     outcome: int
     result: Any
-    error: str | None  # a name that checkers know; any other shows nothing about the state; None: not given
+    error: str | None  # a name that checkers know, or None; other errors show nothing about the state
 
 
 def failure(function: str, error: Any, result: Any) -> Failure:
     """What a failed operation shows about the state.
 
-    A dequeue that found the queue empty is an answer. A failed compare shows that the state differed, unless its error
-    names another cause. For one without an error this depends on the format.
+    A dequeue that found the queue empty counts as ok. A failed compare shows that the state differed, unless its error
+    names another cause. If it has no error, this depends on the format.
 
     Args:
-        error: as in the history; `[name found]` also gives the value that was found.
-        result: the value that was found, if it has a field of its own; else UNSET.
+        error: as in the history; `[name value]` also gives the observed value.
+        result: the observed value, if it has a separate field; else UNSET.
     """
     if isinstance(error, tuple) and len(error) == 2 and error[0] in OBSERVED:
         return Failure(FAIL, error[1], error[0])

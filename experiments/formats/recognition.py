@@ -1,4 +1,4 @@
-"""Which format a file has, by its content, and where its records begin."""
+"""Detects the format of a file from its content, and where its records begin."""
 
 import re
 from typing import BinaryIO, NamedTuple
@@ -18,11 +18,11 @@ COMMENTS = (b"#!", b"# ", b"//", b";")
 
 
 class Recognised(NamedTuple):
-    """What a file looks like."""
+    """The detected format of a file, and what precedes its first record."""
 
     format: str  # a name in FORMATS
-    title: list[bytes]  # the lines above the first record that are no comments
-    lines: int  # above the first record
+    title: list[bytes]  # the lines above the first record, except for comments
+    lines: int  # number of lines above the first record
 
 
 def recognise(file: BinaryIO) -> str:
@@ -30,9 +30,9 @@ def recognise(file: BinaryIO) -> str:
 
     Raises: HistoryError if none does.
     """
-    seen = file.read(SEEN_BYTES)
+    head = file.read(SEEN_BYTES)
     file.seek(0)
-    return look_at(seen).format
+    return look_at(head).format
 
 
 def look_at(head: bytes) -> Recognised:
@@ -59,7 +59,7 @@ def look_at(head: bytes) -> Recognised:
 
 
 def _is_in_log(so_far: list[bytes], rest: list[bytes]) -> bool:
-    """Whether what looks like a first record is part of a log, as the map of settings that Jepsen logs first is.
+    """Whether an apparent first record is really part of a log, like the map of settings that Jepsen logs first.
 
     Two of three signs are needed. One may mislead: a log entry can be the title of a history in another format, and a
     log's first operation can lie beyond the bytes that were read.

@@ -1,4 +1,4 @@
-"""From records of one event each to events, whatever they were written in."""
+"""Converts records that each hold one event into `Event`s, for all formats."""
 
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -13,7 +13,7 @@ NAME_OF = {code: name for name, code in TYPES.items()}
 
 
 def events_of(table: Table, skip: Skip) -> Iterator[Event]:
-    """The events of a table but for those of the nemesis. Raises HistoryError, unless `skip` takes it."""
+    """Yield the events of a table, except for the nemesis's. Raises HistoryError, unless `skip` is given."""
     if not len(table):
         return
     need(table, "type")
@@ -39,7 +39,7 @@ def events_of(table: Table, skip: Skip) -> Iterator[Event]:
 
 
 def _complete(table: Table) -> None:
-    """Name the function of transactions, as Elle has them. Raises HistoryError for other events without one."""
+    """Accept Elle's transactions, which may lack `f` and `client`. Raises HistoryError for other such events."""
     if not all(value is None or is_transaction(value) for value in table["value"]):
         need(table, "f", "client")
     if "f" not in table:
@@ -47,7 +47,7 @@ def _complete(table: Table) -> None:
 
 
 def _types(table: Table) -> Sequence[str]:
-    """What kind of event each is: the few words that all have are looked up once."""
+    """The type of each event. Each distinct word is looked up only once."""
     given = table["type"]
     if set(map(type, given)) == {str}:
         codes = {word: outcome_of(word) for word in set(given)}
@@ -64,6 +64,6 @@ def _type(word: Any) -> str:
     return NAME_OF[code]
 
 
-def _first(*given: Any) -> Any:
+def _first(*values: Any) -> Any:
     """The first that is neither None nor UNSET."""
-    return next((one for one in given if one is not None and type(one) is not type(UNSET)), None)
+    return next((value for value in values if value is not None and type(value) is not type(UNSET)), None)

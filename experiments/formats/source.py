@@ -1,4 +1,4 @@
-"""The bytes of a history: of a file, a pipe or standard input; unpacked, and in UTF-8 whatever they were saved in."""
+"""Opens a history from a file, a pipe or standard input, decompresses it, and converts it to UTF-8."""
 
 import bz2
 import codecs
@@ -42,7 +42,7 @@ class Source:
             self.head += data
 
     def read(self, size: int = -1) -> bytes:
-        """The next bytes; fewer than asked for where the head ends."""
+        """The next bytes; fewer than `size` at the end of the buffered head."""
         if self._at < len(self.head):
             end = len(self.head) if size < 0 else self._at + size
             data, self._at = self.head[self._at : end], min(end, len(self.head))
@@ -50,18 +50,18 @@ class Source:
         return bytes(self._file.read(size))
 
     def seek(self, place: int) -> int:
-        """Go to a place in the head, as long as no more than that was read."""
+        """Go to an offset in the head. Valid only while nothing beyond the head has been read."""
         self._at = place
         return place
 
     def leave_out(self, lines: int) -> None:
-        """Leave the first lines empty, so that all others keep their numbers."""
+        """Blank out the first lines, so that all others keep their line numbers."""
         rest = self.head.split(b"\n", lines)[lines]
         self.head, self._at = b"\n" * lines + rest, 0
 
 
 class _Recoded:
-    """Bytes of another encoding as UTF-8."""
+    """Transcodes a file from another encoding to UTF-8."""
 
     def __init__(self, file: Source, encoding: str) -> None:
         self._file = file
@@ -86,7 +86,7 @@ class _Lines:
 
 
 class Unfenced:
-    """A file in which the lines of Markdown's fences are empty."""
+    """A file with its Markdown code fences blanked out."""
 
     def __init__(self, file: Any) -> None:
         self._chunks = chunks(file)
@@ -100,7 +100,7 @@ class Unfenced:
 def opened(path: Path | BinaryIO) -> Iterator[Any]:
     """A history's text in UTF-8, without a byte-order mark. `-` is standard input.
 
-    Raises: HistoryError if it is no text, is packed and cut off, or is nested too deeply; OSError.
+    Raises: HistoryError if it is not text, is a truncated or damaged archive, or is nested too deeply; OSError.
     """
     is_stdin = str(path) == "-"
     file = sys.stdin.buffer if is_stdin else path.open("rb") if isinstance(path, Path) else path
@@ -108,7 +108,7 @@ def opened(path: Path | BinaryIO) -> Iterator[Any]:
         yield decoded(file)
     except (EOFError, zlib.error, lzma.LZMAError, gzip.BadGzipFile) as error:
         raise HistoryError(f"it is packed, and damaged or cut off: {error}") from error
-    except RecursionError as error:  # a value that a decoder just managed, and that is too deep to be compared or shown
+    except RecursionError as error:  # a decoder accepted a value that is too deep to be compared or printed
         raise HistoryError(f"a value is {TOO_DEEP}") from error
     except UnicodeDecodeError as error:
         raise HistoryError(f"not {error.encoding}, though it begins as if it were: {error.reason}") from error
@@ -118,19 +118,19 @@ def opened(path: Path | BinaryIO) -> Iterator[Any]:
 
 
 def decoded(file: Any) -> Source:
-    """What a file holds, unpacked and in UTF-8."""
+    """The content of a file, decompressed and in UTF-8. Raises HistoryError for known binary formats."""
     source = Source(file)
     for _ in range(DEEPEST + 1):
-        unpack = next((unpack for mark, unpack in UNPACKED.items() if source.head.startswith(mark)), None)
+        unpack = next((unpack for magic, unpack in UNPACKED.items() if source.head.startswith(magic)), None)
         if unpack is None:
             break
         source = Source(unpack(source))
     else:
         raise HistoryError(f"packed files are {TOO_DEEP}")
-    for mark, what in FOREIGN.items():
-        if source.head.startswith(mark):
-            raise HistoryError(what)
-    encoding = json.detect_encoding(source.head[:4])  # by the mark, or by the zeros between the first characters
+    for magic, hint in FOREIGN.items():
+        if source.head.startswith(magic):
+            raise HistoryError(hint)
+    encoding = json.detect_encoding(source.head[:4])  # from the byte-order mark, or the pattern of zero bytes
     if encoding == "utf-8-sig":
         source.read(len(codecs.BOM_UTF8))
         return Source(source)

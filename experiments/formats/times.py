@@ -1,4 +1,4 @@
-"""Times as people write them: whole numbers, floats of pandas and Python, dates."""
+"""Parses the times in foreign histories: integers, floats from pandas and Python, and dates."""
 
 import re
 from collections.abc import Sequence
@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 
 from splitbrain.experiments.checkers.columns import NEVER_NS, Ints
 
-LIMIT_NS = 1 << 62  # of times: half of what 64 bits hold, so that sums fit
+LIMIT_NS = 1 << 62  # the largest time: half the range of an int64, so that sums fit
 UNITS_NS = {"seconds": 10**9, "ms": 10**6, "µs": 10**3, "ns": 1}
 DATE = re.compile(r"(\d{4}-?\d\d-?\d\d[T ]\d\d:?\d\d(?::?\d\d)?)(?:[.,](\d{1,9})\d*)?( ?(?:Z|[+-]\d\d:?\d\d))?")
 ROUNDED = re.compile(r"\d(?:[.,]\d{1,7})?[eE]\+?\d\d")
@@ -19,7 +19,7 @@ EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 def moment(given: Any) -> int | float | None:
-    """A time as a number, whole if it is; a date as ns. None for none. Raises ValueError with what is wrong."""
+    """Parse a time as a number (an int if it is integral), and a date as ns; None if missing. Raises ValueError."""
     if type(given) is int or given is None:
         return given
     if type(given) is float:
@@ -36,10 +36,10 @@ def moment(given: Any) -> int | float | None:
 def _of_text(text: str) -> int | float | None:
     if not text:
         return None
-    found = DATE.fullmatch(text)
-    if found is not None:
-        since = datetime.fromisoformat(found[1] + (found[3] or "Z").strip()) - EPOCH
-        return (since.days * 86_400 + since.seconds) * 10**9 + int((found[2] or "").ljust(9, "0"))
+    match = DATE.fullmatch(text)
+    if match is not None:
+        since = datetime.fromisoformat(match[1] + (match[3] or "Z").strip()) - EPOCH
+        return (since.days * 86_400 + since.seconds) * 10**9 + int((match[2] or "").ljust(9, "0"))
     if ROUNDED.fullmatch(text):
         raise ValueError(f"{text} was rounded by a spreadsheet: format the column as a whole number and save it anew")
     try:
@@ -61,10 +61,10 @@ def column(times: Sequence[int | float] | NDArray[Any]) -> NDArray[Any]:
 
 
 def unit_of(columns: Sequence[NDArray[Any]]) -> str:
-    """The unit in which times are: ns if all are whole, else the largest with which all fit."""
-    if all(one.dtype == np.int64 for one in columns):
+    """Guess the unit of the times: ns if all are integers, else the largest unit in which none overflows."""
+    if all(chunk.dtype == np.int64 for chunk in columns):
         return "ns"
-    greatest = max(float(np.max(np.abs(one), where=known(one), initial=0)) for one in columns)
+    greatest = max(float(np.max(np.abs(chunk), where=known(chunk), initial=0)) for chunk in columns)
     return next(unit for unit, scale in UNITS_NS.items() if greatest * scale < LIMIT_NS or scale == 1)
 
 
@@ -73,19 +73,19 @@ def to_ns(columns: Sequence[NDArray[Any]], unit: str) -> Ints:
     if unit == "ns":
         return np.concatenate(columns).astype(np.int64)
     scale = UNITS_NS[unit]
-    return np.concatenate([_scaled(one, scale) for one in columns])
+    return np.concatenate([_scaled(chunk, scale) for chunk in columns])
 
 
 def _scaled(times: NDArray[Any], scale: int) -> Ints:
-    there = known(times)
-    filled = np.where(there, times, 0)
+    present = known(times)
+    filled = np.where(present, times, 0)
     whole = np.floor(filled)  # scaled separately: a float has too few digits for an epoch in ns
     ns = whole.astype(np.int64) * scale + np.rint((filled - whole) * scale).astype(np.int64)
-    return np.where(there, ns, NEVER_NS)
+    return np.where(present, ns, NEVER_NS)
 
 
 def never_of(times: NDArray[Any]) -> Any:
-    """What stands for never in such a column."""
+    """The marker for "never" in a column of this type: NEVER_NS or NaN."""
     return NEVER_NS if times.dtype == np.int64 else np.nan
 
 
@@ -94,6 +94,6 @@ def as_floats(times: NDArray[Any]) -> NDArray[Any]:
 
 
 def known(times: NDArray[Any]) -> NDArray[np.bool_]:
-    """Which entries are times; the others mean never."""
-    found: NDArray[np.bool_] = times != NEVER_NS if times.dtype == np.int64 else ~np.isnan(times)
-    return found
+    """A mask of the entries that hold a time rather than the marker for "never"."""
+    present: NDArray[np.bool_] = times != NEVER_NS if times.dtype == np.int64 else ~np.isnan(times)
+    return present

@@ -22,7 +22,7 @@ class Truth(enum.Enum):
 
 
 SIMPLE = {int, str, float, type(None), msgspec.UnsetType, Truth}
-DEEPEST = 64  # lists in lists: real histories have 3
+DEEPEST = 64  # limit on nesting; real histories have a depth of 3
 TOO_DEEP = f"nested deeper than {DEEPEST}"
 
 
@@ -31,7 +31,7 @@ class TooDeep(ValueError):
 
 
 def freeze(value: Any, depth: int = 0) -> Any:
-    """An equal value that can't change. Raises TooDeep."""
+    """An immutable copy of a value. Raises TooDeep."""
     if type(value) in SIMPLE:
         return value
     if type(value) is bool:
@@ -49,9 +49,9 @@ def pairs(items: Iterable[tuple[Any, Any]]) -> tuple[tuple[Any, Any], ...]:
 
 
 def frozen(values: Sequence[Any]) -> Sequence[Any]:
-    """All values frozen; the sequence itself where nothing has to be done, which is the common case.
+    """Freeze all values. Returns the sequence itself if all are scalars, which is the common case.
 
-    Transactions stay as they are too, for they are kept as columns of numbers: see `ValueBuilder`.
+    Plain transactions are not frozen either, because they are stored as columns of numbers: see `ValueBuilder`.
     """
     if set(map(type, values)) <= SIMPLE:
         return values

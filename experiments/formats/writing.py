@@ -1,4 +1,4 @@
-"""Histories written out, as `read_history` reads them back: operations as JSON Lines, events as EDN.
+"""Writes histories in forms that `read_history` reads back: operations as JSON Lines, events as EDN.
 
 In EDN a value with a key is `[key value]`, as in Jepsen's `independent`, which its checkers and Knossos expect. The key
 is also written as `:key`, so that a reader need not guess.
@@ -19,64 +19,71 @@ ESCAPES = {"\\": "\\\\", '"': '\\"', "\n": "\\n", "\t": "\\t", "\r": "\\r"}
 
 
 def json_lines(history: Iterable[Operation]) -> Iterator[str]:
-    """One operation a line."""
-    for one in history:
-        yield json.dumps(_fields(one), separators=(",", ":"), ensure_ascii=False)
+    """Yield one line per operation."""
+    for operation in history:
+        yield json.dumps(_fields(operation), separators=(",", ":"), ensure_ascii=False)
 
 
-def _fields(one: Operation) -> dict[str, Any]:
-    shown = one.result if one.value is None and one.outcome == "ok" else one.value
-    fields: dict[str, Any] = {"client": one.process, "f": one.function, "value": shown, "call": one.invoke_ns}
-    if one.key:
-        fields["key"] = one.key
-    if one.return_ns is not None:
-        fields["return"] = one.return_ns
-    fields["type"] = one.outcome
-    if one.outcome == "ok" and one.value is not None and told(one) != one.value:
-        fields["result"] = one.result
-    if one.outcome == "fail" and one.error in OBSERVED:
-        fields |= {"error": one.error, "result": one.result}
+def _fields(operation: Operation) -> dict[str, Any]:
+    shown = operation.result if operation.value is None and operation.outcome == "ok" else operation.value
+    fields: dict[str, Any] = {
+        "client": operation.process,
+        "f": operation.function,
+        "value": shown,
+        "call": operation.invoke_ns,
+    }
+    if operation.key:
+        fields["key"] = operation.key
+    if operation.return_ns is not None:
+        fields["return"] = operation.return_ns
+    fields["type"] = operation.outcome
+    if operation.outcome == "ok" and operation.value is not None and told(operation) != operation.value:
+        fields["result"] = operation.result
+    if operation.outcome == "fail" and operation.error in OBSERVED:
+        fields |= {"error": operation.error, "result": operation.result}
     return fields
 
 
 def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
-    """One event a line, in order of time; those of one process in its order."""
+    """Yield one line per event, in order of time; the events of a process keep their order."""
     events: list[tuple[int, int, int, str]] = []
     unended: dict[int, tuple[int, Operation]] = {}  # by process; each must end before its process invokes again
 
-    def end(number: int, one: Operation, end_ns: int) -> None:
-        events.append((end_ns, number, 1, _event(one, one.outcome, end_ns, told(one))))
+    def end(number: int, operation: Operation, end_ns: int) -> None:
+        events.append((end_ns, number, 1, _event(operation, operation.outcome, end_ns, told(operation))))
 
-    for number, one in enumerate(history):
-        if one.process in unended:
-            end(*unended.pop(one.process), one.invoke_ns)
-        events.append((one.invoke_ns, number, 0, _event(one, "invoke", one.invoke_ns, one.value)))
-        end_ns = one.ended_ns if one.outcome == "info" else one.return_ns
+    for number, operation in enumerate(history):
+        if operation.process in unended:
+            end(*unended.pop(operation.process), operation.invoke_ns)
+        events.append(
+            (operation.invoke_ns, number, 0, _event(operation, "invoke", operation.invoke_ns, operation.value))
+        )
+        end_ns = operation.ended_ns if operation.outcome == "info" else operation.return_ns
         if end_ns is not None:
-            end(number, one, end_ns)
-        elif one.outcome == "info":
-            unended[one.process] = number, one
+            end(number, operation, end_ns)
+        elif operation.outcome == "info":
+            unended[operation.process] = number, operation
     events.sort()
     for _, _, _, line in events:
         yield line
 
 
 def told(one: Operation) -> Any:
-    """The value of an operation's end event: its result, or its argument if there is no result or it is a compare."""
+    """The value of a completion event: the operation's result, or its argument if it has none or is a compare."""
     answers = one.outcome == "ok" and one.result is not None and one.function not in CAS
     return one.result if answers else one.value
 
 
-def _event(one: Operation, kind: str, time_ns: int, value: Any) -> str:
-    key = f", :key {edn(one.key)}" if one.key else ""
-    shown = edn((one.key, value) if one.key else value)
+def _event(operation: Operation, kind: str, time_ns: int, value: Any) -> str:
+    key = f", :key {edn(operation.key)}" if operation.key else ""
+    shown = edn((operation.key, value) if operation.key else value)
     error = ""
-    if kind == "fail" and one.error in OBSERVED:
-        error = f", :error [{edn(one.error)} {edn(one.result)}]"
-    elif kind in ("fail", "info") and one.error:
-        error = f", :error {edn(one.error)}"
-    name = f":{one.function}" if one.function.replace("-", "").isalnum() else edn(one.function)
-    return f"{{:process {one.process}, :type :{kind}, :f {name}{key}, :value {shown}, :time {time_ns}{error}}}"
+    if kind == "fail" and operation.error in OBSERVED:
+        error = f", :error [{edn(operation.error)} {edn(operation.result)}]"
+    elif kind in ("fail", "info") and operation.error:
+        error = f", :error {edn(operation.error)}"
+    name = f":{operation.function}" if operation.function.replace("-", "").isalnum() else edn(operation.function)
+    return f"{{:process {operation.process}, :type :{kind}, :f {name}{key}, :value {shown}, :time {time_ns}{error}}}"
 
 
 def edn(value: Any) -> str:
@@ -96,6 +103,6 @@ def edn(value: Any) -> str:
     return repr(value)
 
 
-def _code(found: re.Match[str]) -> str:
-    """A control character by its number."""
-    return f"\\u{ord(found[0]):04x}"
+def _code(match: re.Match[str]) -> str:
+    """The Unicode escape sequence of a control character."""
+    return f"\\u{ord(match[0]):04x}"
