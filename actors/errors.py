@@ -47,6 +47,14 @@ OWN_WORDS: dict[str, ErrorMeaning] = {
 }
 """The prefixes of a service's own errors, as in `refused: sold out`. They prevent clashes with `ERRORS`."""
 
+OVERLOADED = "busy: overloaded"
+RATE_LIMITED = "busy: too-many-requests"
+SHED = (OVERLOADED, RATE_LIMITED, "busy: too-late", "busy: no-connection", "busy: breaker-open")
+"""The errors by which a service sheds load on purpose."""
+
+REJECTIONS = ("too-many-siblings", "bad-context")
+"""Errors for which the request is at fault: the system has looked at it, and nothing hangs."""
+
 
 def meaning_of(error: str | None) -> ErrorMeaning | None:
     """The meaning of an error, a service's own errors included; None for an unknown one."""
@@ -72,3 +80,8 @@ def is_answered(operation: Operation | Return) -> bool:
         meaning = meaning_of(operation.error)
         return meaning is not None and meaning.answered
     return operation.outcome == "ok"
+
+
+def is_progress(operation: Operation) -> bool:
+    """Whether the system gave an answer that a client can act on. `busy`, `no-leader` and time-outs are none."""
+    return is_answered(operation) or operation.error in REJECTIONS

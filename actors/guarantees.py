@@ -4,6 +4,9 @@ from typing import NamedTuple
 
 from splitbrain.actors.settings import SECOND
 
+RETRIED_CALLS = ("do", "undo", "commit", "take")
+"""The functions by which the built-in services hand work on; they repeat such a call until it is answered."""
+
 
 class Quorums(NamedTuple):
     """The fewest replicas that a read asks and that hold an acknowledged write, for one workload of a store."""

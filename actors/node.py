@@ -144,6 +144,8 @@ class Actor:
     logs: ClassVar[Mapping[str, Any]] = {}  # the item type of each log on disk
     beyond_model: ClassVar[tuple[str, ...]] = ("bit_rot", "lost_writes", "misdirected_read", "wipe")
     """Faults that this system does not claim to survive: named mixes leave them out unless a file asks for them."""
+    retried_calls: ClassVar[tuple[str, ...]] = ()
+    """Functions of other services that it calls until they answer; meanwhile a last read proves no loss."""
     client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if `Client` does not fit
     leader_names: ClassVar[tuple[str, ...]] = ()  # further names of its leader in schedules, such as coordinator
     calls_model: ClassVar[str | None] = None  # the model of its functions, for checkers: see `Workload.model`

@@ -5,6 +5,9 @@ A command is sent to several servers, perhaps more than once. All its copies car
 
 from splitbrain.actors.message import Event, Message, NodeId
 
+ASK_EVERY_NS = 500_000_000  # between the copies of a command that is repeated
+ASKS = 20  # copies after the first
+
 ASK_AGAIN = "; ask again"
 """The end of a reason for which only the copies so far are refused."""
 

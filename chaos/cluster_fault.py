@@ -9,13 +9,9 @@ from random import Random
 from typing import ClassVar
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import ChangeMembers
-from splitbrain.actors.settings import MS
+from splitbrain.actors.operator import ASK_EVERY_NS, ASKS, ChangeMembers
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
-
-ASK_EVERY_NS = 500 * MS
-ASKS = 20
 
 
 class ClusterFault(Fault, kw_only=True, frozen=True):

@@ -66,6 +66,23 @@ class Fault(Settings, frozen=True):
     cuts: ClassVar[bool] = True  # whether it cuts off messages, operations or nodes
     asks: ClassVar[tuple[type[Message], ...]] = ()  # its messages to servers; the system must have handlers for them
 
+    # For checkers and metrics. The defaults excuse most; a subclass of a built-in fault starts from them again.
+    delays_work: ClassVar[bool] = True  # whether work may be late while it lasts, so that a read then proves no loss
+    loses_requests: ClassVar[bool] = True  # whether a request or its reply may never arrive
+    repeats_messages: ClassVar[bool] = False  # whether a message may arrive twice
+    loses_saved_data: ClassVar[bool] = False  # whether its nodes may lose what they had synced to disk
+
+    # As above, but read only from the rows of FAULTS.
+    is_on_links: ClassVar[bool] = False  # whether it impairs only links, so that its nodes may still answer
+    is_intermittent: ClassVar[bool] = False  # whether some messages of its nodes get lost, and others arrive
+    is_plain_outage: ClassVar[bool] = False  # whether its nodes, and no others, are silent exactly until the heal
+    splits_network: ClassVar[bool] = False  # whether its nodes are one side of a partition
+    mutes_nodes: ClassVar[bool] = False  # whether its nodes run and receive, but nothing that they send arrives
+    keeps_restarting: ClassVar[bool] = False  # whether the nodes that it stops never stay down
+    only_adds_servers: ClassVar[bool] = False  # whether it does no more than let servers join
+    drifts_clocks: ClassVar[bool] = False  # whether it does no more than change the rate of clocks
+    stretches_work: ClassVar[bool] = False  # whether it changes the working times that its nodes measure
+
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
         """Start the fault now. Raises NotInjected, such as if it has no target now."""
         raise NotImplementedError

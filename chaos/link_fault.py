@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from random import Random
-from typing import Literal, TypeAlias
+from typing import ClassVar, Literal, TypeAlias
 
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
@@ -17,6 +17,8 @@ class LinkFault(Fault, frozen=True):
 
     `direction` is seen from the nodes: out affects what they send, in what they receive.
     """
+
+    is_on_links: ClassVar = True
 
     nodes: Target
     direction: Literal["both", "in", "out"] = "both"

@@ -5,7 +5,7 @@ When, on the top level: at a time, at intervals, at random, when a condition is 
 step inside a block begins when its turn comes. How long: `for` a time, `until` a time or a condition; else to the end.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Annotated, Any, NamedTuple
 
 import msgspec
@@ -62,6 +62,13 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         if self.fault:
             return short_name(self.fault)
         return "sequence" if self.sequence else "together" if self.together else "wait"
+
+
+def every_step(steps: Iterable[Step]) -> Iterator[Step]:
+    """The steps, and those inside them."""
+    for step in steps:
+        yield step
+        yield from every_step((*step.sequence, *step.together))
 
 
 def fault_of(step: Step) -> Fault | None:

@@ -164,6 +164,8 @@ PARTED: dict[str, tuple[str, ...]] = {
     "actors.protocols.dynamo.membership_gossip": ("actors.events.members",),
     "actors.protocols.dynamo.messages": ("actors.events.replicas",),
     "actors.protocols.raft.messages": ("actors.events.logs",),
+    "actors.services.distributed.transfers": ("actors.request_formats",),
+    "actors.services.events.appended": ("actors.request_formats",),
     "actors.services.transactions.transactions": ("actors.services.transactions.steps",),
     "actors.systems": ("old_tables",),
     "chaos.zoo.log": ("chaos.zoo.keeper", "chaos.zoo.queue", "chaos.zoo.worker"),
@@ -172,10 +174,17 @@ PARTED: dict[str, tuple[str, ...]] = {
     "cluster.journal": ("cluster.journal_reader",),
     "cluster.sim.fabric": ("cluster.sim.control",),
     "experiments.checkers": ("old_tables",),
-    "experiments.checkers.final_state.delays": ("experiments.checkers.final_state.missed_replicas",),
+    "experiments.checkers.final_state.delays": (
+        "experiments.recording.pending_work",
+        "experiments.checkers.final_state.missed_replicas",
+        "old_tables",
+    ),
+    "experiments.checkers.internal.commands": ("old_tables",),
+    "experiments.checkers.internal.failure_detector": ("old_tables",),
     "experiments.checkers.internal.liveness": (
         "experiments.checkers.internal.recovery_phase",
         "experiments.checkers.internal.waits",
+        "old_tables",
     ),
     "experiments.checkers.messages.kafka": ("experiments.checkers.messages.dependencies",),
     "experiments.checkers.final_state.siblings": (

@@ -1,6 +1,8 @@
-"""Tables of release 0.1, for programs that read them. Each checker and system now declares these facts itself."""
+"""Tables of earlier releases, for programs that read them. Checkers, systems and faults now declare these facts."""
 
+from splitbrain.actors.guarantees import RETRIED_CALLS
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import SIBLINGS, VALUES
 from splitbrain.experiments.workloads import WORKLOADS
@@ -16,3 +18,9 @@ OF_OTHERS = tuple(name for name, row in CHECKERS.items() if row.models and name 
 READS_EVENTS = ("raft-safety",)
 JUDGES = {name: _of((kind.model,)) for name, kind in WORKLOADS.items()}
 CLIENTS = {name: kind.client_type for name, kind in SYSTEMS.items() if kind.client_type is not None}
+DELAY_NOTHING = tuple(name for name, kind in FAULTS.items() if not kind.delays_work)
+FORGETTING = tuple(name for name, kind in FAULTS.items() if kind.loses_saved_data)
+CRASHES = tuple(name for name, kind in FAULTS.items() if kind.is_plain_outage and kind.stops)
+OUTAGES = (*(name for name, kind in FAULTS.items() if kind.is_plain_outage), "downtime")
+UNSTEADY = tuple(kind for kind in FAULTS.values() if kind.is_intermittent)
+ENDS_WORK = RETRIED_CALLS

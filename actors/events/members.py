@@ -7,6 +7,9 @@ from splitbrain.actors.message import Event, NodeId
 Health: TypeAlias = Literal["alive", "suspect", "dead"]
 Place: TypeAlias = Literal["out", "joining", "normal", "leaving", "left"]
 
+DEAD_OWNER = "{} is dead, and no other server has some of its keys"
+"""The reason with which a ring refuses to remove the named server."""
+
 
 class HealthChanged(Event, frozen=True):
     """The emitting node gives another node this health from now on."""

@@ -1,5 +1,7 @@
 """Add node: servers outside the cluster become members."""
 
+from typing import ClassVar
+
 from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.cluster_fault import ClusterFault
@@ -9,6 +11,8 @@ from splitbrain.cluster.control import Control
 
 class AddNode(ClusterFault, kw_only=True, frozen=True):
     """Let `nodes` join. If the step has an end, they leave again then."""
+
+    only_adds_servers: ClassVar = True
 
     nodes: Target
 

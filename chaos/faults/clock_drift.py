@@ -1,6 +1,6 @@
 """Clock drift: the clocks of nodes, and so their timers, run too fast or too slow."""
 
-from typing import Annotated
+from typing import Annotated, ClassVar
 
 from splitbrain.actors.settings import Most
 from splitbrain.chaos.node_fault import NodeFault
@@ -11,6 +11,9 @@ _MAX_PPM = 10_000_000
 
 class ClockDrift(NodeFault, kw_only=True, frozen=True):
     """Let the clocks of `nodes` gain `ppm` microseconds a second; below 0 they lose. Quartz is within 100."""
+
+    drifts_clocks: ClassVar = True
+    stretches_work: ClassVar = True
 
     ppm: Annotated[int, Most(_MAX_PPM)]
 

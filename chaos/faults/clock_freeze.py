@@ -1,11 +1,15 @@
 """Clock freeze: the wall clock of nodes stands still, and is right again when it heals."""
 
+from typing import ClassVar
+
 from splitbrain.chaos.node_fault import NodeFault
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class ClockFreeze(NodeFault, kw_only=True, frozen=True):
     """Stop the wall clock of `nodes`. The monotonic clock and timers go on."""
+
+    delays_work: ClassVar = False
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(clock_stands=True)

@@ -1,6 +1,6 @@
 """Clock jump: the wall clock is suddenly wrong, and right again when it heals."""
 
-from typing import Literal
+from typing import ClassVar, Literal
 
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.node_fault import NodeFault
@@ -10,6 +10,8 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 class ClockJump(NodeFault, kw_only=True, frozen=True):
     """Set the wall clock of `nodes` off by `by`, forward or back. The monotonic clock and timers go on."""
+
+    delays_work: ClassVar = False
 
     by_ns: DurationNs
     direction: Literal["forward", "back"] = "forward"

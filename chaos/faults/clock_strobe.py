@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from random import Random
+from typing import ClassVar
 
 from splitbrain.actors.settings import MS, DurationNs, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
@@ -13,6 +14,8 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 class ClockStrobe(Fault, frozen=True):
     """Set the wall clock of `nodes` forward by `by`, and right again, every `time`. Source: Jepsen's clock nemesis."""
+
+    delays_work: ClassVar = False
 
     nodes: Target
     by_ns: DurationNs

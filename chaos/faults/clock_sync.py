@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from random import Random
-from typing import Literal
+from typing import ClassVar, Literal
 
 from splitbrain.actors.settings import SECOND, DurationNs, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
@@ -19,6 +19,8 @@ class ClockSync(Fault, frozen=True):
 
     An asymmetric path to the server does the same, by half of its asymmetry.
     """
+
+    delays_work: ClassVar = False
 
     nodes: Target
     by_ns: DurationNs

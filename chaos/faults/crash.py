@@ -16,6 +16,7 @@ class Crash(Fault, frozen=True):
 
     stops: ClassVar = True
     takes_down: ClassVar = True
+    is_plain_outage: ClassVar = True
 
     nodes: Target | None = None
     host_of: Target | None = None

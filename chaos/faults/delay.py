@@ -1,5 +1,7 @@
 """Delay: messages on some links take longer."""
 
+from typing import ClassVar
+
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import time_words
@@ -8,6 +10,8 @@ from splitbrain.cluster.control import LinkRule
 
 class Delay(LinkFault, kw_only=True, frozen=True):
     """Add `time` to the trip of every message from or to `nodes`."""
+
+    loses_requests: ClassVar = False
 
     time_ns: DurationNs
 

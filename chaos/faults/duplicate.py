@@ -1,5 +1,7 @@
 """Duplicate: messages on some links arrive twice; the copy is late, and later messages may overtake it."""
 
+from typing import ClassVar
+
 from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words
@@ -8,6 +10,10 @@ from splitbrain.cluster.control import LinkRule
 
 class Duplicate(LinkFault, kw_only=True, frozen=True):
     """Deliver a `share` of the messages from or to `nodes` a second time."""
+
+    delays_work: ClassVar = False
+    loses_requests: ClassVar = False
+    repeats_messages: ClassVar = True
 
     share: Share
 

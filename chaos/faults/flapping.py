@@ -1,5 +1,7 @@
 """Flapping: some links go down and come up again, over and over."""
 
+from typing import ClassVar
+
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import time_words
@@ -8,6 +10,8 @@ from splitbrain.cluster.control import LinkRule
 
 class Flapping(LinkFault, kw_only=True, frozen=True):
     """Take the links from and to `nodes` down for `time`, up for `time`, and so on while it lasts."""
+
+    is_intermittent: ClassVar = True
 
     time_ns: DurationNs
 

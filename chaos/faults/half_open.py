@@ -1,6 +1,7 @@
 """Half-open: nodes receive messages and never answer; connections to them still succeed."""
 
 from random import Random
+from typing import ClassVar
 
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
@@ -9,6 +10,8 @@ from splitbrain.cluster.control import Control, LinkRule
 
 class HalfOpen(Fault, frozen=True):
     """Let `nodes` receive everything, and lose all that they send, to servers and clients."""
+
+    mutes_nodes: ClassVar = True
 
     nodes: Target
 

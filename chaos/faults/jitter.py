@@ -1,5 +1,7 @@
 """Jitter: messages on some links get a random extra delay."""
 
+from typing import ClassVar
+
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import time_words
@@ -8,6 +10,8 @@ from splitbrain.cluster.control import LinkRule
 
 class Jitter(LinkFault, kw_only=True, frozen=True):
     """Add a random part of `time` to the trip of every message from or to `nodes`; their order stays."""
+
+    loses_requests: ClassVar = False
 
     time_ns: DurationNs
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from random import Random
-from typing import Literal
+from typing import ClassVar, Literal
 
 from splitbrain.actors.settings import SECOND, DurationNs, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
@@ -18,6 +18,9 @@ class LeapSecond(Fault, frozen=True):
 
     A smear slows both clocks; real ones take a day, at 11.6 ppm.
     """
+
+    delays_work: ClassVar = False
+    drifts_clocks: ClassVar = True
 
     nodes: Target
     by: Literal["step", "smear"] = "step"

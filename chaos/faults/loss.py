@@ -1,5 +1,7 @@
 """Loss: messages on some links vanish, each with the same chance."""
 
+from typing import ClassVar
+
 from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words
@@ -8,6 +10,8 @@ from splitbrain.cluster.control import LinkRule
 
 class Loss(LinkFault, kw_only=True, frozen=True):
     """Lose a `share` of the messages from or to `nodes`."""
+
+    is_intermittent: ClassVar = True
 
     share: Share
 

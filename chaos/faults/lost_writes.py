@@ -13,6 +13,7 @@ class LostWrites(NodeFault, kw_only=True, frozen=True):
     """
 
     stops: ClassVar = True
+    loses_saved_data: ClassVar = True
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(fsync_lies=True)

@@ -1,7 +1,7 @@
 """Partition: messages between two sets of nodes are dropped; inside a set links stay up."""
 
 from random import Random
-from typing import Literal
+from typing import ClassVar, Literal
 
 from splitbrain.actors.settings import Halves, Target, TargetPair
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, Resolve
@@ -21,6 +21,8 @@ class Partition(Fault, frozen=True):
     Servers are cut from servers; clients reach both sides unless `clients` is true: then each client node is cut off
     from all servers but those on the side of its region's servers.
     """
+
+    splits_network: ClassVar = True
 
     isolate: Target | None = None
     halves: Halves | None = None

@@ -12,6 +12,8 @@ class Pause(Fault, frozen=True):
     """Pause `nodes`. Messages that they had sent still arrive; when it heals they handle the waiting ones, in order."""
 
     takes_down: ClassVar = True
+    is_plain_outage: ClassVar = True
+    stretches_work: ClassVar = True
 
     nodes: Target
 

@@ -1,6 +1,7 @@
 """Region cut: a region, its servers and its clients, is cut off from all others."""
 
 from random import Random
+from typing import ClassVar
 
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, Resolve
@@ -9,6 +10,8 @@ from splitbrain.cluster.control import Control, LinkRule
 
 class RegionCut(Fault, frozen=True):
     """Drop all messages between the nodes of `region`, clients too, and those of other regions."""
+
+    splits_network: ClassVar = True
 
     region: Target
 

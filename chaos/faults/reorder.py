@@ -1,5 +1,7 @@
 """Reorder: some messages are late, and later ones overtake them."""
 
+from typing import ClassVar
+
 from splitbrain.actors.settings import DurationNs, Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words, time_words
@@ -8,6 +10,8 @@ from splitbrain.cluster.control import LinkRule
 
 class Reorder(LinkFault, kw_only=True, frozen=True):
     """Delay a `share` of the messages from or to `nodes` by a random part of `time`, out of order."""
+
+    loses_requests: ClassVar = False
 
     share: Share
     time_ns: DurationNs

@@ -15,6 +15,7 @@ class Restart(Fault, frozen=True):
     stops: ClassVar = True
     takes_down: ClassVar = True
     ends_with_its_moves: ClassVar = True
+    is_plain_outage: ClassVar = True
 
     nodes: Target
     down_ns: DurationNs = 100 * MS

@@ -16,6 +16,7 @@ class RestartLoop(Fault, frozen=True):
 
     stops: ClassVar = True
     takes_down: ClassVar = True
+    keeps_restarting: ClassVar = True
 
     nodes: Target
     up_ns: DurationNs = 500 * MS

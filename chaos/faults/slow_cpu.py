@@ -12,6 +12,8 @@ class SlowCpu(NodeFault, kw_only=True, frozen=True):
     """Let each message keep `nodes` busy for `time` before it is handled; timers wait behind it."""
 
     cuts: ClassVar = False
+    loses_requests: ClassVar = False
+    stretches_work: ClassVar = True
 
     time_ns: DurationNs
 

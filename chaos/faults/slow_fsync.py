@@ -13,6 +13,7 @@ class SlowFsync(Fault, frozen=True):
     """Let every fsync of `nodes` take `time` longer."""
 
     cuts: ClassVar = False
+    loses_requests: ClassVar = False
 
     nodes: Target
     time_ns: DurationNs

@@ -13,6 +13,8 @@ class Wipe(Fault, frozen=True):
 
     stops: ClassVar = True
     takes_down: ClassVar = True
+    loses_saved_data: ClassVar = True
+    is_plain_outage: ClassVar = True
 
     nodes: Target
 

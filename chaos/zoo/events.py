@@ -5,8 +5,9 @@ from typing import Any, ClassVar
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.node import Actor
+from splitbrain.actors.request_formats import append_in
 from splitbrain.actors.services.events.accounts import FORMS, moved
-from splitbrain.actors.services.events.appended import Appended, Outcome, Snapshot, StoredStreams, Stream, append_in
+from splitbrain.actors.services.events.appended import Appended, Outcome, Snapshot, StoredStreams, Stream
 from splitbrain.actors.services.events.balances import Balances
 from splitbrain.actors.services.events.event_store import EventStore
 from splitbrain.actors.services.events.ledger import Ledger, told

@@ -58,7 +58,7 @@ class Checker(NamedTuple):
         verdict = self.of_run(msgspec.structs.replace(run, within_ns=default | run.within_ns))
         if verdict.valid != "unknown" or "too soon to tell" not in verdict.reason:
             return verdict
-        from splitbrain.experiments.checkers.internal.stuck_calls import unless_stuck  # here: it imports the faults
+        from splitbrain.experiments.checkers.stuck_calls import unless_stuck  # here: few verdicts need it
 
         return unless_stuck(verdict, run)
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 from msgspec.structs import replace
 
+from splitbrain.actors.errors import OVERLOADED
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.recording import Recording, of_kinds
@@ -14,10 +15,10 @@ from splitbrain.experiments.recording.intervals import Intervals
 
 
 def with_doubts(run: Recording, may_be_taken: Callable[[Operation], bool]) -> Recording:
-    """A run in which the refusals during the fault `duplicate` have an unknown outcome, if `may_be_taken` says so."""
+    """A run in which refusals have an unknown outcome while a fault repeats messages, if `may_be_taken` says so."""
     if not run.copies_may_differ:
         return run
-    faults = (one for one in run.faults if one.fault == "duplicate")
+    faults = (one for one in run.faults if one.traits.repeats_messages)
     duplicating = Intervals(faults, lambda one: (one.earliest_ns, run.fault_end_ns(one)))
 
     def is_in_doubt(one: Operation) -> bool:
@@ -33,13 +34,13 @@ def with_doubts(run: Recording, may_be_taken: Callable[[Operation], bool]) -> Re
 
 def with_forgotten_refusals(run: Recording) -> Recording:
     """See `with_doubts`: a server kept its refusals for overload in memory, so after a crash it could take a copy."""
-    if not run.copies_may_differ or not any(one.fault == "duplicate" for one in run.faults):
+    if not run.copies_may_differ or not any(one.traits.repeats_messages for one in run.faults):
         return run
     topology = run.topology
     last_stop_ns = {topology.service_of(one.node): one.time_ns for one in of_kinds(run.events, NodeStopped)}
 
     def is_forgotten(one: Operation) -> bool:
-        if one.error != "busy: overloaded":
+        if one.error != OVERLOADED:
             return False
         return one.invoke_ns <= last_stop_ns.get(topology.focus or topology.service_of(one.node), -1)
 

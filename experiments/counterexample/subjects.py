@@ -10,7 +10,7 @@ from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.request import Reply
-from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE
+from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.experiments.checkers.final_state.transfers import changes_of
 from splitbrain.experiments.counterexample.mentions import Mentions
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage

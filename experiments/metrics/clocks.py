@@ -80,7 +80,7 @@ def _with_true_times(run: Recording, node: NodeId, stamps: list[tuple[int, int, 
     The monotonic clock is right until a fault lets it drift. From then on, true time is linear in it between the begins
     and ends of such faults, and is never after the time of the event, which may have waited for the disk.
     """
-    drifts = [one for one in run.faults if one.fault in ("clock_drift", "leap_second") and node in one.nodes]
+    drifts = [one for one in run.faults if one.traits.drifts_clocks and node in one.nodes]
     edges_ns = {edge_ns for one in drifts for edge_ns in (one.injected_ns, run.fault_end_ns(one))}
     leaps = [one for one in drifts if one.fault == "leap_second"]
     if leaps and len(drifts) == 1:  # the end of a smear is not recorded: it is when the clock has lost the second

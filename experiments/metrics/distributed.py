@@ -10,13 +10,14 @@ from typing import Any
 from splitbrain.actors.events.distributed import Decided, EventTaken, OrderKept, Promised, TakenBack
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.checkers.final_state.delays import held_up_in, settle_times_in
+from splitbrain.experiments.checkers.final_state.delays import held_up_in
 from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read
 from splitbrain.experiments.checkers.final_state.order_events import ADDS, events_told, may_still_come
 from splitbrain.experiments.checkers.final_state.transfers import Read, reads_of
 from splitbrain.experiments.metrics.sample import MS, Metric, NoValue, Sample, in_ms, summed
 from splitbrain.experiments.recording import of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
+from splitbrain.experiments.recording.pending_work import settle_times_in
 
 
 def _blocked_max(sample: Sample) -> float | None:

@@ -12,7 +12,6 @@ from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory
 
-_STRETCH_WORK = ("pause", "slow_cpu", "clock_drift")
 """Faults that change how long a server says that its work takes."""
 
 
@@ -64,7 +63,7 @@ def _break_even(sample: Sample) -> float | None:
     ((database, reads_ns),), ((model, looks_ns),) = reads.items(), looks.items()
     servers = {*models.servers[database], *models.servers[model]}
     for fault in run.faults:
-        if fault.fault in _STRETCH_WORK and servers & set(fault.nodes) and run.fault_end_ns(fault) > run.warm_up_ns:
+        if fault.traits.stretches_work and servers & set(fault.nodes) and run.fault_end_ns(fault) > run.warm_up_ns:
             raise NoValue(f"the fault {fault.fault} changed the working times of {database} or {model}")
     if (saved_ns := mean(reads_ns) - mean(looks_ns)) <= 0:
         raise NoValue(f"a look at {model} takes no less work than a read of {database}, so it never pays off")

@@ -12,14 +12,12 @@ from splitbrain.actors.events.regions import ChangeHeld, RegionMarked
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
-from splitbrain.experiments.checkers.final_state.delays import DELAY_NOTHING, end_of
 from splitbrain.experiments.metrics.sample import MS, SECOND, NoValue
 from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.services import asked_by
 
-CUTS = ("partition", "region_cut", "half_open")
 """Faults that drop all messages from their nodes to the other side, or back."""
 NEAR_NS = round(100 * MS)
 """On Ray a server stops up to this long before or after its fault's injection is recorded."""
@@ -91,12 +89,12 @@ def _impaired(run: Recording, servers: set[NodeId], directory: NodeId) -> Iterat
     """The faults that may keep the servers' answers from the directory."""
     for fault in run.faults:
         nodes = set(fault.nodes)
-        if fault.fault in CUTS:
+        if fault.traits.splits_network or fault.traits.mutes_nodes:
             is_between = not servers <= nodes if directory in nodes else bool(servers & nodes)
             if is_between or servers <= nodes:  # a partition of another shape than two sides names all servers
-                yield Disruption(fault.injected_ns, end_of(fault, run), is_total=is_between)
-        elif fault.fault not in DELAY_NOTHING and (directory in nodes or servers & nodes):
-            yield Disruption(fault.injected_ns, end_of(fault, run), is_total=False)
+                yield Disruption(fault.injected_ns, run.delay_end_ns(fault), is_total=is_between)
+        elif fault.traits.delays_work and (directory in nodes or servers & nodes):
+            yield Disruption(fault.injected_ns, run.delay_end_ns(fault), is_total=False)
 
 
 def _cause(disruptions: Intervals[Disruption], seen: Observed) -> Disruption | None:
@@ -172,7 +170,7 @@ class _Users:
         nodes = [node for node in run.topology.clients if run.topology.service_of(node) in routes.services]
         asked = asked_by(run.history, nodes)
         self._requests = asked if isinstance(asked, LongHistory) else sorted(asked, key=attrgetter("invoke_ns"))
-        ends = ((one, end_of(one, run)) for one in run.faults if one.fault not in DELAY_NOTHING)
+        ends = ((one, run.delay_end_ns(one)) for one in run.faults if one.traits.delays_work)
         self._delaying = Intervals(ends, lambda pair: (pair[0].injected_ns, pair[1] - 1))
         self._injections = Intervals(run.faults, lambda one: (one.earliest_ns - NEAR_NS, one.injected_ns + NEAR_NS))
 

@@ -9,7 +9,6 @@ from typing import NamedTuple
 import msgspec
 
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.checkers.final_state.delays import DELAY_NOTHING
 from splitbrain.experiments.metrics import outages
 from splitbrain.experiments.metrics.columns import NEVER
 from splitbrain.experiments.metrics.outages import Served, Span, measured
@@ -130,18 +129,18 @@ class _Order:
 
     def __init__(self, faults: Sequence[FaultRecord]) -> None:
         self._all_ns = [*sorted(one.injected_ns for one in faults), NEVER]
-        self._delaying_ns = [*sorted(one.injected_ns for one in faults if one.fault not in DELAY_NOTHING), NEVER]
+        self._delaying_ns = [*sorted(one.injected_ns for one in faults if one.traits.delays_work), NEVER]
 
     def next_ns(self, fault: FaultRecord) -> int:
         """No trouble that begins after this time counts for the fault."""
-        return _first_after(self._all_ns if fault.fault in DELAY_NOTHING else self._delaying_ns, fault.injected_ns)
+        return _first_after(self._delaying_ns if fault.traits.delays_work else self._all_ns, fault.injected_ns)
 
     def counts_for(self, trouble: Downtime, fault: FaultRecord) -> bool:
         """Whether no later fault takes the trouble from this one."""
         at_ns, begin_ns = fault.injected_ns, trouble.begin_ns
         if _is_before(trouble, at_ns, _first_after(self._all_ns, at_ns)):
             return True
-        if fault.fault in DELAY_NOTHING or not _is_before(trouble, at_ns, _first_after(self._delaying_ns, at_ns)):
+        if not fault.traits.delays_work or not _is_before(trouble, at_ns, _first_after(self._delaying_ns, at_ns)):
             return False
         is_near = any(abs(begin_ns - own_ns) < outages.LONG_NS for own_ns in (at_ns, fault.healed_ns or at_ns))
         return is_near or _first_after(self._all_ns, begin_ns - outages.LONG_NS) > begin_ns
@@ -153,7 +152,7 @@ def _first_after(moments_ns: Sequence[int], at_ns: int) -> int:
 
 def _is_of_earlier(trouble: Downtime, earlier: FaultRecord, fault: FaultRecord) -> bool:
     """Whether a trouble that counts for two faults is due to the earlier one, which is of another kind."""
-    if fault.fault in DELAY_NOTHING and earlier.fault not in DELAY_NOTHING:
+    if not fault.traits.delays_work and earlier.traits.delays_work:
         return True
     return earlier.fault != fault.fault and _is_before(trouble, earlier.injected_ns, fault.injected_ns)
 

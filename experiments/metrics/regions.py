@@ -10,12 +10,13 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.final_state.carts import Fates, fates_of, missing_in, read_too_soon
-from splitbrain.experiments.checkers.final_state.delays import REGIONS_SETTLE, faults_in, settle_times_in
+from splitbrain.experiments.checkers.final_state.delays import REGIONS_SETTLE
 from splitbrain.experiments.metrics.delays import delay_ms
 from splitbrain.experiments.metrics.failovers import outages, recoveries_ns
 from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms, total
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.pending_work import faults_in, settle_times_in
 
 _Change = tuple[NodeId, int]
 """(origin, number)"""

@@ -8,7 +8,6 @@ from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.final_state.delays import settle_times_in
 from splitbrain.experiments.checkers.final_state.missed_replicas import of_judged_stores, replicas_apart_in
 from splitbrain.experiments.checkers.final_state.replacements import shown_by
 from splitbrain.experiments.checkers.final_state.siblings import conclusive
@@ -23,6 +22,7 @@ from splitbrain.experiments.metrics.stores import reached_from
 from splitbrain.experiments.recording import Observed, of_kinds
 from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import of_functions
+from splitbrain.experiments.recording.pending_work import settle_times_in
 
 
 def _stores(sample: Sample) -> list[tuple[Sample, Judged]]:

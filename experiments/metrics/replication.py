@@ -12,7 +12,6 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import SIBLINGS
-from splitbrain.experiments.checkers.final_state.delays import DELAY_NOTHING
 from splitbrain.experiments.checkers.final_state.write_anomalies import JUDGED, Judged, judge_siblings
 from splitbrain.experiments.checkers.internal.replicas import final_state, last_disturbance_ns
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
@@ -21,7 +20,6 @@ from splitbrain.experiments.recording.services import asked_by, calls, of_worklo
 
 MS = 1e6  # ns
 PAUSE_NS = 100_000_000  # a shorter pause between the batches of two changes is not counted as one
-_HARMLESS = (*DELAY_NOTHING, "clock_drift")  # these faults keep no write from a replica
 
 
 def with_siblings(run: Recording) -> Sequence[Operation]:
@@ -124,7 +122,7 @@ def _disturbed_ns(run: Recording, store: str, changed_ns: int) -> int:
     if len(topology.services) > 1 and not topology.focus:
         clients = [node for node in topology.clients if topology.service_of(node) == store]
         history = calls(run)[store].collected.told(asked_by(history, clients))
-    hit = (one for one in run.faults if one.fault not in _HARMLESS and not servers.isdisjoint(one.nodes))
+    hit = (one for one in run.faults if one.traits.delays_replication and not servers.isdisjoint(one.nodes))
     return last_disturbance_ns(history, [one for one in hit if (one.healed_ns or one.injected_ns) <= changed_ns])
 
 

@@ -26,6 +26,7 @@ from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import KEPT
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
+from splitbrain.experiments.plan.fault_traits import with_traits
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
 from splitbrain.experiments.plan.stored import ServiceFacts, StoredPlan, stand_in, to_run
 from splitbrain.experiments.recording import KnownOf, Recording
@@ -127,6 +128,7 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
     events = tuple(dict.fromkeys(event for known in known_of.values() for event in known.system_events))
     return msgspec.structs.replace(
         recording,
+        faults=with_traits(recording.faults, plan),
         models=models_of(plan),
         within_ns=within_ns,
         unrecorded=unrecorded_events(plan),
@@ -176,6 +178,7 @@ def facts_of(plan: Plan, part: ServicePlan, kind: type[Actor], workloads: Sequen
         has_invariants=is_replicated or bool(invariant_hooks(kind)),
         unchecked=_unchecked(kind, is_replicated=is_replicated),
         calls=kind.needs_services(settings),
+        retried_calls=tuple(kind.retried_calls),
     )
 
 

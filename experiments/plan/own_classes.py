@@ -1,14 +1,15 @@
 """Finds the classes of the user's own in a plan, and describes them for those who read its run."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable
 from typing import Any
 
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.fault import Fault
-from splitbrain.chaos.schedule import Step
+from splitbrain.chaos.schedule import every_step
 from splitbrain.experiments.plan.actors import facts_of, place_of_system
+from splitbrain.experiments.plan.fault_traits import user_traits_of
 from splitbrain.experiments.plan.plan import Plan
 from splitbrain.experiments.plan.stored import OwnClasses
 
@@ -20,13 +21,6 @@ def own_places(plan: Plan) -> dict[str, type]:
         named += [(system.name, Actor), (place_of_system(system), Actor)]
     named += [(step.fault or "", Fault) for step in every_step(plan.chaos)]
     return {name: base for name, base in named if ":" in name}
-
-
-def every_step(steps: Iterable[Step]) -> Iterator[Step]:
-    """The steps, and those inside them."""
-    for step in steps:
-        yield step
-        yield from every_step((*step.sequence, *step.together))
 
 
 def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> OwnClasses:
@@ -48,4 +42,5 @@ def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> OwnClasses:
     names = {place: declarations.defined(kind) for place, kind in classes.items()}
     kinds = ((part, classes.get(place_of_system(part.system))) for part in plan.parts)
     services = {part.name: facts_of(plan, part, kind, workloads) for part, kind in kinds if kind is not None}
-    return OwnClasses(declarations=tuple(declarations.lines), names=names, services=services)
+    faults = {place: user_traits_of(kind) for place, kind in classes.items() if issubclass(kind, Fault)}
+    return OwnClasses(declarations=tuple(declarations.lines), names=names, services=services, faults=faults)

@@ -42,6 +42,7 @@ CONSTANTS: dict[str, Callable[[Any], bool]] = {
     "client_type": lambda value: value is None or _is_a(value, Client),
     "calls_model": lambda value: isinstance(value, str | None),
     "only_coordinates": lambda value: isinstance(value, bool),
+    "retried_calls": lambda value: isinstance(value, tuple | list) and all(isinstance(name, str) for name in value),
     "model": lambda value: isinstance(value, str),
 }
 """The class attributes that readers of a run use -> whether a value fits."""

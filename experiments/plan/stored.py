@@ -6,9 +6,10 @@ from typing import Any, ClassVar, TypeVar
 
 import msgspec
 
-from splitbrain.actors.guarantees import Quorums, SettleTimes
+from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
 from splitbrain.cluster.own_class import NoSuchClass
 from splitbrain.experiments.plan.plan import Plan
+from splitbrain.experiments.recording.fault_traits import FaultTraits
 
 Kind = TypeVar("Kind")
 
@@ -23,6 +24,7 @@ class ServiceFacts(msgspec.Struct, frozen=True, kw_only=True):
     has_invariants: bool
     unchecked: str
     calls: tuple[str, ...]
+    retried_calls: tuple[str, ...] = RETRIED_CALLS  # earlier releases assumed these of all systems
 
 
 class OwnClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
@@ -31,6 +33,7 @@ class OwnClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     declarations: tuple[str, ...]  # lines: see `declarations.py`
     names: dict[str, str]  # path/to/file.py:ClassName -> its name in the declarations
     services: dict[str, ServiceFacts]  # those whose class is one of these
+    faults: dict[str, FaultTraits] = {}  # by path; earlier releases stored none
     is_exact: bool = True  # False: derived for a run of an earlier release, and some parts needed running
 
     @cached_property

@@ -7,7 +7,6 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from splitbrain.actors.errors import is_answered
-from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import DiskFailed, NodePaused, NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.intervals import Intervals
@@ -27,8 +26,7 @@ class Hit(NamedTuple):
     @property
     def nothing(self) -> bool:
         """Whether it had no effect; False for kinds of faults whose effect does not show in these counts."""
-        kind = FAULTS.get(self.fault.fault)
-        return (kind is None or kind.cuts) and not (self.messages or self.operations or self.nodes)
+        return self.fault.traits.cuts and not (self.messages or self.operations or self.nodes)
 
 
 def hits(recording: Recording) -> Iterator[Hit]:

@@ -10,7 +10,6 @@ from typing import NamedTuple
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.message import NodeId
-from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Observed, of_kinds
 from splitbrain.experiments.recording.intervals import Intervals
@@ -19,8 +18,6 @@ ALL = 0
 """The group number of a service that has only one group."""
 
 _LATE_NS = 1_000_000_000  # an election that a fault has begun may end so long after its heal
-_SPARE_TIMERS = ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "duplicate", "leap_second")
-_CUTS = ("partition", "region_cut")  # their nodes are one side
 
 
 class Belief(NamedTuple):
@@ -117,7 +114,7 @@ def reelections_ns(
     groups = [Intervals(group, attrgetter("start_ns", "end_ns")) for group in by_group(held)]
     in_order = sorted(stops, key=itemgetter(1))
     causes: dict[Belief, tuple[bool, int, int]] = {}  # (whether the fault disables it, when it hit, the next election)
-    for fault in (one for one in faults if one.fault not in _SPARE_TIMERS):
+    for fault in (one for one in faults if one.traits.delays_work):
         for (stopped, at_ns), group in product(_hits(fault, in_order), groups):
             present = group.overlapping(at_ns, at_ns)
             leader = max(present, key=lambda belief: (belief.term, belief.start_ns), default=None)
@@ -142,8 +139,7 @@ def _hits(fault: FaultRecord, stops: Sequence[tuple[NodeId, int]]) -> list[tuple
     Args:
         stops: in order of time.
     """
-    kind = FAULTS.get(fault.fault)
-    if kind is not None and not kind.stops:
+    if fault.traits.stops is False:
         return [(None, fault.injected_ns)]
     until_ns = math.inf if fault.healed_ns is None else max(fault.injected_ns, fault.healed_ns)
     first = bisect_left(stops, fault.earliest_ns, key=itemgetter(1))
@@ -156,12 +152,11 @@ def _may_depose(fault: FaultRecord, leader: Belief, successor: Belief) -> bool:
     until_ns = math.inf if fault.healed_ns is None else fault.healed_ns
     if leader.node in fault.nodes:
         return min(leader.end_ns, successor.start_ns) <= until_ns + _LATE_NS
-    return fault.fault in _CUTS and successor.node in fault.nodes and successor.start_ns <= until_ns
+    return fault.traits.splits_network and successor.node in fault.nodes and successor.start_ns <= until_ns
 
 
 def _disables(fault: FaultRecord, leader: Belief, successor: Belief) -> bool:
     """Whether a fault silences the leader, separates it from its successor, or commands the change."""
-    if fault.fault in _CUTS:
+    if fault.traits.splits_network:
         return (leader.node in fault.nodes) != (successor.node in fault.nodes)
-    kind = FAULTS.get(fault.fault)
-    return kind is not None and (kind.takes_down or bool(kind.asks) or fault.fault == "half_open")
+    return fault.traits.takes_down or fault.traits.is_command or fault.traits.mutes_nodes

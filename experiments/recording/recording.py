@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 import msgspec
 
-from splitbrain.actors.guarantees import Quorums, SettleTimes
+from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
 from splitbrain.actors.history import Abandoned, Invoke, Operation, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import (
@@ -24,12 +24,14 @@ from splitbrain.cluster.journal import (
     Handled,
     HostClock,
     MessageSent,
+    NodeStarted,
     OperationSeen,
     ToldItself,
     Traffic,
     Waited,
 )
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.recording.fault_traits import RELEASED_TRAITS, UNKNOWN, FaultTraits
 
 if TYPE_CHECKING:
     from splitbrain.experiments.recording.service_counts import ServiceCounts
@@ -47,6 +49,12 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     detail: str
     step: str = ""  # the step's name in the schedule, if it has one
     messages: int = 0  # that it dropped, delayed, duplicated or corrupted
+    declared: FaultTraits | None = None  # by its class; None: the record was made without a plan
+
+    @property
+    def traits(self) -> FaultTraits:
+        """What its kind of fault can do."""
+        return self.declared or RELEASED_TRAITS.get(self.fault, UNKNOWN)
 
     @property
     def earliest_ns(self) -> int:
@@ -87,6 +95,7 @@ class KnownOf(msgspec.Struct, frozen=True):
     unchecked: str = ""  # why some of them are never checked
     has_cpu: bool = False  # whether its servers' CPUs are modelled
     calls: tuple[str, ...] = ()  # the services that its class says it calls
+    retried_calls: tuple[str, ...] = RETRIED_CALLS  # the functions that it calls until they answer
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):
@@ -132,6 +141,14 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     def fault_end_ns(self, fault: FaultRecord) -> int:
         """When a fault was healed; the end of the recording if it never was."""
         return self.end_ns if fault.healed_ns is None else fault.healed_ns
+
+    def delay_end_ns(self, fault: FaultRecord) -> int:
+        """When a fault no longer delays work. A change that stays, such as an upgrade, ends with its last restart."""
+        end_ns = self.fault_end_ns(fault)
+        if not fault.traits.stays:
+            return end_ns
+        starts = (start.time_ns for start in of_kinds(self.events, NodeStarted) if start.node in fault.nodes)
+        return max([end_ns if end_ns < self.asked_until_ns else fault.injected_ns, *starts])
 
 
 TRACED: frozenset[type[Event]] = frozenset((ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed))

@@ -22,11 +22,12 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import DurationNs, Settings
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.journal import FABRIC_EVENTS
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import PARTS_TELL, place_of_system
 from splitbrain.experiments.plan.declared_values import UNREADABLE
-from splitbrain.experiments.plan.own_classes import described, every_step, own_places
+from splitbrain.experiments.plan.own_classes import described, own_places
 from splitbrain.experiments.plan.stand_ins import Module, Program
 from splitbrain.experiments.plan.stored import OwnClasses
 from splitbrain.experiments.recording import parquet

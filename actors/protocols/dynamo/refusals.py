@@ -10,14 +10,13 @@ while it was running, the refusal came from a server that could not reach it.
 
 from typing import ClassVar
 
-from splitbrain.actors.events.members import RefusalWithdrawn, RemovalAccepted
+from splitbrain.actors.events.members import DEAD_OWNER, RefusalWithdrawn, RemovalAccepted
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.operator import ChangeMembers, CommandRefused
 from splitbrain.actors.protocols.dynamo.command_gossip import CommandExchange, CommandGossip
 from splitbrain.actors.protocols.dynamo.membership_gossip import Rumour
 from splitbrain.actors.protocols.dynamo.ring_commands import (
-    DEAD_OWNER,
     MEMBER_ALREADY,
     NO_SEAT,
     ONLY_MEMBER,

@@ -13,6 +13,7 @@ from typing import ClassVar
 
 import msgspec
 
+from splitbrain.actors.events.members import DEAD_OWNER
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused
@@ -27,7 +28,6 @@ COMMANDS = "commands"
 """The fact on disk: all commands received, and how those have ended that are over."""
 
 # The reasons that depend on a server's view of the ring, see `refusals`.
-DEAD_OWNER = "{} is dead, and no other server has some of its keys"
 ONLY_MEMBER = "{} is the only member"
 NO_SEAT = "{} is no member, whose place it could take"
 MEMBER_ALREADY = "{} is a member, and can't take the place of {}"

@@ -14,7 +14,8 @@ from splitbrain.actors.events.distributed import Decided, Promised, TakenBack
 from splitbrain.actors.flow import Busy, Failed, Refused
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.message import Event, Value
-from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE, Change, Changes, changes_in, reads_in
+from splitbrain.actors.request_formats import FIRST_BALANCE
+from splitbrain.actors.services.distributed.transfers import Change, Changes, changes_in, reads_in
 from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, answer_row
 from splitbrain.actors.settings import MS, DurationNs
 

@@ -12,8 +12,6 @@ Change: TypeAlias = tuple[str, int]
 
 Changes: TypeAlias = tuple[Change, ...]
 
-FIRST_BALANCE = 100  # of every account
-
 
 def changes_in(value: Any) -> Changes:
     """The changes that a request names."""

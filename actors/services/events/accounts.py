@@ -3,11 +3,10 @@
 from collections.abc import Mapping
 
 from splitbrain.actors.message import Value
+from splitbrain.actors.request_formats import CENTS
 from splitbrain.actors.services.events.projection import Row
 from splitbrain.actors.services.events.streams import Event
 from splitbrain.actors.services.events.upcasters import Upcasters
-
-CENTS = 100
 
 FORMS = Upcasters(
     {  # form 2 counts in cents

@@ -32,18 +32,6 @@ class Appended(msgspec.Struct, frozen=True):
     refused: str = ""  # why the request was refused
 
 
-class Append(NamedTuple):
-    """A request to append, without the name of the stream."""
-
-    expected: int | None  # the version that the stream must have; None: any
-    name: str  # of the request that it serves, such as 7.12; "": of this one. One append is carried out for each name
-    form: int
-    kinds: tuple[str, ...]
-    data: tuple[Value, ...]
-    snapshot: tuple[int, Value] | None = None
-    refused: str = ""
-
-
 class Outcome(NamedTuple):
     """The result of a request to append; its copies get the same."""
 
@@ -171,16 +159,3 @@ class StoredStreams:
         stream.add(record)
         if record.kinds:
             self.all.add(record)
-
-
-def append_in(value: Any) -> Append | None:
-    """The `Append` in a request's value; None if it is malformed."""
-    if not isinstance(value, tuple) or len(value) != len(Append._fields):
-        return None
-    asked = Append(*value)
-    columns = isinstance(asked.kinds, tuple) and isinstance(asked.data, tuple) and len(asked.kinds) == len(asked.data)
-    texts = (asked.name, asked.refused, *asked.kinds) if columns else (None,)
-    if not all(isinstance(text, str) for text in texts):
-        return None
-    is_named = not asked.name or asked.name.partition(".")[2].isdecimal()
-    return asked if is_named and isinstance(asked.form, int) and isinstance(asked.expected, int | None) else None

@@ -22,15 +22,8 @@ from splitbrain.actors.flow import Failed, Refused
 from splitbrain.actors.message import Event, Value
 from splitbrain.actors.node import Growing, Stored
 from splitbrain.actors.protocols.raft.raft import Raft
-from splitbrain.actors.services.events.appended import (
-    Append,
-    Appended,
-    Outcome,
-    Page,
-    Snapshot,
-    StoredStreams,
-    append_in,
-)
+from splitbrain.actors.request_formats import Append, append_in
+from splitbrain.actors.services.events.appended import Appended, Outcome, Page, Snapshot, StoredStreams
 from splitbrain.actors.services.replicated import Records, ReplicatedService, ReplicatedSettings
 from splitbrain.actors.settings import MS, MutantName
 from splitbrain.actors.state.snapshot import Item, KeptValue

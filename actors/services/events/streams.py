@@ -11,8 +11,9 @@ from typing import Any, NamedTuple
 
 from splitbrain.actors.flow import Failed, Refused
 from splitbrain.actors.message import Value
+from splitbrain.actors.request_formats import Append
 from splitbrain.actors.service import Service
-from splitbrain.actors.services.events.appended import Append, Outcome, Snapshot
+from splitbrain.actors.services.events.appended import Outcome, Snapshot
 from splitbrain.actors.services.events.event_store import OTHER_VERSION
 from splitbrain.actors.services.events.upcasters import Upcasters
 from splitbrain.actors.settings import MS

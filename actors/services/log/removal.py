@@ -6,28 +6,10 @@ Source: Kafka's design, and its improvement proposal 534 for how long a deletion
 """
 
 from collections import deque
-from collections.abc import Sequence
 from itertools import islice
-from typing import NamedTuple
 
-import msgspec
-
-from splitbrain.actors.message import Value
+from splitbrain.actors.request_formats import Policy, size_of
 from splitbrain.actors.services.log.partition import Partition, Removed
-
-
-class Policy(NamedTuple):
-    """What a log may remove."""
-
-    retention_ns: int | None = None  # records that are older
-    retention_size: int | None = None  # records that are followed by this many bytes
-    compact: bool = False  # records whose key has a later one
-    tombstones_ns: int = 0  # with `compact`, records without a value that are older: they delete their key
-
-
-def size_of(keys: Sequence[str | None], values: Sequence[Value]) -> int:
-    """The bytes of some records, as they are sent."""
-    return len(msgspec.msgpack.encode((keys, values)))
 
 
 class Cleaner:

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 from typing import Annotated, TypeAlias
 
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.request_formats import Policy
 from splitbrain.actors.service import ServiceSettings
-from splitbrain.actors.services.log.removal import Policy
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Size
 
 DAY = 86_400 * SECOND

@@ -8,17 +8,10 @@ from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.final_state.delays import (
-    REGIONS_SETTLE,
-    Span,
-    faults_in,
-    is_early,
-    is_held_up,
-    settle_times_in,
-    too_soon,
-)
+from splitbrain.experiments.checkers.final_state.delays import REGIONS_SETTLE, is_early, is_held_up, too_soon
 from splitbrain.experiments.checkers.functions import is_number, refuse_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording.pending_work import Span, faults_in, settle_times_in
 
 
 def counts_kept(

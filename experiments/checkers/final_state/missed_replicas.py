@@ -7,10 +7,9 @@ from msgspec.structs import replace
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.replicas import Configured
 from splitbrain.actors.message import NodeId
-from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
-from splitbrain.experiments.checkers.final_state.delays import DELAY_NOTHING, Span
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.recording.pending_work import Span
 
 UNSEEN_SUSPICIONS_NS = 10_000_000_000
 """How long suspicions that are not recorded may outlast a fault; ten servers with default timings can need 7 s."""
@@ -74,10 +73,8 @@ def _servers_without_overlap(run: Recording) -> set[NodeId]:
 
 def _keeps_apart(fault: FaultRecord) -> bool:
     """Whether a fault loses or delays the work of running servers; one that only stops them counts by their stops."""
-    kind = FAULTS.get(fault.fault)
-    if kind is None or fault.fault == "restart_loop":  # its servers never stay down
-        return True
-    return not (kind.stops or kind.asks or fault.fault in (*DELAY_NOTHING, "clock_drift"))
+    traits = fault.traits
+    return traits.keeps_restarting or (traits.delays_replication and not traits.stops and not traits.is_command)
 
 
 def _suspicions(run: Recording, servers: Set[NodeId]) -> Iterator[tuple[NodeId, Span]]:

@@ -8,18 +8,11 @@ from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.final_state.delays import (
-    SETTLE,
-    Span,
-    held_up_in,
-    is_early,
-    is_held_up,
-    settle_times_in,
-    too_soon,
-)
+from splitbrain.experiments.checkers.final_state.delays import held_up_in, is_early, is_held_up, too_soon
 from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording.pending_work import SETTLE, Span, settle_times_in
 
 READS, ADDS = ("read",), ("add",)
 

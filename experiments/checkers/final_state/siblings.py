@@ -34,7 +34,7 @@ from splitbrain.actors.message import Value
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.checkers.anomalies import named, span
 from splitbrain.experiments.checkers.checker import SIBLINGS, Checker
-from splitbrain.experiments.checkers.final_state.delays import SETTLE, Span, is_held_up, settle_times_in, too_soon
+from splitbrain.experiments.checkers.final_state.delays import is_held_up, too_soon
 from splitbrain.experiments.checkers.final_state.missed_replicas import of_judged_stores, replicas_apart_in
 from splitbrain.experiments.checkers.final_state.replacements import seen_by, shown_by, value_of
 from splitbrain.experiments.checkers.final_state.write_anomalies import (
@@ -48,6 +48,7 @@ from splitbrain.experiments.checkers.final_state.write_anomalies import (
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import by_key
+from splitbrain.experiments.recording.pending_work import SETTLE, Span, settle_times_in
 
 BACK = "{key}: {value} is back: {writer} deleted it, but {reader} returns it again"
 LOST = "{key}: {writer} wrote {value} and was acknowledged. The last read, {reader}, does not return it, {why}"

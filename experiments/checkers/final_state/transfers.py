@@ -7,19 +7,13 @@ from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
-from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE
+from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.final_state.delays import (
-    SETTLE,
-    Span,
-    held_up_in,
-    is_held_up,
-    settle_times_in,
-    too_soon,
-)
+from splitbrain.experiments.checkers.final_state.delays import held_up_in, is_held_up, too_soon
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording.pending_work import SETTLE, Span, settle_times_in
 
 READS, MOVES = ("read",), ("transfer",)
 MOST_OUTCOMES = 100_000  # of the transfers of one customer that were not answered

@@ -7,7 +7,7 @@ from itertools import chain
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
-from splitbrain.actors.services.events.accounts import CENTS
+from splitbrain.actors.request_formats import CENTS
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown

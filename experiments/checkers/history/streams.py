@@ -8,7 +8,7 @@ from operator import itemgetter
 from typing import Any, TypeAlias
 
 from splitbrain.actors.history import Operation
-from splitbrain.actors.services.events.appended import append_in
+from splitbrain.actors.request_formats import append_in
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown

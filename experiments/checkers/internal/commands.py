@@ -11,8 +11,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import MembersChanged, QuorumForced
 from splitbrain.actors.events.members import RefusalWithdrawn
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
-from splitbrain.chaos.cluster_fault import ASK_EVERY_NS, ASKS
+from splitbrain.actors.operator import ASK_EVERY_NS, ASKS, CommandDone, CommandRefused, CommandSaved
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.ring_membership import (
@@ -34,8 +33,6 @@ HEARD_NS = 1_000_000_000  # a server that runs for so long after a command has p
 SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a later copy may well be carried out
 
 REPEATED = tuple(LEAVING_SHARE)
-
-FORGETTING = ("wipe", "lost_writes")  # faults after which a server lacks what it had saved
 
 
 class Undone(NamedTuple):
@@ -169,7 +166,7 @@ def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterat
 
 def _forgetful(recording: Recording) -> set[NodeId]:
     """The servers that lose what they have saved at some time."""
-    return {node for one in recording.faults if one.fault in FORGETTING for node in one.nodes}
+    return {node for one in recording.faults if one.traits.loses_saved_data for node in one.nodes}
 
 
 def _saved(recording: Recording) -> set[int]:

@@ -21,16 +21,16 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.membership import WITHIN_NS
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.recording.fault_traits import FaultTraits
 from splitbrain.experiments.recording.intervals import Intervals
 
-CRASHES = ("crash", "restart", "wipe")
-"""Faults that keep the servers that they hit down from their injection to their heal."""
+PARTITION = "partition"
+"""The fault whose detail names both sides, so that a single cut link can be judged."""
 
 DOWNTIME = "downtime"
 """The name of the record for a time in which a server was down, with or without a fault of the schedule."""
 
-OUTAGES = (*CRASHES, "pause", DOWNTIME)
-"""Faults that silence the servers that they hit, and no others."""
+_DOWNTIME_TRAITS = FaultTraits(is_plain_outage=True)
 
 
 class Belief(NamedTuple):
@@ -119,7 +119,14 @@ def _downtimes(recording: Recording) -> Iterator[FaultRecord]:
     def downtime(node: NodeId, end_ns: int | None) -> FaultRecord:
         at_ns = stopped_ns.pop(node)
         return FaultRecord(
-            number=-1, fault=DOWNTIME, planned_ns=at_ns, injected_ns=at_ns, healed_ns=end_ns, nodes=(node,), detail=""
+            number=-1,
+            fault=DOWNTIME,
+            planned_ns=at_ns,
+            injected_ns=at_ns,
+            healed_ns=end_ns,
+            nodes=(node,),
+            detail="",
+            declared=_DOWNTIME_TRAITS,
         )
 
     for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
@@ -150,7 +157,7 @@ class _Causes:
     links: set[frozenset[NodeId] | None] = field(default_factory=set)  # see `_cut_link`
 
     def add(self, fault: FaultRecord, topology: Topology) -> None:
-        self.only_outages &= fault.fault in OUTAGES
+        self.only_outages &= fault.traits.is_plain_outage
         self.nodes.update(fault.nodes)
         self.links.add(_cut_link(fault, topology))
 
@@ -196,7 +203,7 @@ def _objection(doubt: Belief, causes: _Causes, topology: Topology) -> str | None
 
 def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | None:
     """The two ends, if a fault cuts one link and no more. A record has a partition's second side only in words."""
-    if fault.fault != "partition" or len(fault.nodes) != 1:
+    if fault.fault != PARTITION or len(fault.nodes) != 1:
         return None
     (one,) = fault.nodes
     others = (other for other in topology.servers if fault.detail.split()[2:] == [topology.name(other)])
@@ -220,7 +227,7 @@ def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> It
     servers = recording.topology.servers
     for episode in episodes:
         at_work = Intervals(episode.faults, lambda one: (one.earliest_ns, _over_ns(one, recording, within_ns)))
-        for crash in (fault for fault in episode.faults if fault.fault in CRASHES):
+        for crash in (fault for fault in episode.faults if fault.traits.is_plain_outage and fault.traits.stops):
             begin_ns = crash.injected_ns + within_ns
             beside = at_work.overlapping(crash.injected_ns, recording.fault_end_ns(crash))
             others = (other for other in beside if not _is_part_of(other, crash))
@@ -232,7 +239,8 @@ def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> It
 
 def _over_ns(fault: FaultRecord, recording: Recording, within_ns: int) -> int:
     """When the effects of a fault end: a delayed heartbeat may arrive after its sender died."""
-    return recording.fault_end_ns(fault) + (0 if fault.fault in (*OUTAGES, "partition") else within_ns)
+    ends_at_once = fault.traits.is_plain_outage or fault.fault == PARTITION
+    return recording.fault_end_ns(fault) + (0 if ends_at_once else within_ns)
 
 
 def _is_part_of(other: FaultRecord, crash: FaultRecord) -> bool:

@@ -9,24 +9,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from splitbrain.actors.errors import is_answered
+from splitbrain.actors.errors import SHED, is_progress
 from splitbrain.actors.history import Operation
 
 FEWEST = 3  # failures in a row that can show a hang
 BY_CHANCE = 1e-4  # a streak counts if a run is expected to have fewer of its length by chance
 PRIOR_FAILURES = 0.1  # added to those seen, so that a run without any does not make chance impossible
 NAMED = 8  # keys that a reason lists
-
-REJECTIONS = ("too-many-siblings", "bad-context")
-"""Errors for which the request is at fault: the system has looked at it, and nothing hangs."""
-
-SHED = tuple(f"busy: {why}" for why in ("overloaded", "too-many-requests", "too-late", "no-connection", "breaker-open"))
-"""Refusals by which a service protects itself; it may refuse the same requests for as long as the load lasts."""
-
-
-def is_progress(operation: Operation) -> bool:
-    """Whether the system gave an answer that a client can act on. `busy`, `no-leader` and time-outs are none."""
-    return is_answered(operation) or operation.error in REJECTIONS
 
 
 class Subject(NamedTuple):

@@ -12,16 +12,12 @@ from typing import Any, Literal
 from msgspec.structs import replace
 
 from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.errors import RATE_LIMITED
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.actors.message import NodeId
-from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.faults.flapping import Flapping
-from splitbrain.chaos.faults.loss import Loss
-from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.final_state.delays import end_of
 from splitbrain.experiments.checkers.internal.hung_requests import Streak, Streaks, described, keys_of
 from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS, RecoveryPhase, calm_of
 from splitbrain.experiments.checkers.internal.waits import Waits
@@ -32,8 +28,6 @@ from splitbrain.experiments.recording.leadership import beliefs
 from splitbrain.experiments.recording.partial import require
 
 PAUSES = 2  # a pause between operations counts as waiting if it is no longer than the bound divided by this
-UNSTEADY = (Loss, Flapping)  # some messages of a server still arrive under these
-LOSE_NOTHING = ("delay", "duplicate", "jitter", "reorder", "slow_cpu", "slow_fsync")
 
 
 def liveness(
@@ -102,7 +96,7 @@ def liveness(
         if (limping := limping_leader(events, faults, calm, since_ns)) is not None:
             valid, name = "unknown", topology.name(limping)
             reason = f"{name} loses many of its messages, but enough arrive for it to stay the leader"
-        elif list(errors) == ["busy: too-many-requests"]:
+        elif list(errors) == [RATE_LIMITED]:
             valid, reason = "unknown", f"{reason}; a rate limit may allow none for that long"
     elif hung := streaks.hung():
         valid, reason = _of_keys(hung, calm, topology)
@@ -115,7 +109,7 @@ def liveness(
 
 def _not_lost(history: Iterable[Operation], faults: Iterable[FaultRecord], until_ns: int) -> Iterator[Operation]:
     """The operations but those that a fault may have lost, if their clients still wait for them at `until_ns`."""
-    losing = [one for one in faults if one.fault not in LOSE_NOTHING and not _is_momentary(one)]
+    losing = [one for one in faults if one.traits.loses_requests and not one.traits.is_momentary]
     healed_ns = [one.healed_ns for one in losing if one.healed_ns is not None and one.healed_ns < until_ns]
     lost_until_ns = max([*healed_ns, *(one.injected_ns for one in losing)], default=-1)
     for one in history:
@@ -125,10 +119,6 @@ def _not_lost(history: Iterable[Operation], faults: Iterable[FaultRecord], until
 
 def _meets(operation: Operation, calm: RecoveryPhase) -> bool:
     return operation.invoke_ns < calm.end_ns and (operation.ended_ns is None or operation.ended_ns > calm.start_ns)
-
-
-def _is_momentary(fault: FaultRecord) -> bool:
-    return fault.fault in FAULTS and FAULTS[fault.fault].is_momentary
 
 
 def _errors_in(history: Iterable[Operation], since_ns: int, until_ns: int) -> Counter[str]:
@@ -172,7 +162,7 @@ def liveness_of(run: Recording) -> Verdict:
         if verdict.valid == "unknown" and not verdict.evidence:  # the calm is too short for it
             remedy = f"the time-outs of this run allow {fitted_ns / 1e9:.1f} s; make it longer, or set `within`"
             verdict = replace(verdict, reason=f"{stalled}. But {remedy}")
-    if verdict.valid is False and (lasting := [one.fault for one in excuses if one.fault != "add_node"]):
+    if verdict.valid is False and (lasting := [one.fault for one in excuses if not one.traits.only_adds_servers]):
         reason = f"{verdict.reason}. But {lasting[0]} lasted to the end of the run: heal it earlier"
         return replace(verdict, valid="unknown", reason=reason)
     if (verdict.valid is True or verdict.reason == "no requests") and len(whole.topology.services) > 1:
@@ -184,7 +174,7 @@ def liveness_of(run: Recording) -> Verdict:
 
 def _with_last_restart(fault: FaultRecord, run: Recording) -> FaultRecord:
     """A fault as it affects progress: an upgrade or a new setting stays, but is over with its last restart."""
-    return replace(fault, healed_ns=end_of(fault, run)) if fault.fault in ("upgrade", "configure") else fault
+    return replace(fault, healed_ns=run.delay_end_ns(fault)) if fault.traits.stays and fault.traits.stops else fault
 
 
 def _fitted_ns(run: Recording) -> int:
@@ -196,7 +186,7 @@ def _fitted_ns(run: Recording) -> int:
 
 def _excuses(fault: FaultRecord, run: Recording) -> bool:
     """Whether a fault lasts to the end, and hits anything but the voters that are judged; `calm_of` counts those."""
-    if _is_momentary(fault) or (fault.healed_ns is not None and fault.healed_ns < run.asked_until_ns):
+    if fault.traits.is_momentary or (fault.healed_ns is not None and fault.healed_ns < run.asked_until_ns):
         return False
     topology = run.topology
     servers = [node for node in fault.nodes if node < topology.server_count]
@@ -221,7 +211,7 @@ def limping_leader(
     unsteady = {
         node
         for fault in faults
-        if issubclass(FAULTS.get(fault.fault, LinkFault), UNSTEADY) and fault.injected_ns <= since_ns
+        if fault.traits.is_intermittent and fault.injected_ns <= since_ns
         if fault.healed_ns is None or fault.healed_ns >= calm.end_ns
         for node in fault.nodes
     }

@@ -5,8 +5,6 @@ from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.state.configuration import Configuration
-from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.internal.raft_quorums import blocking_learners, in_force, without_a_vote
 from splitbrain.experiments.recording import FaultRecord, Observed
@@ -44,12 +42,11 @@ def calm_of(
     """
     start_ns, faulty, began_ns = 0, set[NodeId](), duration_ns
     for fault in faults:
-        kind = FAULTS.get(fault.fault)
-        lasts = kind is None or not kind.is_momentary
+        lasts = not fault.traits.is_momentary
         if lasts and (fault.healed_ns is None or fault.healed_ns >= duration_ns):
             faulty.update(fault.nodes)
             start_ns = max(start_ns, fault.injected_ns)
-            if kind is None or not issubclass(kind, LinkFault):  # else it still answers sometimes
+            if not fault.traits.is_on_links:  # else it still answers sometimes
                 began_ns = min(began_ns, fault.injected_ns)
         else:
             start_ns = max(start_ns, fault.healed_ns if lasts and fault.healed_ns is not None else fault.injected_ns)

@@ -3,11 +3,10 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from splitbrain.actors.events.members import PlaceChanged, RefusalWithdrawn, RemovalAccepted
+from splitbrain.actors.events.members import DEAD_OWNER, PlaceChanged, RefusalWithdrawn, RemovalAccepted
 from splitbrain.actors.events.replicas import Owned
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused
-from splitbrain.actors.protocols.dynamo.ring_commands import DEAD_OWNER
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.recording import Recording, of_kinds
 

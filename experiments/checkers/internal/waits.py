@@ -4,8 +4,8 @@ from collections import deque
 from collections.abc import Iterator
 from heapq import heappop, heappush
 
+from splitbrain.actors.errors import is_progress
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.internal.hung_requests import is_progress
 from splitbrain.experiments.checkers.internal.recovery_phase import RecoveryPhase
 
 LET_GO_AT = 1_000  # operations held before the ended ones are dropped

@@ -6,7 +6,7 @@ from itertools import chain, pairwise
 from typing import Any
 
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
-from splitbrain.actors.services.log.removal import Policy
+from splitbrain.actors.request_formats import Policy
 from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown

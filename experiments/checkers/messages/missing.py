@@ -8,7 +8,7 @@ from operator import itemgetter
 from typing import Any
 
 from splitbrain.actors.message import Value
-from splitbrain.actors.services.log.removal import size_of
+from splitbrain.actors.request_formats import size_of
 from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, told
 

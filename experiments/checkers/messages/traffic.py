@@ -5,7 +5,7 @@ from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
-from splitbrain.actors.services.log.removal import Policy
+from splitbrain.actors.request_formats import Policy
 from splitbrain.experiments.checkers.functions import refuse_unknown
 
 NUMBERLESS = -1

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from itertools import accumulate
 
+from splitbrain.actors import operator
 from splitbrain.actors.settings import MS
-from splitbrain.chaos import cluster_fault
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.partition import Partition
@@ -16,7 +16,7 @@ UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
 AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to hear of what happened
 SPREADS_NS = (50 * MS, 150 * MS)  # until some servers have heard of it
 DOWN_NS = (MS, 300 * MS)
-REPEATS_NS = cluster_fault.ASKS * cluster_fault.ASK_EVERY_NS  # how long a step sends its command again
+REPEATS_NS = operator.ASKS * operator.ASK_EVERY_NS  # how long a step sends its command again
 QUIET_NS = (1500 * MS, 3000 * MS)  # long enough for all servers to hear of everything
 DEAD_NS = (1000 * MS, 2000 * MS)  # long enough to be declared dead, and removed
 ASKS = 4

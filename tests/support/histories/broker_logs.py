@@ -6,7 +6,7 @@ from typing import Any
 
 from support.histories.planted_anomalies import OUTCOMES, History, around, in_order, made
 
-from splitbrain.actors.services.log.removal import Policy, size_of
+from splitbrain.actors.request_formats import Policy, size_of
 
 NUMBERLESS = -1
 POLICIES = (Policy(retention_ns=900), Policy(retention_size=60), Policy(compact=True, tombstones_ns=900))

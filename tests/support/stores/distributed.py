@@ -9,9 +9,9 @@ import msgspec
 from support.fabrics.scenario import Run, Script, simulate
 from support.fabrics.shop import services_setup
 
+from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.actors.services.distributed.accounts import BALANCE, PROMISE, Accounts, AccountsSettings
 from splitbrain.actors.services.distributed.saga import SAGA, Saga, SagaSettings
-from splitbrain.actors.services.distributed.transfers import FIRST_BALANCE
 from splitbrain.actors.services.distributed.two_phase_commit import COMMIT
 from splitbrain.actors.services.replicated import GroupSettings, Replica
 from splitbrain.actors.services.rows import RowsService, RowsSettings

@@ -5,7 +5,8 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.actors.services.events.appended import Appended, Snapshot, StoredStreams, append_in
+from splitbrain.actors.request_formats import append_in
+from splitbrain.actors.services.events.appended import Appended, Snapshot, StoredStreams
 
 APPENDS = st.lists(st.tuples(st.sampled_from("ab"), st.integers(0, 4), st.booleans()), max_size=12)
 """(stream, number of events, whether a snapshot comes with them)"""

@@ -7,7 +7,7 @@ from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.node import Stored
-from splitbrain.actors.services.events.appended import Append
+from splitbrain.actors.request_formats import Append
 from splitbrain.actors.services.events.event_store import MOST_AHEAD_NS, EventStore, EventStoreSettings
 from splitbrain.actors.settings import MS, SECOND
 

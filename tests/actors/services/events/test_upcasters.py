@@ -4,7 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.actors.services.events.accounts import CENTS, FORMS, balance, moved
+from splitbrain.actors.request_formats import CENTS
+from splitbrain.actors.services.events.accounts import FORMS, balance, moved
 from splitbrain.actors.services.events.streams import Streams
 from splitbrain.actors.services.events.upcasters import Upcasters
 

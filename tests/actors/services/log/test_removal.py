@@ -10,9 +10,10 @@ from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.node import Stored
+from splitbrain.actors.request_formats import Policy, size_of
 from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.partition import NOBODY, Batch, Partition, Removed
-from splitbrain.actors.services.log.removal import Cleaner, Policy, size_of
+from splitbrain.actors.services.log.removal import Cleaner
 from splitbrain.actors.services.log.replication import FEWEST, Disk, Saved, carry_out
 from splitbrain.chaos.zoo.log import CompactsForAbortedPartition, RevivesDeletedPartition
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from support.histories.kafka_logs import FUNCTIONS, LAST_READER, RARE, correct_history, unfinished_history
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
 
-from splitbrain.actors.services.log.removal import Policy
+from splitbrain.actors.request_formats import Policy
 from splitbrain.experiments.checkers.messages.kafka import KAFKA, kafka
 
 FAR = 10_000  # an offset after all others

@@ -10,7 +10,10 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.checkers.final_state.delays import (
+from splitbrain.actors.errors import is_progress
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.pending_work import (
     OPEN,
     Attempt,
     Call,
@@ -19,10 +22,9 @@ from splitbrain.experiments.checkers.final_state.delays import (
     faults_in,
     settle_times_in,
 )
-from splitbrain.experiments.checkers.internal.hung_requests import FEWEST, is_progress
-from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Recording
+
+WITHIN_NS = 10_000_000_000  # the shortest time for which a stuck call has failed
+FEWEST = 3  # failed attempts that show it
 
 EXCUSE = re.compile(r"\. But |, but consumers|, too soon to tell")
 """Where the finding ends in the reason of a verdict that came too soon."""
