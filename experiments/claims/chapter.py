@@ -16,7 +16,7 @@ class Question(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     ask: str
     run: str  # the arguments of `splitbrain`
-    look: str = ""  # the metric or the checker that answers; "": the command's output does
+    look: str = ""  # the metric or checker that gives the answer; "" if the command's output does
 
     @property
     def words(self) -> list[str]:
@@ -30,7 +30,7 @@ class Chapter(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     title: str
     text: tuple[str, ...]  # paragraphs
     picture: str  # the metric that is drawn for each variant
-    look_at: str  # the variant whose run is drawn over time; "" if there are none
+    look_at: str  # the variant whose timeline is drawn; "" if the experiment has no variants
     questions: tuple[Question, ...]
 
 

@@ -12,9 +12,9 @@ from splitbrain.experiments.compare.words import assessment
 from splitbrain.experiments.judge.claims import JudgedClaim
 
 BASELINE, SLOWER, UNRELATED = "before", "slower", "unrelated"  # variants of the experiment
-SETTING = "cluster.cpu.message"  # that makes the slower one slower
+SETTING = "cluster.cpu.message"  # the setting that the variant `slower` changes
 METRIC = "latency_p50_ms"
-OF_A_RUN = ("variant", "seed")  # no settings; seeds differ where a run was lost
+OF_A_RUN = ("variant", "seed")  # these identify a run and are not settings; seeds differ if a run was lost
 UNJUDGED = ("unknown", "not comparable", "no noise estimate")
 
 
@@ -33,29 +33,33 @@ def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
 
 
 def _compared(runs: Runs, variant: str) -> Comparison | None:
-    """A variant beside the baseline; None if one of them has no run."""
+    """Compare a variant with the baseline; None if either has no run."""
     sides = by_point(stored([run for run in runs if run[0].variant in (BASELINE, variant)]))
     return compare_sides(sides, metrics=[METRIC], with_shift=False) if len(sides) == 2 else None
 
 
 def _setting(claim: str, says: str, comparison: Comparison | None) -> JudgedClaim:
-    figure = f"only {SETTING}"
+    expected = f"only {SETTING}"
     if comparison is None:
-        return own_statement(claim, says, figure=figure, found="no runs", holds=None, runs=0)
-    paths = [one.path for one in comparison.differs if one.kind == "parameter" and one.path not in OF_A_RUN]
+        return own_statement(claim, says, figure=expected, found="no runs", holds=None, runs=0)
+    paths = [
+        difference.path
+        for difference in comparison.differs
+        if difference.kind == "parameter" and difference.path not in OF_A_RUN
+    ]
     runs = sum(len(side.runs) for side in comparison.sides)
-    return own_statement(claim, says, figure=figure, found=", ".join(paths), holds=paths == [SETTING], runs=runs)
+    return own_statement(claim, says, figure=expected, found=", ".join(paths), holds=paths == [SETTING], runs=runs)
 
 
 def _change(claim: str, says: str, comparison: Comparison | None, *, is_real: bool) -> JudgedClaim:
-    figure = "worse" if is_real else "not worse"
+    expected = "worse" if is_real else "not worse"
     if comparison is None:
-        return own_statement(claim, says, figure=figure, found="no runs", holds=None, runs=0)
+        return own_statement(claim, says, figure=expected, found="no runs", holds=None, runs=0)
     (row,) = comparison.shown
     lacks_runs = row.word == "too few runs to say" and any(side.too_small for side in comparison.sides)
     is_as_expected = row.word == "worse" if is_real else row.word not in CHANGES
     holds = None if lacks_runs or row.word in UNJUDGED else is_as_expected
-    return own_statement(claim, says, figure=figure, found=_text(row), holds=holds, runs=row.runs_a + row.runs_b)
+    return own_statement(claim, says, figure=expected, found=_text(row), holds=holds, runs=row.runs_a + row.runs_b)
 
 
 def _text(row: MetricRow) -> str:

@@ -1,4 +1,4 @@
-"""A course as a few pages that work from disk: a chapter for each claim, with what its runs measured."""
+"""Writes the claims as a course of static HTML pages: a chapter for each claim, with what its runs measured."""
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -36,34 +36,34 @@ def write_course(rows: Sequence[JudgedRow], runs: Mapping[str, Sequence[StoredRu
     Args:
         runs: id of a claim -> its runs.
 
-    Returns: the page that leads to all others.
+    Returns: the path of the index page.
     Raises: OSError if the folder can't be written to.
     """
     folder.mkdir(parents=True, exist_ok=True)
-    for place, row in enumerate(rows):
-        ways = _ways(rows, place)
-        write_atomically(folder / page_of(row.id), chapter_page(row, runs[row.id], ways).html().encode())
+    for index, row in enumerate(rows):
+        navigation = _navigation(rows, index)
+        write_atomically(folder / page_of(row.id), chapter_page(row, runs[row.id], navigation).html().encode())
     write_atomically(folder / INDEX, index_page(rows).html().encode())
     return folder / INDEX
 
 
 def page_of(claim: str) -> str:
-    """The file of a chapter."""
+    """The file name of a chapter's page."""
     return f"{claim.lower()}.html"
 
 
-def _ways(rows: Sequence[JudgedRow], place: int) -> Markup:
-    """Links to the chapters before and after, and to all."""
+def _navigation(rows: Sequence[JudgedRow], index: int) -> Markup:
+    """Links to the index, and to the previous and the next chapter."""
     links: list[Child] = [h("a", "All chapters", href=INDEX)]
     for step, name in ((-1, "Before"), (1, "Next")):
-        if 0 <= place + step < len(rows):
-            other = rows[place + step].id
+        if 0 <= index + step < len(rows):
+            other = rows[index + step].id
             links += [" · ", h("a", f"{name}: {chapter_of(other).title}", href=page_of(other))]
     return h("p", links, cls="ways")
 
 
 def index_page(rows: Sequence[JudgedRow]) -> Page:
-    """The page with all chapters."""
+    """The index page, which lists all chapters."""
     listed: list[list[Child]] = [
         [h("a", f"{row.id} {chapter_of(row.id).title}", href=page_of(row.id)), row.says, _verdict(row), row.text_words]
         for row in rows
@@ -113,9 +113,9 @@ def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Pag
 
 
 def _lost(row: JudgedRow) -> Section:
-    """The lost runs, in place of the pictures that would need them."""
+    """A list of the lost runs, shown instead of the charts that would need them."""
     return Section(
-        "lost", "Lost runs", h("div", h("h2", "Lost runs"), h("ul", [h("li", str(one)) for one in row.lost]))
+        "lost", "Lost runs", h("div", h("h2", "Lost runs"), h("ul", [h("li", str(run)) for run in row.lost]))
     )
 
 
@@ -123,24 +123,26 @@ def statement_tables(row: JudgedRow) -> Markup:
     """A table for each kind of statement, with what each fabric has measured."""
     head = ["says", "what is measured", *row.statements, "holds if", "verdict"]
     parts = [
-        [h("h2", title), table(head, [_statement(list(same.values())) for same in found], stack=True)]
+        [h("h2", title), table(head, [_statement(list(same.values())) for same in statements], stack=True)]
         for kind, title in KINDS.items()
-        if (found := row.of_kind(kind))
+        if (statements := row.of_kind(kind))
     ]
     return h("div", parts, cls="statements")
 
 
 def _statement(same: Sequence[JudgedClaim]) -> list[Child]:
-    """The cells of a statement, from its measurement on each fabric."""
-    one = next((one for one in same if not one.as_declared), same[0])
-    says = [one.says, [h("span", note, cls="more") for note in notes(one)]]
-    verdict = _word(combined(each.verdict for each in same)) if one.as_declared else word(False, no=verdict_text(one))
-    decides = h("span", "decides the headline", cls="more") if one.headline else None
-    return [says, subject_text(one), *map(measured_text, same), condition_text(one), [verdict, decides]]
+    """The table cells of a statement, from its measurement on each fabric."""
+    shown = next((shown for shown in same if not shown.as_declared), same[0])
+    says = [shown.says, [h("span", note, cls="more") for note in notes(shown)]]
+    verdict = (
+        _word(combined(judged.verdict for judged in same)) if shown.as_declared else word(False, no=verdict_text(shown))
+    )
+    decides = h("span", "decides the headline", cls="more") if shown.headline else None
+    return [says, subject_text(shown), *map(measured_text, same), condition_text(shown), [verdict, decides]]
 
 
 def _measured(chapter: Chapter, runs: Sequence[StoredRun]) -> Markup:
-    """A picture of one metric, and a table of several, by variant."""
+    """A chart of one metric, and a table of several, by variant."""
     about = METRICS[chapter.picture.partition("[")[0]].formula
     picture = h("figure", h("figcaption", h("h3", chapter.picture), h("p", about)), strip_of(runs, chapter.picture))
     return h("div", picture, side_by_side(runs, metrics_of(runs)[:METRICS_SHOWN], {}))
@@ -171,7 +173,7 @@ def _file(experiment: str) -> Markup:
 
 
 def _questions(chapter: Chapter) -> Markup:
-    """What a reader can find out by running something."""
+    """The section with questions that a reader can answer by running a command."""
     about = (
         "Guess first, then run it, and compare with the figures above. An expectation may fail, and that is fine: the "
         "file expects what happens without the change. All figures of the run: "
@@ -179,11 +181,11 @@ def _questions(chapter: Chapter) -> Markup:
     items = [
         h(
             "li",
-            h("p", one.ask),
-            h("pre", f"splitbrain {one.run}"),
-            h("p", "Look at ", h("code", one.look), ".", cls="note") if one.look else None,
+            h("p", question.ask),
+            h("pre", f"splitbrain {question.run}"),
+            h("p", "Look at ", h("code", question.look), ".", cls="note") if question.look else None,
         )
-        for one in chapter.questions
+        for question in chapter.questions
     ]
     lead = h("p", about, h("code", "splitbrain show @last --labels"), cls="lead")
     return h("div", h("h2", "Questions"), lead, h("ol", items, cls="questions"))

@@ -1,4 +1,4 @@
-"""What was measured of a claim, on each fabric, and the verdict on it."""
+"""Judges a claim: its measurements on each fabric, and the verdict on it."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from importlib import import_module
@@ -33,37 +33,42 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def verdict(self) -> Word:
         """Over all statements and fabrics: `disagrees` if any does, else `holds` if all do and no run is lost."""
-        word = combined(one.verdict for found in self.statements.values() for one in found)
+        word = combined(statement.verdict for statements in self.statements.values() for statement in statements)
         return "unjudged" if self.lost and word == "holds" else word
 
     @property
     def headline_verdict(self) -> Word:
         """The verdict on `says`, on all fabrics: by the statements marked `headline`, or by all if none is."""
-        found = [one for statements in self.statements.values() for one in statements]
-        return combined(one.verdict for one in [one for one in found if one.headline] or found)
+        every = [statement for statements in self.statements.values() for statement in statements]
+        return combined(
+            statement.verdict for statement in [statement for statement in every if statement.headline] or every
+        )
 
     def of_kind(self, kind: Kind) -> list[dict[str, JudgedClaim]]:
         """The statements of one kind, each by fabric."""
         every = (dict(zip(self.statements, same, strict=True)) for same in zip(*self.statements.values(), strict=False))
-        return [same for same in every if any(one.kind == kind for one in same.values())]
+        return [same for same in every if any(statement.kind == kind for statement in same.values())]
 
     @property
     def words(self) -> str:
-        """How many of the statements hold, on all fabrics that were asked."""
-        held = [all(one.verdict == "holds" for one in same) for same in zip(*self.statements.values(), strict=False)]
+        """How many of the statements hold on every fabric that was run, as text."""
+        held = [
+            all(statement.verdict == "holds" for statement in same)
+            for same in zip(*self.statements.values(), strict=False)
+        ]
         return "holds" if held and all(held) and not self.lost else f"{sum(held)} of {len(held)} hold"
 
     @property
     def text_words(self) -> str:
-        """How many of the text's own statements hold, on all fabrics."""
-        held = [combined(one.verdict for one in same.values()) == "holds" for same in self.of_kind("text")]
+        """Like `words`, but only for the statements that the source text itself makes."""
+        held = [combined(statement.verdict for statement in same.values()) == "holds" for same in self.of_kind("text")]
         return f"{sum(held)} of {len(held)} hold"
 
     @property
     def ok(self) -> bool:
         """Whether the runs give the verdicts that their files declare, which may be `disagrees`."""
-        found = [one for statements in self.statements.values() for one in statements]
-        return bool(found) and all(one.as_declared for one in found) and not self.unmet and not self.lost
+        every = [statement for statements in self.statements.values() for statement in statements]
+        return bool(every) and all(statement.as_declared for statement in every) and not self.unmet and not self.lost
 
     @property
     def because(self) -> str:
@@ -72,11 +77,11 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
         if self.lost:
             return "; ".join((*reasons, f"runs lost: {len(self.lost)}", f"the first: {self.lost[0]}"))
         for fabric, statements in self.statements.items():
-            for one in statements:
-                if not one.as_declared:
-                    reasons.append(f"{one.says}: {one.verdict} on {fabric}, not {one.declared}")
-                elif one.verdict == "disagrees":
-                    reasons.append(one.because)
+            for statement in statements:
+                if not statement.as_declared:
+                    reasons.append(f"{statement.says}: {statement.verdict} on {fabric}, not {statement.declared}")
+                elif statement.verdict == "disagrees":
+                    reasons.append(statement.because)
         if not any(self.statements.values()):
             reasons.append("no run has been judged")
         return "; ".join(dict.fromkeys(reasons))
@@ -94,10 +99,10 @@ def judge_row(claim: Claim, found: Mapping[str, Sequence[Runs]], lost: Sequence[
     for fabric, groups in found.items():
         judged: list[JudgedClaim] = []
         for name, runs in zip(claim.experiments, groups, strict=False):
-            missing = [one.plan for one in lost if (one.plan.fabric, one.plan.experiment) == (fabric, name)]
+            missing = [item.plan for item in lost if (item.plan.fabric, item.plan.experiment) == (fabric, name)]
             if name == claim.experiment:
-                judged += [_unjudged(one) if missing else one for one in _own_statements(claim, runs)]
-            judged += [one for one in _statements(runs, missing) if one.id == claim.id]
+                judged += [_unjudged(item) if missing else item for item in _custom_statements(claim, runs)]
+            judged += [item for item in _statements(runs, missing) if item.id == claim.id]
             unmet += [f"{fabric}: {line}" for line in _unmet(runs, whole=not missing)]
         statements[fabric] = tuple(judged)
     return JudgedRow(
@@ -116,26 +121,29 @@ def _statements(runs: Runs, missing: Sequence[Plan]) -> Iterator[JudgedClaim]:
         yield from judge_claims(runs)
         return
     plans = [*(plan for plan, _ in runs), *missing]
-    judged = {(one.id, one.says, one.metric, one.shown_by): one for one in judge_claims(runs)}
-    for one in dict.fromkeys(claim for plan in plans for claim in plan.claims):
-        needed = variants_claimed(one)
+    judged = {
+        (statement.id, statement.says, statement.metric, statement.shown_by): statement
+        for statement in judge_claims(runs)
+    }
+    for statement in dict.fromkeys(claim for plan in plans for claim in plan.claims):
+        needed = variants_claimed(statement)
         if not needed or any(plan.variant in needed for plan in missing):
-            yield unmeasured(one)
-        elif (key := (one.id, one.says, one.metric, one.shown_by)) in judged:
+            yield unmeasured(statement)
+        elif (key := (statement.id, statement.says, statement.metric, statement.shown_by)) in judged:
             yield judged[key]
 
 
-def _unjudged(one: JudgedClaim) -> JudgedClaim:
-    return msgspec.structs.replace(one, verdict="unjudged")
+def _unjudged(statement: JudgedClaim) -> JudgedClaim:
+    return msgspec.structs.replace(statement, verdict="unjudged")
 
 
-def _own_statements(claim: Claim, runs: Runs) -> Sequence[JudgedClaim]:
-    """The statements that a claim's own function makes from its runs."""
+def _custom_statements(claim: Claim, runs: Runs) -> Sequence[JudgedClaim]:
+    """The statements that the function named by `claim.statements` derives from the runs."""
     if not claim.statements:
         return ()
     module, _, name = claim.statements.partition(":")
-    found: Sequence[JudgedClaim] = getattr(import_module(f"{__package__}.{module}"), name)(claim.id, runs)
-    return found
+    statements: Sequence[JudgedClaim] = getattr(import_module(f"{__package__}.{module}"), name)(claim.id, runs)
+    return statements
 
 
 def _unmet(runs: Runs, *, whole: bool) -> list[str]:
@@ -153,13 +161,13 @@ def _unmet(runs: Runs, *, whole: bool) -> list[str]:
 
 def document_of(row: JudgedRow) -> dict[str, object]:
     """A row as JSON. `figure` and `measured` are those of the first statement; `statements` has all."""
-    first = {fabric: found[0] for fabric, found in row.statements.items() if found}
-    one = next(iter(first.values()), None)
+    first = {fabric: statements[0] for fabric, statements in row.statements.items() if statements}
+    statement = next(iter(first.values()), None)
     return {
         "id": row.id,
         "experiment": row.experiment,
         "says": row.says,
-        "figure": one and (one.figure or one.shown_by),
+        "figure": statement and (statement.figure or statement.shown_by),
         "measured": {fabric: _measured(first.get(fabric)) for fabric in ("sim", "ray")},
         "headline_verdict": row.headline_verdict,
         "verdict": row.verdict,
@@ -173,7 +181,7 @@ def document_of(row: JudgedRow) -> dict[str, object]:
 
 
 def _measured(claim: JudgedClaim | None) -> object:
-    """What a fabric has measured; None if nothing."""
+    """The measurement of a statement on one fabric, for JSON; None if there is none."""
     if claim is None or claim.verdict == "unjudged":
         return None
     if claim.shown_by:

@@ -1,4 +1,4 @@
-"""The runs behind claims: those that the store has already, and those that are still to be run."""
+"""The runs that claims need: finds those that are already in the store, and executes the others."""
 
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
@@ -27,7 +27,7 @@ class Scope(NamedTuple):
     """How much is run for each claim."""
 
     fabric: str
-    seed: int | None = None  # the first one; None: the file's
+    seed: int | None = None  # the first seed; None: the file's
     full: bool = False  # all experiments of a claim, and 8 seeds
 
 
@@ -47,20 +47,21 @@ class Lost(NamedTuple):
 
 
 def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
-    """Experiment -> its plans.
+    """The plans of each experiment of a claim.
 
-    Without `full`, only the variants that statements name run on Ray, where time is real, and of further experiments.
+    Without `full`, only the variants that statements name are run on Ray, where runs take real time, and in the claim's
+    further experiments.
     """
     is_short = scope.fabric == "ray" and not scope.full
     repeat = FULL_SEEDS if scope.full else claim.ray_seeds if is_short else None
     changes = Changes(fabric=scope.fabric, seed=scope.seed, repeat=repeat)
-    found = {}
+    by_experiment = {}
     for name in claim.experiments if scope.full else (claim.experiment, *claim.also):
         plans = plans_of(name, Path(), changes).plans
         named = _variants_named(plans)
         only_named = named and not scope.full and (is_short or name != claim.experiment)
-        found[name] = [plan for plan in plans if plan.variant in named] if only_named else plans
-    return found
+        by_experiment[name] = [plan for plan in plans if plan.variant in named] if only_named else plans
+    return by_experiment
 
 
 def _variants_named(plans: Sequence[Plan]) -> set[str | None]:
@@ -70,7 +71,7 @@ def _variants_named(plans: Sequence[Plan]) -> set[str | None]:
 
 
 def finished(plans: Sequence[Plan], store: Path) -> Runs:
-    """The plans that the current commit has already run to the end, on a machine that kept up, with summaries.
+    """The plans with a reusable stored run (complete, of the current commit, not to be retried), with summaries.
 
     Raises: StoreError if a stored run of their experiment is damaged.
     """
@@ -79,7 +80,7 @@ def finished(plans: Sequence[Plan], store: Path) -> Runs:
         return []
     names = {(plan.experiment, plan.fabric, plan.seed) for plan in plans}
     wanted = {msgspec.json.encode(plan): plan for plan in plans}  # as text, since a stored plan has lists for tuples
-    found: Runs = []
+    reusable: Runs = []
     for entry in entries(store):
         if entry.state == "unreadable" and entry.experiment in {plan.experiment for plan in plans}:
             raise StoreError(entry.problem)
@@ -88,12 +89,12 @@ def finished(plans: Sequence[Plan], store: Path) -> Runs:
             if run.summary is None or _needs_another_try(run.plan, run.summary):
                 continue
             if (plan := wanted.pop(msgspec.json.encode(run.plan), None)) is not None:
-                found.append((plan, run.summary))
-    return found
+                reusable.append((plan, run.summary))
+    return reusable
 
 
 def _needs_another_try(plan: Plan, summary: Summary) -> bool:
-    """Whether a run's machine was too small to measure times. A run that broke something counts all the same."""
+    """Whether a run's machine was too small to measure times. A run that shows a violation is kept regardless."""
     if not summary.too_small:
         return False
     broken = {name for name, verdict in summary.verdicts.items() if verdict.valid is False} - set(named_checkers(plan))
@@ -101,7 +102,7 @@ def _needs_another_try(plan: Plan, summary: Summary) -> bool:
 
 
 def stored(runs: Runs) -> list[StoredRun]:
-    """The folders of runs. Raises StoreError if one has gone."""
+    """Open the stored runs. Raises StoreError if one no longer exists."""
     return [open_run(Path(summary.dir)) for _, summary in runs]
 
 
@@ -115,9 +116,9 @@ def run(
     told: Callable[[Plan, Summary], None],
     on_lost: Callable[[Lost], None] | None = None,
 ) -> Runs:
-    """Run plans, and give the summaries of those that finished.
+    """Run plans, and return the summaries of those that finished.
 
-    A run on Ray that its machine did not keep up with gets a second try: one stall of a tenth of a second is enough.
+    A run on Ray is retried once if its machine did not keep up, since a single stall of 0.1 s is enough to spoil it.
 
     Args:
         told: called once for each plan that finished, after its last run.
@@ -125,7 +126,7 @@ def run(
 
     Raises: KeyboardInterrupt if a run was interrupted. Finished runs stay in the store for the next call.
     """
-    found: Runs = []
+    results: Runs = []
     late: list[Plan] = []
     group = new_group()
     for plan, summary in _each(plans, store, group, on_lost):
@@ -133,24 +134,24 @@ def run(
             late.append(plan)
         else:
             told(plan, summary)
-            found.append((plan, summary))
+            results.append((plan, summary))
     for plan, summary in _each(late, store, group, on_lost):
         told(plan, summary)
-        found.append((plan, summary))
-    return found
+        results.append((plan, summary))
+    return results
 
 
 def _each(
     plans: Sequence[Plan], store: Path, group: str, on_lost: Callable[[Lost], None] | None
 ) -> Iterator[tuple[Plan, Summary]]:
     batch = Batch(plans=plans, store=store, group=group, keep_going=True)
-    for place, ended in run_batch(batch, unwatched) if plans else ():
+    for index, ended in run_batch(batch, unwatched) if plans else ():
         if isinstance(ended, Finished) and ended.summary.failed is None:
             if ended.summary.interrupted:
                 raise KeyboardInterrupt
-            yield plans[place], ended.summary
+            yield plans[index], ended.summary
             continue
         error = ended if isinstance(ended, Exception) else FabricError(ended.summary.failed)
         if on_lost is None:
             raise error
-        on_lost(Lost(plans[place], error))
+        on_lost(Lost(plans[index], error))

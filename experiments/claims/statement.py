@@ -1,9 +1,9 @@
-"""One statement of a claim: how a function of the claim's own makes it."""
+"""Builds the statements that a claim's custom function returns: see `Claim.statements`."""
 
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.report import claim_words
 
-BOUNDS = claim_words.BOUNDS  # a release had it here
+BOUNDS = claim_words.BOUNDS  # kept for programs that import it from here
 
 
 def own_statement(

@@ -4,15 +4,15 @@ from typing import NamedTuple
 
 
 class Claim(NamedTuple):
-    """A row of the table. Its figures are in the experiment files, under `claim:`."""
+    """A row of the table. The values that it claims are in the experiment files, under `claim:`."""
 
     id: str
     says: str
     experiment: str  # the main experiment
     more: tuple[str, ...] = ()  # further experiments, run with `--full`
-    statements: str = ""  # `module:function` here that judges what no metric can; see `traced.py`
+    statements: str = ""  # `module:function` in this package that judges what no metric can; see `traced.py`
     ray_seeds: int = 1  # without `--full`; more only where the claim is about noise between runs
-    also: tuple[str, ...] = ()  # further experiments that always run, if only the variants that statements name
+    also: tuple[str, ...] = ()  # further experiments that always run, at least in the variants that statements name
 
     @property
     def experiments(self) -> tuple[str, ...]:

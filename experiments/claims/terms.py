@@ -8,7 +8,7 @@ from splitbrain.experiments.reference.glossary import Term
 
 
 def claims() -> Iterator[Term]:
-    """What texts say, each with the experiment that shows it."""
+    """Yield a term for each claim, with the experiment that measures it."""
     for claim in CLAIMS:
         line = f"{claim.says} ({claim.experiment})"
         yield Term("claim", claim.id, line, line)
@@ -16,11 +16,11 @@ def claims() -> Iterator[Term]:
 
 def explained(name: str) -> list[Term]:
     """The claim of this name with the text of its chapter; none if there is no such claim."""
-    found = []
+    terms = []
     for claim in CLAIMS:
         if claim.id == name.upper():
             chapter = chapter_of(claim.id)
             run = f"Measure it: splitbrain claims --only {claim.id}"
             text = "\n\n".join((f"{chapter.title}: {claim.says}.", *chapter.text, run))
-            found.append(Term("claim", claim.id, claim.says, text))
-    return found
+            terms.append(Term("claim", claim.id, claim.says, text))
+    return terms

@@ -12,33 +12,33 @@ from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import open_run
 
-ENOUGH = 0.8  # of a few runs; `splitbrain bench why` counts more of them
+ENOUGH = 0.8  # share of the few runs that must be diagnosed correctly; `splitbrain bench why` uses more runs
 NONE = "none"
 
 
 def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
-    """What the diagnosis says of runs with a hidden cause, and of runs without any."""
+    """Statements on how often the diagnosis is right, for runs with a hidden cause and for runs without one."""
     right: dict[bool, list[bool]] = {True: [], False: []}
     for plan, summary in runs:
         hidden = hidden_cause(plan)
         right[hidden != NONE].append(why(open_run(Path(summary.dir))).cause == hidden)
     traced = _judged(claim, "a spike of the slowest requests is traced to its cause", right[True])
-    calm = _judged(claim, "no cause is named for a run without a spike", right[False])
+    without_spike = _judged(claim, "no cause is named for a run without a spike", right[False])
     causes = "each run has one cause, drawn from the list in the experiment"
     return [
         replace(traced, headline=True, measures="diagnoses that name the hidden cause", input=causes),
-        replace(calm, kind="beyond", measures="diagnoses that name no cause"),
+        replace(without_spike, kind="beyond", measures="diagnoses that name no cause"),
     ]
 
 
 def hidden_cause(plan: Plan) -> str:
-    """What the schedule calls the cause that the seed has drawn. The diagnosis does not see it."""
+    """The label, in the fault schedule, of the cause that the seed drew. The diagnosis does not see it."""
     return plan.chaos[0].sequence[0].label if plan.chaos else NONE
 
 
 def _judged(claim: str, says: str, right: Sequence[bool]) -> JudgedClaim:
     share = sum(right) / len(right) if right else None
     holds = None if share is None else share >= ENOUGH
-    found = f"{sum(right)} of {len(right)} runs"
-    figure = f"{ENOUGH:.0%} or more"
-    return own_statement(claim, says, figure=figure, found=found, holds=holds, runs=len(right), measured=share)
+    tally = f"{sum(right)} of {len(right)} runs"
+    expected = f"{ENOUGH:.0%} or more"
+    return own_statement(claim, says, figure=expected, found=tally, holds=holds, runs=len(right), measured=share)

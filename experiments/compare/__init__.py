@@ -8,7 +8,7 @@ estimate.py     a change with its confidence interval (student.py: the t distrib
 rows.py         classifies each metric: worse, better, ... (verdicts.py: each checker and expectation)
 sentence.py     the result in one sentence
 shift.py        the change at each percentile of the latency
-words.py        formats figures for view.py (the terminal, with picture.py), markdown.py and junit.py
+words.py        formats values for view.py (the terminal, with picture.py), markdown.py and junit.py
 """
 
 from splitbrain.experiments.compare.comparison import Comparison

@@ -1,7 +1,7 @@
-"""The shape of a comparison: what `compare` computes, and what `--json`, the terminal, Markdown and a report show.
+"""The data model of a comparison, which `compare` computes and `--json`, the terminal, Markdown and reports show.
 
-People read the sides' titles; in the data they are lettered: `a` is the baseline, and each other side is compared with
-it. Each metric has a row for each side but the first (`of`), and a difference has a value for each side.
+Sides have titles for display, and letters in the data: `a` is the baseline, and each other side is compared with it. A
+metric has a row for each side but the baseline (`of`), and a difference has a value for each side.
 """
 
 from collections.abc import Iterable
@@ -33,7 +33,7 @@ no detectable change   the interval leaves no room for a change that matters; pe
 too few runs to say    the interval leaves room for one; `needed` says how many seeds per side are enough
 no noise estimate      a side has one seed: there is a ratio, but its noise is unknown
 identical              the same digest: the same run, bit for bit
-unknown                the machine was too small for the runs, so their performance figures are meaningless
+unknown                the machine was too small for the runs, so their performance metrics are meaningless
 not comparable         a side has no value
 """
 
@@ -57,12 +57,12 @@ class Side(msgspec.Struct, frozen=True, kw_only=True):
 
     letter: str  # a, b, c, ...
     name: str  # as requested: a run, a group, a tag, a value of --group-by
-    label: str  # experiment, variant and fabric, in few words
+    label: str  # a short text with the experiment, variant and fabric
     runs: tuple[str, ...]  # ids, in order of time
     seeds: tuple[int, ...]  # of the runs, in the same order
     left_out: tuple[str, ...] = ()  # the reason for each named run that was excluded
-    too_small: int = 0  # runs on a machine that was too small: they say nothing of performance
-    title: str = ""  # what people read in place of the letter: see `titles.py`
+    too_small: int = 0  # runs on a machine that was too small, whose performance metrics are meaningless
+    title: str = ""  # the name that is displayed instead of the letter: see `titles.py`
 
 
 class Difference(msgspec.Struct, frozen=True, kw_only=True):
@@ -76,36 +76,36 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
 class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     """A metric on side a and on one other side.
 
-    `ratio` is always b / a. By the method "logs" `a` and `b` are geometric means over the seeds; by "differences",
-    used for shares and values that may be zero or negative, they are means, and the ratio has an interval only if a's
-    mean is clearly above zero.
+    `ratio` is always b / a. With the method "logs", `a` and `b` are geometric means over the seeds. With "differences",
+    used for shares and for values that may be zero or negative, they are arithmetic means, and the ratio has an
+    interval only if a's mean is clearly above zero.
     """
 
     name: str
     of: str  # the letter of the side whose value is in `b`
     unit: str
     better: Literal["higher", "lower", ""]
-    shown: bool  # whether it is among those that were asked for
+    shown: bool  # whether it is one of the requested metrics
     a: float | None
     b: float | None
     ratio: float | None
-    low: float | None  # of the ratio, 95%
+    low: float | None  # the 95% confidence interval of the ratio
     high: float | None
     word: Word
-    pairs: int  # seeds that both sides ran, behind the values; 0: the sides are not paired
-    runs_a: int = 0  # runs behind a
+    pairs: int  # seeds that both sides ran and that contribute to the values; 0 if unpaired
+    runs_a: int = 0  # runs that contribute to a
     runs_b: int = 0
-    seeds_a: int = 0  # seeds behind a: the observations that the interval rests on
+    seeds_a: int = 0  # seeds that contribute to a: the sample size of the interval
     seeds_b: int = 0
     method: Literal["logs", "differences", ""] = ""
-    difference: float | None = None  # b - a in the metric's unit, by the method "differences"
+    difference: float | None = None  # b - a in the metric's unit; only with the method "differences"
     difference_low: float | None = None
     difference_high: float | None = None
-    p: float | None = None  # of this metric alone
-    p_holm: float | None = None  # corrected over all shown metrics
-    least: float = 0.0  # the least difference that matters
+    p: float | None = None  # the p-value of this metric alone
+    p_holm: float | None = None  # the p-value after Holm's correction over all shown metrics
+    least: float = 0.0  # the smallest difference that matters
     least_is: Literal["share", "absolute"] = "share"
-    needed: int | None = None  # seeds per side that would detect the least difference in 4 of 5 tries
+    needed: int | None = None  # seeds per side that would detect the difference `least` with a power of 80%
     note: str = ""
 
 
@@ -115,24 +115,24 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     name: str  # a checker, or the text of an expectation
     kind: Literal["check", "expect"]
     of: str  # the letter of the side whose verdict is in `b`
-    a: Valid  # False if any run says so, else "unknown" if any does; None: no run has this verdict
+    a: Valid  # False if any run has False, else "unknown" if any has that; None if no run has this verdict
     b: Valid
     word: JudgedWord
     counts_a: dict[str, int]  # "true", "false", "unknown" -> runs
     counts_b: dict[str, int]
-    p: float | None = None  # of the change in the seeds with a violation; None: it needs no test
+    p: float | None = None  # p-value of the change in how many seeds have a violation; None if no test is needed
     note: str = ""
 
 
 class ShiftRow(msgspec.Struct, frozen=True, kw_only=True):
-    """A percentile of the latency of answered operations on side a and on one other side: a point of the picture."""
+    """A latency percentile of answered operations on side a and on one other side: a point of the shift function."""
 
     per_mille: int  # 500 is the median
     of: str
     a: float  # geometric mean over the seeds, in ms
     b: float
     ratio: float
-    low: float | None  # 95%, of this percentile alone; None: too few seeds
+    low: float | None  # the 95% interval of this percentile alone; None if there are too few seeds
     high: float | None
     pairs: int  # seeds that both sides ran; 0: the sides are not paired
 
@@ -147,20 +147,20 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
     metrics: tuple[MetricRow, ...]  # shown rows first, and among them changed rows first
     shift: tuple[ShiftRow, ...] = ()
     notes: tuple[str, ...] = ()
-    lost: tuple[str, ...] = ()  # runs that the sides were to have: see `store.lost`
+    lost: tuple[str, ...] = ()  # runs that are missing from the sides: see `store.lost`
 
     def with_lost(self, lost: Iterable[str]) -> "Comparison":
-        """The same, with these lost runs named."""
+        """A copy that lists these lost runs, also among its notes."""
         lines = tuple(dict.fromkeys(lost))
         return msgspec.structs.replace(self, lost=lines, notes=(*(f"lost: {line}" for line in lines), *self.notes))
 
     def title(self, letter: str) -> str:
-        """The name that people read for the side with this letter."""
+        """The display name of the side with this letter."""
         return next(side.title or side.name for side in self.sides if side.letter == letter)
 
     @property
     def shown(self) -> tuple[MetricRow, ...]:
-        """The metrics that were asked for: Holm's correction is over these."""
+        """The requested metrics, over which Holm's correction is applied."""
         return tuple(row for row in self.metrics if row.shown)
 
     @property
@@ -177,11 +177,11 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         return {row.word for row in self.judged} | {row.word for row in self.shown}
 
     def to_json(self) -> dict[str, Any]:
-        """What `compare --json` prints: plain values."""
+        """The comparison as plain values, which `compare --json` prints."""
         plain: dict[str, Any] = msgspec.to_builtins(self)
         return {
             "identical": self.identical,
-            "differs": [{"path": one.path, **one.values} for one in self.differs],
+            "differs": [{"path": difference.path, **difference.values} for difference in self.differs],
             "metrics": plain["metrics"],
             "verdicts": self._verdicts(),
             "sides": plain["sides"],
@@ -194,8 +194,8 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
 
     def _verdicts(self) -> dict[str, dict[str, Valid]]:
         """Checker -> side -> verdict."""
-        found: dict[str, dict[str, Valid]] = {}
+        verdicts: dict[str, dict[str, Valid]] = {}
         for row in self.judged:
             if row.kind == "check":
-                found.setdefault(row.name, {"a": row.a})[row.of] = row.b
-        return found
+                verdicts.setdefault(row.name, {"a": row.a})[row.of] = row.b
+        return verdicts

@@ -1,4 +1,4 @@
-"""By how much a metric differs between two sides, with an interval. The unit is the seed (`seeds.py`).
+"""Estimates a metric's change between two sides, with an interval. The sampling unit is the seed (`seeds.py`).
 
 Sides with the same seeds give a one-sample t interval on the log ratio of each seed. Other sides fall back to a
 two-sample t interval on the logs. Where a log makes no sense (shares near 1, values that are zero or negative) the same
@@ -19,7 +19,7 @@ from splitbrain.experiments.compare.student import quantile, two_sided_p
 
 ALPHA = 0.05  # the significance level, so intervals are 95%
 POWER = 0.8  # the chance to detect the smallest change that matters, with `needed` runs
-FEWEST = 3  # seeds per side for an interval: that of two misses 1 time in 8 if a metric has two modes
+FEWEST = 3  # seeds per side that an interval needs; with two it misses 1 time in 8 if a metric is bimodal
 ROUNDING = 1e-12  # differences below this share of the values are rounding errors
 MOST_RUNS = 10_000  # a larger number of runs is not worth suggesting
 
@@ -34,7 +34,7 @@ class Values(NamedTuple):
     a: Sequence[float]
     b: Sequence[float]
     paired: bool
-    fewest: tuple[int, int] | None = None  # of each side, the seeds of its place that has fewest; None: all seeds
+    fewest: tuple[int, int] | None = None  # per side, the smallest number of seeds at any matrix point; None: all seeds
 
     @property
     def counts(self) -> tuple[int, int]:
@@ -46,16 +46,16 @@ class Estimate(NamedTuple):
     """The change from a to b: on the logs (0 is no change, log 2 is twice as much), or in the metric's unit."""
 
     method: Method
-    a: float  # geometric means by "logs", means by "differences"
+    a: float  # geometric means with "logs", arithmetic means with "differences"
     b: float
     change: float
-    low: float  # of the change, 95%; infinite where seeds are too few for an interval
+    low: float  # the 95% interval of the change; infinite if there are too few seeds
     high: float
     p: float | None  # None: too few seeds
     spread: float | None  # the standard deviation of `change` with one pair, or one run per side
     df_a_run: float  # degrees of freedom that one more run per side adds
     paired: bool
-    same: bool = False  # every pair changed by exactly the same
+    same: bool = False  # every pair changed by exactly the same amount
 
 
 def estimate(values: Values, *, method: Method) -> Estimate:
@@ -64,16 +64,18 @@ def estimate(values: Values, *, method: Method) -> Estimate:
     rounding = ROUNDING * max(1.0, *map(abs, a), *map(abs, b))
     change = _mean(b) - _mean(a)
     change = change if abs(change) > rounding else 0.0
-    found = Estimate(method, _mean(a), _mean(b), change, -inf, inf, None, None, 2 - values.paired, values.paired)
+    untested = Estimate(method, _mean(a), _mean(b), change, -inf, inf, None, None, 2 - values.paired, values.paired)
     if min(values.counts) >= FEWEST:
         noise = _paired(a, b, values.counts) if values.paired else _unpaired(a, b, values.counts)
-        found = _tested(found, noise) if noise.spread > rounding else _constant(found, values.counts)
-    return found._replace(a=exp(found.a), b=exp(found.b)) if method == "logs" else found
+        untested = _tested(untested, noise) if noise.spread > rounding else _constant(untested, values.counts)
+    return untested._replace(a=exp(untested.a), b=exp(untested.b)) if method == "logs" else untested
 
 
 class _Noise(NamedTuple):
     spread: float  # see Estimate
-    errors: list[tuple[float, float]]  # (standard error of the change, degrees of freedom); the most cautious counts
+    errors: list[
+        tuple[float, float]
+    ]  # (standard error of the change, degrees of freedom); the most conservative is used
 
 
 def _paired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
@@ -84,7 +86,8 @@ def _paired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
 def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
     """Welch's t and Student's pooled t. They differ where one side has fewer seeds.
 
-    Welch's alone is too narrow if these few happen to agree, as they often do for a count or a skewed metric.
+    Welch's interval alone is too narrow if those few seeds happen to agree, as they often do for a count or a skewed
+    metric.
     """
     variances, dfs = (_variance(a), _variance(b)), (counts[0] - 1, counts[1] - 1)
     parts = (variances[0] / len(a), variances[1] / len(b))
@@ -96,16 +99,18 @@ def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise
     return _Noise(sqrt(sum(variances)), errors)
 
 
-def _tested(found: Estimate, noise: _Noise) -> Estimate:
+def _tested(untested: Estimate, noise: _Noise) -> Estimate:
     half = max(quantile(1 - ALPHA / 2, df) * error for error, df in noise.errors)
-    p = max(two_sided_p(found.change / error, df) for error, df in noise.errors)
-    return found._replace(low=found.change - half, high=found.change + half, p=p, spread=noise.spread)
+    p = max(two_sided_p(untested.change / error, df) for error, df in noise.errors)
+    return untested._replace(low=untested.change - half, high=untested.change + half, p=p, spread=noise.spread)
 
 
-def _constant(found: Estimate, counts: tuple[int, int]) -> Estimate:
-    """There is no variance, so the sign test or the permutation test takes the place of t."""
-    p = 2.0 ** (1 - min(counts)) if found.paired else _exact_p(*counts)
-    return found._replace(low=found.change, high=found.change, p=p if found.change else 1.0, spread=0.0, same=True)
+def _constant(untested: Estimate, counts: tuple[int, int]) -> Estimate:
+    """Without variance there is no t test, so use the sign test for pairs, or else the permutation test."""
+    p = 2.0 ** (1 - min(counts)) if untested.paired else _exact_p(*counts)
+    return untested._replace(
+        low=untested.change, high=untested.change, p=p if untested.change else 1.0, spread=0.0, same=True
+    )
 
 
 def ratio_bounds(values: Values, found: Estimate) -> tuple[float, float] | None:
@@ -134,9 +139,9 @@ def ratio_bounds(values: Values, found: Estimate) -> tuple[float, float] | None:
 
 
 def two_modes_p(seeds_a: int, seeds_b: int) -> float:
-    """The most that the chance can be that all seeds of a fall into one of two modes, and all of b into the other.
+    """An upper bound on the chance that all seeds of a fall into one of two modes, and all seeds of b into the other.
 
-    Latencies have such modes, by the region of the leader. The t test takes this event for a certain change.
+    Latencies are often bimodal, depending on the leader's region. The t test mistakes this event for a certain change.
     """
     share = seeds_a / (seeds_a + seeds_b)
     return 2 * share**seeds_a * (1 - share) ** seeds_b
@@ -151,7 +156,7 @@ def _exact_p(runs_a: int, runs_b: int) -> float:
 
 
 def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int | None:
-    """How many pairs, or runs per side, detect a change of `least` in 4 of 5 tries; None if too many.
+    """How many pairs, or runs per side, detect a change of `least` with probability POWER; None if too many.
 
     Args:
         least: on the scale of the estimate, positive.
@@ -175,10 +180,10 @@ def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int |
     return high
 
 
-def _enough(count: int, found: Estimate, least: float, alpha: float) -> bool:
-    df = found.df_a_run * (count - 1)
-    assert found.spread is not None
-    return (quantile(1 - alpha / 2, df) + quantile(POWER, df)) * found.spread / sqrt(count) <= least
+def _enough(count: int, estimated: Estimate, least: float, alpha: float) -> bool:
+    df = estimated.df_a_run * (count - 1)
+    assert estimated.spread is not None
+    return (quantile(1 - alpha / 2, df) + quantile(POWER, df)) * estimated.spread / sqrt(count) <= least
 
 
 def _sure_p(count: int, paired: bool) -> float:
@@ -192,15 +197,15 @@ def as_ratio(change: float) -> float | None:
 
 
 def holm(p_values: Sequence[float]) -> list[float]:
-    """Holm's adjusted p-values. Rejecting those at or below `alpha` errs at all with a probability of at most `alpha`.
+    """Holm's adjusted p-values. Rejecting those at or below `alpha` keeps the family-wise error rate within `alpha`.
 
     Source: Holm, "A simple sequentially rejective multiple test procedure", Scandinavian Journal of Statistics 6, 1979.
     """
-    order = sorted(range(len(p_values)), key=lambda place: p_values[place])
+    order = sorted(range(len(p_values)), key=lambda index: p_values[index])
     adjusted, highest = [0.0] * len(p_values), 0.0
-    for rank, place in enumerate(order):
-        highest = max(highest, min(1.0, (len(p_values) - rank) * p_values[place]))
-        adjusted[place] = highest
+    for rank, index in enumerate(order):
+        highest = max(highest, min(1.0, (len(p_values) - rank) * p_values[index]))
+        adjusted[index] = highest
     return adjusted
 
 

@@ -40,8 +40,8 @@ def _judged(suite: ElementTree.Element, row: JudgedRow, titles: tuple[str, str])
 
 def _metric(suite: ElementTree.Element, row: MetricRow, titles: tuple[str, str]) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_text(row.name))
-    figures = f"{words.figure(row.a, row.unit)} on {titles[0]}, {words.figure(row.b, row.unit)} on {titles[1]}"
-    message = ", ".join(filter(None, (figures, words.change(row), words.interval(row), words.remark(row))))
+    values = f"{words.figure(row.a, row.unit)} on {titles[0]}, {words.figure(row.b, row.unit)} on {titles[1]}"
+    message = ", ".join(filter(None, (values, words.change(row), words.interval(row), words.remark(row))))
     _ended(case, words.assessment(row), message)
 
 

@@ -13,7 +13,7 @@ BOLD = ("worse", "better", "changed")
 
 
 def markdown(comparison: Comparison) -> str:
-    """The answer, the verdicts that changed, the metrics that are shown, and what differs."""
+    """The result, the verdicts that changed, the shown metrics, and the settings that differ."""
     return "\n".join(_lines(comparison)) + "\n"
 
 
@@ -37,8 +37,10 @@ def _lines(comparison: Comparison) -> Iterator[str]:
         yield ""
         yield _row("what differs", *map(comparison.title, letters))
         yield _row(*["---"] * (len(letters) + 1))
-        for one in comparison.differs[:DIFFERENCES_SHOWN]:
-            yield _row(one.path, *(words.value_text(one.path, one.values[letter]) for letter in letters))
+        for difference in comparison.differs[:DIFFERENCES_SHOWN]:
+            yield _row(
+                difference.path, *(words.value_text(difference.path, difference.values[letter]) for letter in letters)
+            )
         if len(comparison.differs) > DIFFERENCES_SHOWN:
             yield ""
             yield f"and {len(comparison.differs) - DIFFERENCES_SHOWN} more"
@@ -57,9 +59,9 @@ def _table(comparison: Comparison, of: str) -> Iterator[str]:
             yield _row(row.name, *cells, "", "", _strong(words.verdict_word(row)))
     for metric in comparison.shown:
         if metric.of == of:
-            figures = (words.figure(metric.a, metric.unit), words.figure(metric.b, metric.unit))
+            values = (words.figure(metric.a, metric.unit), words.figure(metric.b, metric.unit))
             assessment = "; ".join(filter(None, (_strong(words.assessment(metric)), _text(words.remark(metric)))))
-            yield _row(metric.name, *figures, words.change(metric), words.interval(metric), assessment)
+            yield _row(metric.name, *values, words.change(metric), words.interval(metric), assessment)
 
 
 def _strong(word: str) -> str:

@@ -7,12 +7,12 @@ from splitbrain.experiments.compare.comparison import Difference, Kind
 from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.store import StoredRun
 
-NO_SETTINGS = ("seed", "variant", "experiment")  # paths that tell runs apart, but don't change the system
+NO_SETTINGS = ("seed", "variant", "experiment")  # paths that identify runs, but don't change the system
 
 
 def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, ...]:
     """The settings that differ between sides. Where the runs of one side differ too, its value is a list."""
-    found = []
+    differing = []
     for kind, settings_of in TELLING.items():
         by_side = {letter: [settings_of(run) for run in runs] for letter, runs in sides.items()}
         everywhere = set.intersection(*(set(map(_part_of, run)) for runs in by_side.values() for run in runs))
@@ -20,12 +20,12 @@ def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, .
             values = {letter: _value([run.get(path) for run in runs]) for letter, runs in by_side.items()}
             differs = any(value != values["a"] for value in values.values())
             if differs and (_part_of(path) is None or _part_of(path) in everywhere):
-                found.append(Difference(path=path, kind=kind, values=values))
-    return tuple(found)
+                differing.append(Difference(path=path, kind=kind, values=values))
+    return tuple(differing)
 
 
 def _part_of(path: str) -> str | None:
-    """The system or workload that a setting belongs to; if a side runs another one, only the names are compared."""
+    """The system or workload that a setting belongs to. If sides run different ones, only their names are compared."""
     parts = path.split(".")
     if parts[0] == "services":
         return ".".join(parts[:3]) if len(parts) > 3 else None
@@ -38,7 +38,7 @@ def parameters(run: StoredRun) -> dict[str, Any]:
 
 
 def environment(run: StoredRun) -> dict[str, Any]:
-    """The versions and the machine that it ran with."""
+    """The package versions and the machine of a run."""
     return run.origin.environment()
 
 
@@ -55,7 +55,7 @@ TELLING: Mapping[Kind, Callable[[StoredRun], dict[str, Any]]] = {
 
 
 def _value(values: Sequence[Any]) -> Any:
-    """The one value of a side, or the list of its several ones."""
+    """The value that all runs of a side share, or else the sorted list of their distinct values."""
     distinct: list[Any] = []
     for value in values:
         if value not in distinct:

@@ -6,9 +6,9 @@ from math import exp, log
 from splitbrain.experiments.compare.comparison import ShiftRow
 from splitbrain.experiments.compare.words import figure, relative
 
-COLUMNS = 36  # of the scale
+COLUMNS = 36  # width of the scale in characters
 TITLE_WIDTH = 11  # of a side's column; longer titles get a line of their own
-LEAST_SPAN = log(1.05)  # to either side, so that 1% of noise does not look large
+LEAST_SPAN = log(1.05)  # the scale's least extent to either side, so that 1% of noise does not look large
 WIDEST_SPAN = log(100)
 
 
@@ -27,12 +27,12 @@ def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a") -> Iterat
     yield f"{'latency':<8} {baseline:>{TITLE_WIDTH}} {of:>{TITLE_WIDTH}} {'change':>8}  {axis}"
     for row in rows:
         name = "median" if row.per_mille == 500 else f"p{row.per_mille / 10:g}"
-        figures = " ".join(figure(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
-        yield f"{name:<8} {figures} {relative(row.ratio):>8}  {_bar(row, span)}".rstrip()
+        values = " ".join(figure(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
+        yield f"{name:<8} {values} {relative(row.ratio):>8}  {_bar(row, span)}".rstrip()
 
 
 def _span(rows: Sequence[ShiftRow]) -> float:
-    """How far the scale reaches to either side, on the logs: over all changes, and over intervals up to twice that."""
+    """The scale's extent to either side, as a log ratio. It covers all changes, and intervals up to twice as far."""
     changes = max(abs(log(row.ratio)) for row in rows)
     ends = [abs(log(end)) for row in rows for end in (row.low, row.high) if end]
     reach = max(changes, min(max(ends, default=0.0), max(2 * changes, LEAST_SPAN)))
@@ -43,19 +43,19 @@ def _bar(row: ShiftRow, span: float) -> str:
     """A line of the scale: `|` is no change, `o` the change, `-` its interval; an arrow marks a clipped end."""
     cells = [" "] * COLUMNS
     if row.low and row.high:
-        for place in range(_place(row.low, span), _place(row.high, span) + 1):
-            cells[place] = "-"
+        for column in range(_column_of(row.low, span), _column_of(row.high, span) + 1):
+            cells[column] = "-"
         if log(row.low) < -span:
             cells[0] = "<"
         if log(row.high) > span:
             cells[-1] = ">"
     cells[COLUMNS // 2] = "|"
-    cells[_place(row.ratio, span)] = "o"
+    cells[_column_of(row.ratio, span)] = "o"
     return "".join(cells)
 
 
-def _place(ratio: float, span: float) -> int:
-    """The cell of a ratio; those past an edge are at the edge."""
+def _column_of(ratio: float, span: float) -> int:
+    """The column of a ratio, clamped to the edges of the scale."""
     half = COLUMNS // 2
-    place = half + round(log(ratio) / span * (half - 1))
-    return min(COLUMNS - 1, max(0, place))
+    column = half + round(log(ratio) / span * (half - 1))
+    return min(COLUMNS - 1, max(0, column))

@@ -1,4 +1,4 @@
-"""Each metric of a comparison with its change and a word."""
+"""Builds a comparison's metric rows: the change of each metric, and its classification (`Word`)."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import count
@@ -29,7 +29,7 @@ from splitbrain.experiments.store import StoredRun
 
 HIDDEN_STRICTER = 10  # metrics that are not shown are tested at ALPHA divided by this
 LEAST_SHARE = 0.05  # the smallest change that matters, for metrics whose row has none
-TOO_GREAT = 1e100  # its square is infinite; infinity and NaN are not below it either
+TOO_GREAT = 1e100  # larger values are ignored, since products of them overflow; so are infinity and NaN
 NO_METRIC = Metric("", "count", "not in this version's table", lambda _: None)
 
 
@@ -51,24 +51,28 @@ def metric_rows(
     Args:
         sides: letter -> its runs matched with those of side a.
         shown: names of metrics, in display order.
-        other_tests: the number of verdicts that are tested beside them.
-        titles: letter -> what notes call that side; by default its letter.
+        other_tests: the number of verdicts that are tested in the same family.
+        titles: letter -> the name of that side in notes; by default its letter.
     """
     measured = []
     for letter, matched in sides.items():
         by_seed = BySeed(matched)
         names = _names((*matched.a, *matched.b))
         measured += [_measured(_bare(name, letter, shown=name in shown), matched, by_seed) for name in names]
-    rows = _worded([one for one in measured if one.row.shown], other_tests=other_tests)
+    rows = _classified_rows([metric for metric in measured if metric.row.shown], other_tests=other_tests)
     if len(rows) < len(measured):
-        rows += [row for row in _worded(measured, other_tests=other_tests, stricter=HIDDEN_STRICTER) if not row.shown]
+        rows += [
+            row
+            for row in _classified_rows(measured, other_tests=other_tests, stricter=HIDDEN_STRICTER)
+            if not row.shown
+        ]
     rows = [_with_unanswered(row, sides[row.of], titles or {}) for row in rows]
-    places = {name: place for place, name in enumerate(dict.fromkeys((*shown, *(row.name for row in rows))))}
-    return tuple(sorted(rows, key=lambda row: (not row.shown, ORDER.index(row.word), places[row.name], row.of)))
+    display_order = {name: index for index, name in enumerate(dict.fromkeys((*shown, *(row.name for row in rows))))}
+    return tuple(sorted(rows, key=lambda row: (not row.shown, ORDER.index(row.word), display_order[row.name], row.of)))
 
 
 def is_identical(matched: Matched) -> bool:
-    """Whether every run of either side has a partner with its digest."""
+    """Whether every run of either side has a partner with the same digest."""
     if not matched.paired or matched.alone:
         return False
     a, b = ({(run.plan.seed, _digest(run)) for run in runs} for runs in (matched.a, matched.b))
@@ -96,7 +100,7 @@ def _bare(name: str, letter: str, *, shown: bool) -> MetricRow:
 
 
 def _measured(row: MetricRow, matched: Matched, by_seed: BySeed) -> Measured:
-    """A metric's values on both sides and the estimate of their difference, still without a word."""
+    """A metric's values on both sides and the estimate of their difference, not yet classified."""
     metric = _metric(row.name)
     a, b = ([_value(row.name, metric, run) for run in runs] for runs in (matched.a, matched.b))
     method = _method(metric, (*a, *b))
@@ -105,16 +109,16 @@ def _measured(row: MetricRow, matched: Matched, by_seed: BySeed) -> Measured:
         return Measured(_not_compared(row, matched, (a, b)), None, 0.0)
     missing = len(a) + len(b) - runs_a - runs_b
     note = f"without {missing} of {len(a) + len(b)} runs, for lack of values" if missing else ""
-    found = estimate(values, method=method)
-    row = _with_figures(msgspec.structs.replace(row, note=note, runs_a=runs_a, runs_b=runs_b), found, values)
-    if not found.change and list(values.a) == list(values.b) and is_identical(matched):
+    estimated = estimate(values, method=method)
+    row = _with_estimate(msgspec.structs.replace(row, note=note, runs_a=runs_a, runs_b=runs_b), estimated, values)
+    if not estimated.change and list(values.a) == list(values.b) and is_identical(matched):
         row = msgspec.structs.replace(row, word="identical", low=1.0 if row.ratio else None, high=row.ratio, note="")
         return Measured(row, None, 0.0)
-    return Measured(row, found, _least(metric, found))
+    return Measured(row, estimated, _least(metric, estimated))
 
 
 def _not_compared(row: MetricRow, matched: Matched, values: Sequence[Sequence[float | None]]) -> MetricRow:
-    """The row of a metric that has no value on a side, or in no two runs that are partners."""
+    """The row of a metric that has no value on one side, or in no pair of partner runs."""
     a, b = (_only_mean([value for value in side if value is not None]) for side in values)
     row = msgspec.structs.replace(row, a=a, b=b)
     if distrusted := _distrusted(_metric(row.name), (*matched.a, *matched.b)):
@@ -127,7 +131,7 @@ def _not_compared(row: MetricRow, matched: Matched, values: Sequence[Sequence[fl
 
 
 def _value(name: str, metric: Metric, run: StoredRun) -> float | None:
-    """A run's value if there is one that means something."""
+    """A run's value of a metric; None if it is missing, out of range, or distorted by too small a machine."""
     value = run.summary.metrics.get(name) if run.summary else None
     if value is None or not abs(value) < TOO_GREAT or _distrusted(metric, [run]):
         return None
@@ -135,7 +139,7 @@ def _value(name: str, metric: Metric, run: StoredRun) -> float | None:
 
 
 def _distrusted(metric: Metric, runs: Iterable[StoredRun]) -> int:
-    """On how many runs the machine was too small for the metric to mean anything."""
+    """The number of runs whose machine was too small for the metric to be meaningful."""
     return sum(bool(run.summary and run.summary.too_small) and metric.of_performance for run in runs)
 
 
@@ -149,51 +153,53 @@ def _method(metric: Metric, values: Iterable[float | None]) -> Method:
     return "logs" if positive and metric.least_is == "share" else "differences"
 
 
-def _least(metric: Metric, found: Estimate) -> float:
+def _least(metric: Metric, estimated: Estimate) -> float:
     """The smallest change that matters, on the scale of the estimate."""
     if metric.least_is == "absolute":
         return metric.least
-    return log1p(metric.least) if found.method == "logs" else metric.least * abs(found.a)
+    return log1p(metric.least) if estimated.method == "logs" else metric.least * abs(estimated.a)
 
 
-def _with_figures(row: MetricRow, found: Estimate, values: Values) -> MetricRow:
+def _with_estimate(row: MetricRow, estimated: Estimate, values: Values) -> MetricRow:
     row = msgspec.structs.replace(
         row,
-        a=found.a,
-        b=found.b,
-        p=found.p,
-        method=found.method,
+        a=estimated.a,
+        b=estimated.b,
+        p=estimated.p,
+        method=estimated.method,
         pairs=len(values.a) if values.paired else 0,
         seeds_a=len(values.a),
         seeds_b=len(values.b),
     )
-    if found.method == "logs":
-        ratios = [as_ratio(value) for value in (found.change, found.low, found.high)]
+    if estimated.method == "logs":
+        ratios = [as_ratio(value) for value in (estimated.change, estimated.low, estimated.high)]
         return msgspec.structs.replace(row, ratio=ratios[0], low=ratios[1], high=ratios[2])
-    low, high = (value if isfinite(value) else None for value in (found.low, found.high))
-    row = msgspec.structs.replace(row, difference=found.change, difference_low=low, difference_high=high)
-    low, high = ratio_bounds(values, found) or (None, None)
-    return msgspec.structs.replace(row, ratio=found.b / found.a if found.a > 0 else None, low=low, high=high)
+    low, high = (value if isfinite(value) else None for value in (estimated.low, estimated.high))
+    row = msgspec.structs.replace(row, difference=estimated.change, difference_low=low, difference_high=high)
+    low, high = ratio_bounds(values, estimated) or (None, None)
+    return msgspec.structs.replace(
+        row, ratio=estimated.b / estimated.a if estimated.a > 0 else None, low=low, high=high
+    )
 
 
-def _worded(family: Sequence[Measured], *, other_tests: int, stricter: int = 1) -> list[MetricRow]:
-    """The rows with their words, corrected for the size of the family, at the level ALPHA / `stricter`.
+def _classified_rows(family: Sequence[Measured], *, other_tests: int, stricter: int = 1) -> list[MetricRow]:
+    """Classify the rows at the level ALPHA / `stricter`, corrected for the size of the family.
 
-    The metrics of a run have their modes in common, so the bound for two modes counts once for each side.
+    A run is in the same mode for all its metrics, so the bound of `two_modes_p` counts once for each side.
     """
-    tested = [one.found.p for one in family if one.found is not None and one.found.p is not None]
+    tested = [metric.found.p for metric in family if metric.found is not None and metric.found.p is not None]
     adjusted = iter(holm([*tested, *[1.0] * other_tests]))
-    sides = len({one.row.of for one in family})
+    sides = len({metric.row.of for metric in family})
     enough = next(seeds for seeds in count(FEWEST) if two_modes_p(seeds, seeds) * sides * stricter <= ALPHA)
     rows = []
-    for one in family:
-        if one.found is None:
-            rows.append(one.row)
-        elif one.found.p is None:
-            rows.append(_without_interval(one.row, needed=enough))
+    for metric in family:
+        if metric.found is None:
+            rows.append(metric.row)
+        elif metric.found.p is None:
+            rows.append(_without_interval(metric.row, needed=enough))
         else:
-            p_holm = max(next(adjusted), two_modes_p(one.row.seeds_a, one.row.seeds_b) * sides)
-            row = _word(one, min(1.0, p_holm * stricter), family=(len(tested) + other_tests) * stricter)
+            p_holm = max(next(adjusted), two_modes_p(metric.row.seeds_a, metric.row.seeds_b) * sides)
+            row = _word(metric, min(1.0, p_holm * stricter), family=(len(tested) + other_tests) * stricter)
             rows.append(msgspec.structs.replace(row, needed=max(row.needed, enough)) if row.needed else row)
     return rows
 
@@ -228,45 +234,45 @@ def _with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str]
     return msgspec.structs.replace(row, word="changed" if misleading else row.word, note=notes)
 
 
-def _word(one: Measured, p_holm: float, *, family: int) -> MetricRow:
-    """The word for a metric, given its p-value after Holm's correction over the family."""
-    row, found = msgspec.structs.replace(one.row, p_holm=p_holm), one.found
-    assert found is not None
-    effect, runs = abs(found.change), min(row.seeds_a, row.seeds_b)
-    if p_holm <= ALPHA and effect >= one.least:
-        return msgspec.structs.replace(row, word=_direction(row, found))
-    least = one.least or (log1p(LEAST_SHARE) if found.method == "logs" else LEAST_SHARE * abs(found.a))
-    equal = found.same and found.change == 0
-    inside = -least < found.low and found.high < least
+def _word(measured: Measured, p_holm: float, *, family: int) -> MetricRow:
+    """Classify a metric, given its p-value after Holm's correction over the family."""
+    row, estimated = msgspec.structs.replace(measured.row, p_holm=p_holm), measured.found
+    assert estimated is not None
+    effect, runs = abs(estimated.change), min(row.seeds_a, row.seeds_b)
+    if p_holm <= ALPHA and effect >= measured.least:
+        return msgspec.structs.replace(row, word=_direction(row, estimated))
+    least = measured.least or (log1p(LEAST_SHARE) if estimated.method == "logs" else LEAST_SHARE * abs(estimated.a))
+    equal = estimated.same and estimated.change == 0
+    inside = -least < estimated.low and estimated.high < least
     if p_holm <= ALPHA and inside:
         note = f"it differs, by less than the {least_text(row)} that matters"
         return msgspec.structs.replace(row, word="no detectable change", note=row.note or note)
     if p_holm <= ALPHA:
         note = f"it differs; whether by the {least_text(row)} that matters is open"
-        needed = _needed(found, (least,), runs=runs, alpha=ALPHA / family)
+        needed = _needed(estimated, (least,), runs=runs, alpha=ALPHA / family)
         return msgspec.structs.replace(row, word="too few runs to say", needed=needed, note=row.note or note)
     if equal or inside:
         return msgspec.structs.replace(row, word="no detectable change")
-    alone = found.p is not None and found.p <= ALPHA  # but among so many metrics it may be chance
+    alone = estimated.p is not None and estimated.p <= ALPHA  # significant alone, but not after the correction
     changes = (effect,) if alone else (least, effect)
-    needed = _needed(found, changes, runs=runs, alpha=ALPHA / family)
+    needed = _needed(estimated, changes, runs=runs, alpha=ALPHA / family)
     note = row.note or ("may be chance among so many tests" if alone else "")
     return msgspec.structs.replace(row, word="too few runs to say", needed=needed, note=note)
 
 
-def _needed(found: Estimate, changes: Sequence[float], *, runs: int, alpha: float) -> int | None:
-    """The seeds that a side needs to detect the first of these changes for which there are too few."""
+def _needed(estimated: Estimate, changes: Sequence[float], *, runs: int, alpha: float) -> int | None:
+    """The seeds per side needed to detect the first of these changes for which `runs` seeds are too few."""
     for change in changes:
-        needed = runs_needed(found, change, alpha=alpha)
+        needed = runs_needed(estimated, change, alpha=alpha)
         if needed is None or needed > runs:
             return needed
     return runs + 1
 
 
-def _direction(row: MetricRow, found: Estimate) -> Word:
+def _direction(row: MetricRow, estimated: Estimate) -> Word:
     if not row.better:
         return "changed"
-    return "better" if (found.change > 0) == (row.better == "higher") else "worse"
+    return "better" if (estimated.change > 0) == (row.better == "higher") else "worse"
 
 
 def least_text(row: MetricRow) -> str:

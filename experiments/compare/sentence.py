@@ -7,14 +7,14 @@ from splitbrain.experiments.compare.words import SMALL, assessment, change
 from splitbrain.experiments.plurals import counted
 
 MOST_NAMED = 3  # verdicts or metrics in one clause
-NAMED = ("worse", "better", "changed", SMALL)  # the words whose metrics the sentence names
+NAMED = ("worse", "better", "changed", SMALL)  # metrics with these classifications are named in the sentence
 TOO_SMALL = "the machine was too small to measure performance"
 _VERBS = dict(zip(NAMED, ("is worse in", "is better in", "differs in", "differs too little to matter in"), strict=True))
 _OPEN = ("too few runs to say", "no noise estimate", "unknown")
 
 
 def result(comparison: Comparison) -> str:
-    """The sentence that a comparison begins with; of more than two sides it gives only the direction of each."""
+    """The opening sentence of a comparison. With more than two sides it gives only the direction of each."""
     if len(comparison.sides) == 2:
         return headline(comparison, "b")
     sides: dict[str, list[str]] = {}
@@ -25,7 +25,7 @@ def result(comparison: Comparison) -> str:
 
 
 def headline(comparison: Comparison, of: str) -> str:
-    """One side against the baseline: what changed by name, then what the runs leave open."""
+    """A sentence on one side against the baseline: what changed, then what the runs leave undecided."""
     a, b = comparison.title("a"), comparison.title(of)
     judged, metrics = _rows(comparison, of)
     if _is_identical(judged, metrics):
@@ -52,14 +52,14 @@ def _is_identical(judged: Sequence[JudgedRow], metrics: Sequence[MetricRow]) -> 
 
 def _direction(comparison: Comparison, of: str) -> str:
     judged, metrics = _rows(comparison, of)
-    found = {row.word for row in judged} | {row.word for row in metrics}
-    if directions := [word for word in ("better", "worse") if word in found]:
+    classifications = {row.word for row in judged} | {row.word for row in metrics}
+    if directions := [word for word in ("better", "worse") if word in classifications]:
         return "partly better and partly worse" if len(directions) > 1 else directions[0]
-    if "changed" in found:
+    if "changed" in classifications:
         return "different"
     if _is_identical(judged, metrics):
         return "identical"
-    is_known = found.isdisjoint(_OPEN) and "no detectable change" in found
+    is_known = classifications.isdisjoint(_OPEN) and "no detectable change" in classifications
     if is_known:
         return "about the same"
     return "not shown to differ much" if SMALL in map(assessment, metrics) else "not shown to differ"
@@ -91,16 +91,16 @@ def _of_metrics(rows: Sequence[MetricRow]) -> Iterator[str]:
 
 
 def _doubt(rows: Sequence[MetricRow], *, more: bool) -> str:
-    """Why these metrics are undecided; `more` if the sentence has named others."""
-    found = {row.word for row in rows}
-    if not found:
+    """Why these metrics are undecided. `more`: the sentence has already named other metrics."""
+    classifications = {row.word for row in rows}
+    if not classifications:
         return ""
-    if found == {"unknown"}:
+    if classifications == {"unknown"}:
         return TOO_SMALL
-    if "unknown" in found:
+    if "unknown" in classifications:
         return f"{TOO_SMALL}, and {_doubt([row for row in rows if row.word != 'unknown'], more=True)}"
     which = rows[0].name if len(rows) == 1 else counted(len(rows), "metric")
-    if "too few runs to say" in found:
+    if "too few runs to say" in classifications:
         return f"more seeds are needed for {which}"
     return f"one seed gives no noise estimate{f' for {which}' if more else ''}, so run both with --repeat 8"
 

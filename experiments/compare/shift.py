@@ -35,34 +35,36 @@ MS = 1e6  # ns
 
 
 def shift_rows(sides: Mapping[str, Matched]) -> tuple[ShiftRow, ...]:
-    """The points of the picture, side by side and percentile by percentile; none where runs recorded no history.
+    """The points of the shift function, by side and percentile; none for runs that recorded no history.
 
     Raises: StoreError if a run's history can't be read.
     """
-    known: dict[str, dict[int, float]] = {}
+    by_run: dict[str, dict[int, float]] = {}
     rows = []
     for letter, matched in sides.items():
         for run in (*matched.a, *matched.b):
-            if run.origin.run not in known:
-                known[run.origin.run] = percentiles_ms(run)
+            if run.origin.run not in by_run:
+                by_run[run.origin.run] = percentiles_ms(run)
         by_seed = BySeed(matched)
         for per_mille in PER_MILLE:
-            a, b = (_values(runs, per_mille, known) for runs in (matched.a, matched.b))
+            a, b = (_values(runs, per_mille, by_run) for runs in (matched.a, matched.b))
             values = by_seed.reduce(a, b, method="logs").values
             rows += [_row(letter, per_mille, values)] if values.a and values.b else []
     return tuple(rows)
 
 
 def percentiles_ms(run: StoredRun) -> dict[int, float]:
-    """Per mille -> the latency in ms of answered operations after the warm-up; none on a machine too small for it."""
+    """Per mille -> the latency in ms of answered operations after the warm-up; empty if the machine was too small."""
     if not run.origin.checksums and not any(run.path.glob("*.parquet")):  # only its summary was kept
         return {}
     path = table(run.path, HISTORY, run.state)
     if path is None or (run.summary is not None and run.summary.too_small):
         return {}
     latencies = _latencies_ns(str(path), run.plan.warm_up_ns)
-    found = {each: percentile(latencies, each, at_least=NEEDS.get(each, 1)) for each in PER_MILLE}
-    return {each: value / MS for each, value in found.items() if value is not None}
+    latencies_ns = {
+        per_mille: percentile(latencies, per_mille, at_least=NEEDS.get(per_mille, 1)) for per_mille in PER_MILLE
+    }
+    return {per_mille: value / MS for per_mille, value in latencies_ns.items() if value is not None}
 
 
 def _latencies_ns(path: str, warm_up_ns: int) -> "NDArray[np.int64]":
@@ -80,19 +82,19 @@ def _latencies_ns(path: str, warm_up_ns: int) -> "NDArray[np.int64]":
 
 
 def _row(letter: str, per_mille: int, values: Values) -> ShiftRow:
-    found = estimate(values, method="logs")
+    estimated = estimate(values, method="logs")
     return ShiftRow(
         per_mille=per_mille,
         of=letter,
-        a=found.a,
-        b=found.b,
-        ratio=exp(found.change),
-        low=as_ratio(found.low),
-        high=as_ratio(found.high),
+        a=estimated.a,
+        b=estimated.b,
+        ratio=exp(estimated.change),
+        low=as_ratio(estimated.low),
+        high=as_ratio(estimated.high),
         pairs=len(values.a) if values.paired else 0,
     )
 
 
-def _values(runs: Sequence[StoredRun], per_mille: int, known: Mapping[str, Mapping[int, float]]) -> list[float | None]:
+def _values(runs: Sequence[StoredRun], per_mille: int, by_run: Mapping[str, Mapping[int, float]]) -> list[float | None]:
     """A percentile of each run; None if it has none, or if it is 0 ns, which has no logarithm."""
-    return [known[run.origin.run].get(per_mille) or None for run in runs]
+    return [by_run[run.origin.run].get(per_mille) or None for run in runs]

@@ -14,7 +14,7 @@ from splitbrain.experiments.store import StoredRun
 
 MOST_SIDES = len(ascii_lowercase)
 OF_SEEDS = ("seed", "repeat")  # settings that only choose seeds
-PAIR_WORTH = 2  # the few seeds that sides share are given up if each has more than this many times as many others
+PAIR_WORTH = 2  # pairing is abandoned if each side has more than this many unshared seeds per shared one
 
 
 class Runs(NamedTuple):
@@ -32,9 +32,9 @@ class Ready(NamedTuple):
 
 
 def ready(sides: Sequence[Runs]) -> list[Ready]:
-    """The sides with their letters; runs that ended early, or that are another one's repetition, are left out.
+    """Assign letters to the sides. Runs that ended early, and exact duplicates of other runs, are left out.
 
-    Raises: BadRequest if there are not two sides, or more than letters, or one is left without a run.
+    Raises: BadRequest if there are fewer than two sides or more than MOST_SIDES, or a side is left without a run.
     """
     if len(sides) < 2:
         name = sides[0].name if sides else "nothing"
@@ -79,19 +79,19 @@ def grouped(runs: Iterable[StoredRun], path: str) -> list[Runs]:
 
     Raises: BadRequest if no run has that path, or all have the same value there.
     """
-    found: dict[str, list[StoredRun]] = {}
-    known: dict[str, Any] = {}
+    by_value: dict[str, list[StoredRun]] = {}
+    all_settings: dict[str, Any] = {}
     for run in _as_in_file(runs):
         settings = grouping(run)
-        known |= settings
+        all_settings |= settings
         if path in settings:
-            found.setdefault(plain_text(settings[path]), []).append(run)
-    if not found:
-        raise BadRequest(f"--group-by {path}: no run has it; {did_you_mean(path, list(known))}")
-    if len(found) == 1:
-        raise BadRequest(f"--group-by {path}: it is {next(iter(found))} in all runs; name runs that differ in it")
+            by_value.setdefault(plain_text(settings[path]), []).append(run)
+    if not by_value:
+        raise BadRequest(f"--group-by {path}: no run has it; {did_you_mean(path, list(all_settings))}")
+    if len(by_value) == 1:
+        raise BadRequest(f"--group-by {path}: it is {next(iter(by_value))} in all runs; name runs that differ in it")
     short = last_word(path)
-    return [Runs(f"{short}={value}", those) for value, those in found.items()]
+    return [Runs(f"{short}={value}", members) for value, members in by_value.items()]
 
 
 def grouping(run: StoredRun) -> dict[str, Any]:
@@ -103,16 +103,15 @@ def grouping(run: StoredRun) -> dict[str, Any]:
 
 
 def by_point(runs: Sequence[StoredRun]) -> list[Runs]:
-    """The runs of one group by variant and place in the matrix, in the order of their file."""
+    """The runs of one group by variant and matrix point, in the order of their file."""
     points: dict[str, list[StoredRun]] = {}
     for run in _as_in_file(runs):
         points.setdefault(point_name(run.plan), []).append(run)
-    return [Runs(name, those) for name, those in points.items()]
+    return [Runs(name, members) for name, members in points.items()]
 
 
 def _as_in_file(runs: Iterable[StoredRun]) -> list[StoredRun]:
-    """Sort runs into the file's order, since their start order is random. Runs of releases without `place`
-    keep theirs."""
+    """Sort runs into the file's order, since they start in random order. Old runs without `plan.place` keep theirs."""
     return sorted(runs, key=lambda run: run.plan.place)
 
 
@@ -128,7 +127,7 @@ def label(plans: Sequence[Plan]) -> str:
 
 
 class Matched(NamedTuple):
-    """The runs of two sides that have a partner: a run of the same place and, if `paired`, of the same seed."""
+    """The runs of two sides that have a partner: a run at the same matrix point and, if `paired`, of the same seed."""
 
     a: Sequence[StoredRun]
     b: Sequence[StoredRun]
@@ -138,40 +137,40 @@ class Matched(NamedTuple):
 
 
 class Place(NamedTuple):
-    """What a run has in common with the other seeds of its variant and its place in the matrix."""
+    """A variant and a point of the matrix: what a run has in common with the runs that differ only in their seed."""
 
     shared: tuple[str, ...]  # the coordinates that its partners on the other side have too
-    own: str  # all that tells it from other places of its side
+    own: str  # all the settings that distinguish it from the other points of its side
 
 
 def place_of(run: StoredRun, shared: Sequence[str]) -> Place:
-    """A run's place, given the names of the coordinates that partners share."""
-    found = _coordinates(run)
+    """A run's matrix point, given the names of the coordinates that partners share."""
+    coordinates = _coordinates(run)
     changed = {path: plain_text(value) for path, value in run.plan.params.items() if path not in OF_SEEDS}
-    return Place(tuple(found.get(name, "") for name in shared), repr(sorted((changed | found).items())))
+    return Place(tuple(coordinates.get(name, "") for name in shared), repr(sorted((changed | coordinates).items())))
 
 
 def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
-    """Find the runs of two sides that can be compared, in the order of their seeds and places.
+    """Find the runs of two sides that can be compared, sorted by seed and matrix point.
 
     Partners agree in experiment, variant, fabric and each axis of the matrix, except where the sides have no value in
     common: that is what is being compared. They have the same seed too, unless the sides share few seeds or none.
     """
     shared = _shared(a, b)
     left, right = ([(run.plan.seed, place_of(run, shared).shared, run) for run in runs] for runs in (a, b))
-    cells = {one[:2] for one in left} & {one[:2] for one in right}
+    cells = {entry[:2] for entry in left} & {entry[:2] for entry in right}
     seeds = {seed for seed, _ in cells}
-    own = [[one for one in side if one[0] not in seeds] for side in (left, right)]
-    places = {one[1] for one in own[0]} & {one[1] for one in own[1]}
-    unpaired = [[one for one in side if one[1] in places] for side in own]
-    paired = bool(seeds) and min(len({one[0] for one in side}) for side in unpaired) <= PAIR_WORTH * len(seeds)
-    kept = [[one for one in side if one[:2] in cells] for side in (left, right)] if paired else unpaired
-    first, second = ([one[2] for one in sorted(side, key=lambda one: one[:2])] for side in kept)
+    unshared = [[entry for entry in side if entry[0] not in seeds] for side in (left, right)]
+    points = {entry[1] for entry in unshared[0]} & {entry[1] for entry in unshared[1]}
+    unpaired = [[entry for entry in side if entry[1] in points] for side in unshared]
+    paired = bool(seeds) and min(len({entry[0] for entry in side}) for side in unpaired) <= PAIR_WORTH * len(seeds)
+    kept = [[entry for entry in side if entry[:2] in cells] for side in (left, right)] if paired else unpaired
+    first, second = ([entry[2] for entry in sorted(side, key=lambda entry: entry[:2])] for side in kept)
     return Matched(first, second, paired, alone=len(a) + len(b) - len(first) - len(second), shared=shared)
 
 
 def unmatched(runs: Sequence[StoredRun], paired: Sequence[StoredRun]) -> list[str]:
-    """The variants and places in the matrix of a side that have no run among the paired ones, in the file's order."""
+    """The variants and matrix points of a side that have no run among the paired ones, in the file's order."""
     kept = {point_name(run.plan) for run in paired}
     return [point.name for point in by_point(runs) if point.name not in kept]
 
@@ -186,8 +185,10 @@ def _shared(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> tuple[str, ...]:
     """The most coordinates, taken in order, in which some run of a agrees with some run of b."""
     left, right = ([_coordinates(run) for run in runs] for runs in (a, b))
     shared: tuple[str, ...] = ()
-    for name in dict.fromkeys(name for found in (*left, *right) for name in found):
+    for name in dict.fromkeys(name for coordinates in (*left, *right) for name in coordinates):
         names = (*shared, name)
-        here, there = ({tuple(found.get(one, "") for one in names) for found in side} for side in (left, right))
+        here, there = (
+            {tuple(coordinates.get(axis, "") for axis in names) for coordinates in side} for side in (left, right)
+        )
         shared = shared if here.isdisjoint(there) else names
     return shared

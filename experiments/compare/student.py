@@ -15,7 +15,7 @@ MOST_STEPS = 100
 
 
 def two_sided_p(t: float, df: float) -> float:
-    """How likely |T| >= |t| is by chance.
+    """The probability that |T| >= |t|.
 
     Args:
         df: degrees of freedom, positive; may be a fraction, as Welch's are.

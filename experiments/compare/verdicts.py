@@ -1,4 +1,4 @@
-"""Each checker and each expectation on two sides, and whether its verdict changed by more than chance.
+"""Compares the verdicts of checkers and expectations on two sides, and tests whether a change exceeds chance.
 
 A file can violate an expectation with some seeds only, so a violation on one side alone need not be a change. It counts
 without a test if it is a counterexample (`_is_counterexample`); otherwise the seeds with a violation are tested, in
@@ -21,7 +21,7 @@ from splitbrain.experiments.compare.sides import Matched, match
 from splitbrain.experiments.store import StoredRun
 
 JUDGED_ORDER: tuple[JudgedWord, ...] = ("worse", "better", "unknown", "same", "not comparable")
-_Verdicts = Sequence[tuple[int, Valid]]  # of a side: (seed, verdict) for each run that has one
+_Verdicts = Sequence[tuple[int, Valid]]  # for one side: (seed, verdict) of each run that has the verdict
 
 
 def matched_rows(matched: Mapping[str, Matched], *, other_tests: int = 0) -> Iterator[JudgedRow]:
@@ -30,7 +30,7 @@ def matched_rows(matched: Mapping[str, Matched], *, other_tests: int = 0) -> Ite
     Runs without a partner are left out here too: more seeds find more, even with equal code.
 
     Args:
-        other_tests: the number of metrics that are tested beside them.
+        other_tests: the number of metrics that are tested in the same family.
     """
     rows = [row for letter, runs in matched.items() for row in _rows(letter, runs)]
     tests = other_tests + sum(row.p is not None for row in rows)
@@ -44,11 +44,11 @@ def judged_rows(a: Sequence[StoredRun], others: Mapping[str, Sequence[StoredRun]
 
 
 def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:
-    """The rows of one side, with the word that each has if its test, where it needs one, is significant."""
+    """The rows of one side, classified as if each test were significant; `_corrected` revises those that are not."""
     for kind, judged in _KINDS.items():
         sides = [[(run.plan.seed, judged(run)) for run in runs] for runs in (matched.a, matched.b)]
-        for name in dict.fromkeys(name for side in sides for _, found in side for name in found):
-            a, b = ([(seed, found[name]) for seed, found in side if name in found] for side in sides)
+        for name in dict.fromkeys(name for side in sides for _, verdicts in side for name in verdicts):
+            a, b = ([(seed, verdicts[name]) for seed, verdicts in side if name in verdicts] for side in sides)
             counts_a, counts_b = (_counts(valid for _, valid in side) for side in (a, b))
             word, p = _became(counts_a, counts_b), None
             in_both = "false" in counts_a and "false" in counts_b
@@ -71,7 +71,7 @@ def _is_counterexample(kind: str, matched: Matched) -> bool:
     if matched.paired and all(run.plan.fabric == "sim" for run in (*matched.a, *matched.b)):
         return True
     changes = differences({"a": matched.a, "b": matched.b}) if kind == "check" else ()
-    return any(one.kind != "environment" and one.path not in (*NO_SETTINGS, "fabric") for one in changes)
+    return any(change.kind != "environment" and change.path not in (*NO_SETTINGS, "fabric") for change in changes)
 
 
 def _tested(a: _Verdicts, b: _Verdicts, *, paired: bool) -> tuple[JudgedWord, float]:
@@ -99,7 +99,7 @@ def _violated(verdicts: _Verdicts) -> dict[int, float]:
 
 
 def _corrected(row: JudgedRow, tests: int) -> JudgedRow:
-    """Take back a change that is not significant among so many tests (Bonferroni)."""
+    """Withdraw a change that is not significant after Bonferroni's correction for `tests` tests."""
     if row.p is None or row.p * tests <= ALPHA:
         return row
     if row.a is False and row.b is False:
@@ -137,7 +137,7 @@ def _together(counts: Mapping[str, int]) -> Valid:
 
 
 def _became(a: Mapping[str, int], b: Mapping[str, int]) -> JudgedWord:
-    """The change if chance played no part: a new violation is worse, and two violated sides are the same."""
+    """The change, ignoring chance: a new violation is worse, and two sides that both have one are the same."""
     if not a or not b:
         return "not comparable"
     if ("false" in a) != ("false" in b):

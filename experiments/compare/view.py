@@ -1,4 +1,4 @@
-"""A comparison in a terminal of 80 columns: the answer first, then the figures behind it."""
+"""Prints a comparison for a terminal of 80 columns: the result first, then the numbers behind it."""
 
 from collections.abc import Iterator, Sequence
 
@@ -14,7 +14,7 @@ from splitbrain.experiments.text_table import TextTable
 
 STYLES = {"worse": "red", "better": "green", "changed": "cyan", "too few runs to say": "yellow", "unknown": "yellow"}
 DIFFERENCES_SHOWN = 20
-HEAD_WIDTH = 14  # a longer title takes a line for each word
+HEAD_WIDTH = 14  # a longer title is wrapped to one word per line
 
 
 def print_comparison(out: Console, comparison: Comparison) -> None:
@@ -70,15 +70,15 @@ def _judged(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Table:
 
 
 def _metrics(rows: Sequence[MetricRow], titles: tuple[str, str]) -> Table:
-    """The metrics under their words."""
+    """A table of the metrics, grouped by their classification."""
     heads = (title if len(title) <= HEAD_WIDTH else title.replace(" ", "\n") for title in titles)
     table = TextTable("metric", *heads, "change", "95% interval", right=1)
     table.columns[0].no_wrap = True
-    for word, those in words.by_word(rows):
+    for word, members in words.by_word(rows):
         table.add_row(Text(word, style=f"bold {STYLES.get(word, '')}".strip()))
-        for row in those:
-            figures = (words.figure(row.a, row.unit), words.figure(row.b, row.unit))
-            table.add_row(f"  {row.name}", *figures, words.change(row), words.interval(row))
+        for row in members:
+            values = (words.figure(row.a, row.unit), words.figure(row.b, row.unit))
+            table.add_row(f"  {row.name}", *values, words.change(row), words.interval(row))
     return table
 
 

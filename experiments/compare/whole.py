@@ -1,4 +1,4 @@
-"""Sides of runs -> a Comparison."""
+"""The entry point of comparisons: builds a `Comparison` from sides of runs."""
 
 from collections.abc import Iterator, Sequence
 from math import isfinite
@@ -23,7 +23,7 @@ from splitbrain.experiments.store import StoredRun, load_recording
 from splitbrain.experiments.store.origin import ENGINE, versions
 
 COMPARED = ("latency_p99_ms", "latency_p50_ms", "throughput_ops_s", "availability", "recovery_max_ms", "elections")
-"""The metrics shown by default. Few: each further metric makes a change in any other harder to detect."""
+"""The metrics shown by default. They are few, since each further one makes a change in the others harder to detect."""
 
 
 def compare_sides(
@@ -46,11 +46,11 @@ def compare_sides(
         BadRequest: a side has no run that can be compared, or a metric is in no run.
         StoreError: a history can't be read.
     """
-    checked, anew = _measured_alike(ready(sides))
+    checked, release_notes = _measured_alike(ready(sides))
     first, others = checked[0], checked[1:]
     matched = {other.side.letter: match(first.runs, other.runs) for other in others}
-    runs = [run for one in checked for run in one.runs]
-    differs = differences({one.side.letter: one.runs for one in checked})
+    runs = [run for entry in checked for run in entry.runs]
+    differs = differences({entry.side.letter: entry.runs for entry in checked})
     named = titled(checked, differs)
     verdict_tests = sum(row.p is not None for row in matched_rows(matched))
     shown, titles = _shown(runs, metrics, every=every, labelled=labelled), {side.letter: side.title for side in named}
@@ -62,7 +62,10 @@ def compare_sides(
         judged=tuple(matched_rows(matched, other_tests=sum(row.shown and row.p is not None for row in rows))),
         metrics=rows,
         shift=shift_rows(matched) if with_shift else (),
-        notes=(*anew, *_notes([Ready(side, one.runs) for side, one in zip(named, checked, strict=True)], matched)),
+        notes=(
+            *release_notes,
+            *_notes([Ready(side, entry.runs) for side, entry in zip(named, checked, strict=True)], matched),
+        ),
     )
 
 
@@ -71,12 +74,13 @@ def _measured_alike(sides: Sequence[Ready]) -> tuple[list[Ready], list[str]]:
 
     Returns: the sides, and notes on what was done. Raises: StoreError if a run can't be read.
     """
-    releases = {_release(run) for one in sides for run in one.runs}
+    releases = {_release(run) for entry in sides for run in entry.runs}
     if len(releases) < 2:
         return list(sides), []
     here = versions().get("splitbrain"), ENGINE
     alike = [
-        one._replace(runs=[run if _release(run) == here else _measured_anew(run) for run in one.runs]) for one in sides
+        entry._replace(runs=[run if _release(run) == here else _measured_anew(run) for run in entry.runs])
+        for entry in sides
     ]
     others = ", ".join(sorted({version or "another release" for version, _ in releases - {here}}))
     return alike, [f"runs recorded by splitbrain {others} were measured again, so that the figures are comparable"]
@@ -88,38 +92,38 @@ def _release(run: StoredRun) -> tuple[str | None, int]:
 
 def _measured_anew(run: StoredRun) -> StoredRun:
     assert run.summary is not None, "a side holds whole runs only"
-    found = measure(load_recording(run.path))
-    metrics = {name: value for name, value in found.items() if value is not None and isfinite(value)}
+    measured = measure(load_recording(run.path))
+    metrics = {name: value for name, value in measured.items() if value is not None and isfinite(value)}
     return msgspec.structs.replace(run, summary=msgspec.structs.replace(run.summary, metrics=metrics))
 
 
 def _shown(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, labelled: bool) -> list[str]:
     """The names of the metrics to be shown."""
-    there = list(dict.fromkeys(name for run in runs if run.summary for name in run.summary.metrics))
+    available = list(dict.fromkeys(name for run in runs if run.summary for name in run.summary.metrics))
     for name in metrics:
-        if name not in there:
-            known = name.partition("[")[0] in METRICS
-            near = "no run has a value" if known else did_you_mean(name, there)
+        if name not in available:
+            is_metric = name.partition("[")[0] in METRICS
+            near = "no run has a value" if is_metric else did_you_mean(name, available)
             raise BadRequest(f"--metric {name}: {near}")
     if every or labelled:
-        return list(dict.fromkeys((*metrics, *(name for name in there if labelled or "[" not in name))))
+        return list(dict.fromkeys((*metrics, *(name for name in available if labelled or "[" not in name))))
     if metrics:
         return list(dict.fromkeys(metrics))
     lines = dict.fromkeys(text for run in runs for text in (*run.plan.expect, *run.plan.group_expect))
-    asked = [ref.name + ref.labels for text in lines for ref in expect.parse(text).references]
-    shown = [name for name in dict.fromkeys((*COMPARED, *asked)) if name in there]
-    if "uptime" in there and "availability" not in asked and any(map(_waits, runs)):
+    in_expectations = [ref.name + ref.labels for text in lines for ref in expect.parse(text).references]
+    shown = [name for name in dict.fromkeys((*COMPARED, *in_expectations)) if name in available]
+    if "uptime" in available and "availability" not in in_expectations and any(map(_waits, runs)):
         shown = ["uptime" if name == "availability" else name for name in shown if name != "uptime"]
     return shown
 
 
 def _waits(run: StoredRun) -> bool:
-    """Whether clients wait for an answer before they ask again, so that availability hides their outages."""
+    """Whether the clients form a closed loop, in which availability hides outages: a waiting client sends nothing."""
     return not all(workload.is_open for workload in workloads_of(run.plan))
 
 
 def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]:
-    """Notes on what limits the figures."""
+    """Notes on the limits of the comparison."""
     for side, _ in sides:
         yield from (f"left out of {side.title}: {reason}" for reason in side.left_out)
         if side.too_small:
@@ -130,21 +134,21 @@ def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]
     yield from dict.fromkeys(
         note for other in sides[1:] for note in _notes_on_pair(sides[0], other, matched[other.side.letter])
     )
-    commits = {run.origin.commit for one in sides for run in one.runs}
+    commits = {run.origin.commit for entry in sides for run in entry.runs}
     if any(commit and commit.endswith("-dirty") for commit in commits):
         yield "a run's code had uncommitted changes, so equal commits need not mean equal code"
 
 
 def _notes_on_pair(a: Ready, b: Ready, matched: Matched) -> Iterator[str]:
     both = f"{a.side.title} and {b.side.title}"
-    if not matched.paired and max(len(set(one.side.seeds)) for one in (a, b)) > 1:
+    if not matched.paired and max(len(set(entry.side.seeds)) for entry in (a, b)) > 1:
         shared = "no seed" if set(a.side.seeds).isdisjoint(b.side.seeds) else "too few seeds"
         yield f"{both} share {shared}, so runs can't be paired; with the same seeds fewer would do"
     named = 0  # runs of the variants that a note names
-    for own, other, kept in ((a, b, matched.a), (b, a, matched.b)):
-        if names := unmatched(own.runs, kept):
-            named += sum(point_name(run.plan) in names for run in own.runs)
-            yield f"left out of {own.side.title}, with no partner in {other.side.title}: {', '.join(names)}"
+    for this, other, kept in ((a, b, matched.a), (b, a, matched.b)):
+        if names := unmatched(this.runs, kept):
+            named += sum(point_name(run.plan) in names for run in this.runs)
+            yield f"left out of {this.side.title}, with no partner in {other.side.title}: {', '.join(names)}"
         if len(points := by_point(kept)) > 1:
             yield f"values are means over {len(points)} variants or places of a matrix; each may change differently"
     if matched.alone > named:

@@ -1,4 +1,4 @@
-"""Figures of a comparison as people read them, in the terminal and in Markdown alike."""
+"""Formats the values of a comparison for display, in the terminal and in Markdown alike."""
 
 from collections.abc import Sequence
 from itertools import groupby
@@ -8,14 +8,14 @@ from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, Met
 from splitbrain.experiments.compare.estimate import ALPHA
 from splitbrain.experiments.plurals import plural
 
-COMMIT_SHOWN = 10  # digits of a commit
+COMMIT_SHOWN = 10  # digits of a commit hash to display
 SMALL = "small change"
 
 
 def assessment(row: MetricRow) -> str:
-    """A metric's word for people: "small change" if it is significant, but too small to matter.
+    """A metric's classification for display: "small change" if it is significant, but too small to matter.
 
-    `MetricRow.word`, which programs read, is "no detectable change" then.
+    In that case `MetricRow.word`, which programs read, is "no detectable change".
     """
     differs = row.p_holm is not None and row.p_holm <= ALPHA
     return SMALL if differs and row.word == "no detectable change" else row.word
@@ -78,7 +78,7 @@ def _difference(value: float | None, unit: str) -> str:
 
 
 def remark(row: MetricRow) -> str:
-    """A remark on a metric: what would help, or what limits its figure."""
+    """A remark on a metric: how many seeds would decide it, or what limits its value."""
     if row.word == "too few runs to say" and row.needed is not None:
         needs = f"needs {'at least ' if row.p is None else ''}{row.needed:,} seeds each"
         return "; ".join(filter(None, (needs, row.note)))
@@ -86,7 +86,7 @@ def remark(row: MetricRow) -> str:
 
 
 def verdict_word(row: JudgedRow) -> str:
-    """A verdict's word for people: why it is unknown, if the verdicts themselves are known."""
+    """A verdict's classification for display, or why the change is unknown although the verdicts are known."""
     return row.note or row.word
 
 
@@ -104,7 +104,7 @@ def judgement(row: JudgedRow, side: str) -> str:
 
 
 def side_text(side: Side) -> str:
-    """A side in a line."""
+    """A one-line description of a side."""
     return f"{side.title or side.name}: {side_facts(side)}"
 
 
@@ -141,12 +141,12 @@ def value_text(path: str, value: Any) -> str:
 
 
 def by_word(rows: Sequence[MetricRow]) -> list[tuple[str, list[MetricRow]]]:
-    """Consecutive rows grouped by their word for people; small changes come before the rows without one."""
-    found: list[tuple[str, list[MetricRow]]] = []
+    """Consecutive rows grouped by `assessment`; small changes come before the rows with no detectable change."""
+    groups: list[tuple[str, list[MetricRow]]] = []
     for _, alike in groupby(rows, key=lambda row: row.word):
         small_first = sorted(alike, key=lambda row: assessment(row) != SMALL)
-        found += [(word, list(those)) for word, those in groupby(small_first, key=assessment)]
-    return found
+        groups += [(word, list(members)) for word, members in groupby(small_first, key=assessment)]
+    return groups
 
 
 def hidden(comparison: Comparison, of: str) -> str:
@@ -160,7 +160,7 @@ def hidden(comparison: Comparison, of: str) -> str:
 
 
 def footnote(comparison: Comparison, of: str) -> str:
-    """What the intervals rest on."""
+    """A footnote on how many seeds the intervals are based on; "" if there are no intervals."""
     rows = [row for row in comparison.shown if row.of == of and row.p is not None]
     if not rows:
         return ""

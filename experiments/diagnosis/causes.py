@@ -1,8 +1,8 @@
-"""Attributes the added wait of slow operations to causes, place by place.
+"""Attributes the added wait of slow operations to causes, one wait site at a time.
 
-More time in a place is not a cause by itself. A link, a disk or a processor counts if it has become slower. A wait for
-a shared resource (a worker, a lock) grows when its holders keep it longer; then the cause is what they do meanwhile.
-Else more requests must need the place. What fits none of these stays unexplained.
+More time at a site is not a cause by itself. A link, a disk or a processor counts if it has become slower. A wait for a
+shared resource (a worker, a lock) grows when its holders keep it longer; then the cause is what they do meanwhile.
+Otherwise the load on the site must have risen. Anything else stays unexplained.
 """
 
 from collections import defaultdict
@@ -59,12 +59,12 @@ SHARED: dict[str, Cause] = {
 OF_LINKS = ("network", "partition", "message-loss")
 ANYWHERE = (*OF_LINKS, "traffic-surge", "hot-key")  # causes that show in several services at once
 OF_CODE = ("slow-queries", "slow-processor", "slow-code", "memory-pressure", "more-calls", *SHARED.values())
-"""Causes that a new version or setting can bring about."""
+"""Causes that a new version or setting can introduce."""
 
-MUCH = 1.7  # times as many requests: they may well be why a device takes longer
-LONGER = 0.25  # of the earlier holding time; a smaller increase explains no queue
-PART = 0.05  # of the slow operations' additional time; smaller parts are ignored
-BEYOND_CHANCE = 3.0  # times the calm p99; a busy queue reaches less by chance
+MUCH = 1.7  # with this many times the requests, load may well explain why a device takes longer
+LONGER = 0.25  # share of the baseline's holding time; a smaller increase explains no queue
+PART = 0.05  # share of the slow operations' additional time; smaller parts are ignored
+BEYOND_CHANCE = 3.0  # times the baseline's p99; a busy queue does not reach this by chance
 
 
 class Finding(NamedTuple):
@@ -72,49 +72,49 @@ class Finding(NamedTuple):
 
     cause: Cause
     service: str | None
-    at: dict[Ends, float]  # the added wait of a slow operation in ns, by where the cause is
+    at: dict[Ends, float]  # the added wait of a slow operation in ns, by node or link
     because: str = ""  # the evidence, as a sentence
 
     @property
     def more_ns(self) -> float:
-        """All the added wait that it explains."""
+        """The total added wait that this finding explains."""
         return sum(self.at.values())
 
     def scaled(self, factor: float) -> "Finding":
-        """The same with a multiple of the added wait."""
+        """A copy with the added wait multiplied by `factor`."""
         return self._replace(at={ends: time_ns * factor for ends, time_ns in self.at.items()})
 
 
 class Attribution:
-    """The causes of one spike."""
+    """Finds the causes of one spike."""
 
     def __init__(self, inquiry: SpikeInquiry) -> None:
         self._inquiry = inquiry
         self._topology = inquiry.evidence.topology
 
     def findings(self) -> list[Finding]:
-        """The causes, `unclear` among them; the one that explains most comes first."""
+        """The causes, including `unclear`, sorted by the wait that they explain, largest first."""
         by_cause: dict[tuple[Cause, str | None], list[Finding]] = defaultdict(list)
-        for one in self._of_all(self._inquiry.excess, frozenset()):
-            by_cause[one.cause, None if one.cause in ANYWHERE else one.service].append(one)
-        return sorted(map(self._joined, by_cause.values()), key=lambda one: -one.more_ns)
+        for finding in self._of_all(self._inquiry.excess, frozenset()):
+            by_cause[finding.cause, None if finding.cause in ANYWHERE else finding.service].append(finding)
+        return sorted(map(self._joined, by_cause.values()), key=lambda finding: -finding.more_ns)
 
     def _joined(self, alike: list[Finding]) -> Finding:
-        """One finding of several with the same cause. It stands where most of the wait is."""
-        top, at = max(alike, key=lambda one: one.more_ns), defaultdict[Ends, float](float)
-        for one in alike:
-            for ends, time_ns in one.at.items():
+        """Merge findings with the same cause. The service and the evidence come from the largest."""
+        top, at = max(alike, key=lambda finding: finding.more_ns), defaultdict[Ends, float](float)
+        for finding in alike:
+            for ends, time_ns in finding.at.items():
                 at[ends] += time_ns
         return top._replace(at=dict(at))
 
-    def _of_all(self, found: Iterable[Growth], seen: frozenset[Place]) -> Iterator[Finding]:
-        for growth in found:
+    def _of_all(self, increases: Iterable[Growth], seen: frozenset[Place]) -> Iterator[Finding]:
+        for growth in increases:
             if growth.more_ns > 0:
                 growth = growth._replace(at=_scaled_to(growth.at, growth.more_ns))
-                yield from (self._or_change(one, growth) for one in self._of(growth, seen))
+                yield from (self._or_change(finding, growth) for finding in self._of(growth, seen))
 
     def _of(self, growth: Growth, seen: frozenset[Place]) -> Iterator[Finding]:
-        """The causes of the additional time at a place; their waits add up to it."""
+        """The causes of the additional time at one site; their waits add up to that time."""
         what = growth.place.what
         if what in OUTAGES:
             yield from self._of_outage(growth)
@@ -127,7 +127,7 @@ class Attribution:
         else:
             yield _unexplained(growth)
 
-    # outages
+    # Outages
 
     def _of_outage(self, growth: Growth) -> Iterator[Finding]:
         inquiry, (what, service, _) = self._inquiry, growth.place
@@ -137,8 +137,12 @@ class Attribution:
                 cause: Cause = "unclear" if service == CLIENTS else "pause"
                 yield Finding(cause, service, at, words.on_standstill(inquiry, node))
             elif what == "down":
-                stops = [one for one in inquiry.evidence.changes if one.node == node and one.time_ns <= inquiry.last_ns]
-                stop = next((one for one in stops if one.started_ns >= inquiry.spike.begin_ns), stops[-1])
+                stops = [
+                    change
+                    for change in inquiry.evidence.changes
+                    if change.node == node and change.time_ns <= inquiry.last_ns
+                ]
+                stop = next((change for change in stops if change.started_ns >= inquiry.spike.begin_ns), stops[-1])
                 yield self._of_change(stop, at)
             else:
                 yield self._of_loss(ends, time_ns)
@@ -151,7 +155,7 @@ class Attribution:
         return Finding(cause, self._topology.service_of(change.node), at, words.on_stop(self._topology, change))
 
     def _of_loss(self, link: Ends, time_ns: float) -> Finding:
-        """A partition or a loss of some messages. A link with few losses goes by the worst one."""
+        """Classify losses as a partition or as message loss. A link with few losses is judged by the worst link."""
         losses = self._inquiry.losses
         sent = losses.get(link, ())
         if count_lost(sent) < FEW_LOSSES:
@@ -171,16 +175,18 @@ class Attribution:
     def _outages(self) -> list[Growth]:
         """The outages that slow operations waited for. Each leaves a backlog that needs no other cause."""
         least_ns = PART * self._inquiry.excess_ns
-        return [one for one in self._inquiry.excess if one.place.what in OUTAGES and one.more_ns >= least_ns]
+        return [
+            growth for growth in self._inquiry.excess if growth.place.what in OUTAGES and growth.more_ns >= least_ns
+        ]
 
     def _of_backlog(self, growth: Growth) -> Finding:
-        """A queue is due to an outage of its own server; whether to that of another one is not known."""
+        """Attribute a queue to a stall of its own server, if there was one; otherwise leave it unexplained."""
         for outage in self._outages:
             if outage.place.what == "standstill" and set(growth.nodes) <= set(outage.nodes):
                 return next(self._of_outage(outage))._replace(at=growth.at)
         return _unexplained(growth)
 
-    # devices and shared resources
+    # Devices and shared resources
 
     def _of_device(self, growth: Growth) -> Iterator[Finding]:
         (device, cause), rest = DEVICES[growth.place.what], dict(growth.at)
@@ -204,33 +210,33 @@ class Attribution:
             yield self._of_load(growth) or self._of_backlog(growth)
 
     def _of_shared(self, growth: Growth, seen: frozenset[Place]) -> Iterator[Finding]:
-        place = growth.place
-        held, load = self.held(place, seen), self._load_of(growth)
-        longer = sum(one.spike_ns for one in held) / max(1, sum(one.calm_ns for one in held))
+        site = growth.place
+        held, load = self.held(site, seen), self._load_of(growth)
+        longer = sum(part.spike_ns for part in held) / max(1, sum(part.calm_ns for part in held))
         if longer >= max(1 + LONGER, 0 if load is None else load.times):
-            factor = growth.more_ns / sum(max(0, one.more_ns) for one in held)
-            yield from (one.scaled(factor) for one in self._of_all(held, seen | {place}))
-        elif found := self._of_load(growth) or (SHARED[place.what] == "lock-contention" and self._of_key(growth)):
-            yield found
+            factor = growth.more_ns / sum(max(0, part.more_ns) for part in held)
+            yield from (part.scaled(factor) for part in self._of_all(held, seen | {site}))
+        elif finding := self._of_load(growth) or (SHARED[site.what] == "lock-contention" and self._of_key(growth)):
+            yield finding
         elif self._outages:
             yield self._of_backlog(growth)
         elif self._is_contended(growth):
-            yield Finding(SHARED[place.what], place.service, growth.at, words.changed(growth))
+            yield Finding(SHARED[site.what], site.service, growth.at, words.changed(growth))
         else:
             yield _unexplained(growth)
 
     def _is_contended(self, growth: Growth) -> bool:
-        """Whether a queue is more than a chance burst, though neither its load nor its holders show why."""
+        """Whether a queue is more than a random burst, although neither its load nor its holders explain it."""
         inquiry = self._inquiry
-        if not all(one.answered for one in inquiry.during):  # the traces lack a part of the holding time
+        if not all(item.answered for item in inquiry.during):  # the traces lack a part of the holding time
             return False
-        is_deployed = any(one.deployed is not None and one.node in growth.nodes for one in self._changes)
+        is_deployed = any(item.deployed is not None and item.node in growth.nodes for item in self._changes)
         return is_deployed or inquiry.spike.p99_ns >= BEYOND_CHANCE * inquiry.spike.calm_p99_ns
 
     def held(self, place: Place, seen: frozenset[Place]) -> list[Growth]:
-        """Where the requests that got a resource spend their time."""
+        """Where the requests that acquired a shared resource spend their time while they hold it."""
         holder = place.detail if place.what == "connection" else place.service
-        waits = {(one.what, one.service) for one in (place, *seen)}
+        waits = {(item.what, item.service) for item in (place, *seen)}
 
         def is_held(portion: Portion) -> bool:
             at = portion.place
@@ -239,18 +245,18 @@ class Attribution:
             )
             return is_inside and (at.what, at.service) not in waits
 
-        def has_held(one: Spent) -> bool:
-            got_ns = max((portion.end_ns for portion in one.portions if portion.place == place), default=0)
-            return any(is_held(portion) and portion.begin_ns >= got_ns for portion in one.portions)
+        def has_held(item: Spent) -> bool:
+            got_ns = max((portion.end_ns for portion in item.portions if portion.place == place), default=0)
+            return any(is_held(portion) and portion.begin_ns >= got_ns for portion in item.portions)
 
         during, calm = (list(filter(has_held, some)) for some in (self._inquiry.during, self._inquiry.calm))
         return growths(during, calm, is_held, of=f"an operation that gets past the wait {words.for_resource(place)}")
 
     def _of_timers(self, growth: Growth) -> Finding | None:
-        """A slow processor delays the timers that end a wait, too."""
+        """Blame a slow processor, if there is one: it also delays the timers that end a wait."""
         inquiry, service = self._inquiry, growth.place.service
-        places = (Place("queue", service), Place("handling", service))
-        if sum(one.more_ns for one in inquiry.excess if one.place in places) < growth.more_ns / 3:
+        sites = (Place("queue", service), Place("handling", service))
+        if sum(excess.more_ns for excess in inquiry.excess if excess.place in sites) < growth.more_ns / 3:
             return None
         for node in growth.nodes:
             if slower := inquiry.slowdown(device := ("handling", node, node)):
@@ -258,7 +264,7 @@ class Attribution:
         return None
 
     def _of_work(self, growth: Growth) -> Finding:
-        """Queries and reads report their wait and their work as one, so a rise in load hides a slowdown."""
+        """Explain time in queries, reads or code. Wait and work are reported as one, so more load hides a slowdown."""
         load, (what, service, _) = self._load_of(growth), growth.place
         is_longer = growth.spike_ns * growth.calm_visits >= MORE * growth.calm_ns * growth.spike_visits
         if load is not None and not is_longer and load.times**2 * growth.calm_visits >= growth.spike_visits:
@@ -275,21 +281,21 @@ class Attribution:
         return Finding(cause, service, growth.at, words.changed(growth))
 
     def _queue_in(self, service: str) -> Cause:
-        """The cause where a service's code waits longer: the queue that forms behind it, if one does."""
+        """The cause if a service's code waits longer: the queue that forms behind it, or else `slow-code`."""
         for growth in self._inquiry.excess:
             is_queue = growth.place.service == service and SHARED.get(growth.place.what, "unclear") != "unclear"
             if is_queue and growth.more_ns >= PART * self._inquiry.excess_ns:
                 return SHARED[growth.place.what]
         return "slow-code"
 
-    # load and changes
+    # Load and changes
 
     def _servers_of(self, growth: Growth) -> tuple[NodeId, ...]:
-        """The servers whose requests load a place; of a link or a connection, those that are called."""
+        """The servers whose requests load a site; for a link or a connection, those of the called service."""
         what, service, other = growth.place
         if what not in ("network", "connection"):
             return () if service == CLIENTS else growth.nodes
-        called = max({service, other} - {CLIENTS}, key=lambda one: (self._inquiry.depths[one], one))
+        called = max({service, other} - {CLIENTS}, key=lambda name: (self._inquiry.depths[name], name))
         return tuple(self._topology.services[called])
 
     @cached_property
@@ -297,11 +303,11 @@ class Attribution:
         return self._inquiry.rise(self._inquiry.of_clients)
 
     def _load_of(self, growth: Growth) -> Rise | None:
-        """The rise in the requests for a place, or else in those of clients."""
+        """The rise in the request rate at a site, or else in the clients' request rate."""
         return self._inquiry.rise(self._inquiry.at(self._servers_of(growth))) or self._surge
 
     def _of_load(self, growth: Growth) -> Finding | None:
-        """Why more requests need a place; None if they don't, or that is not known."""
+        """Why the load on a site has risen; None if it has not, or the reason is unknown."""
         inquiry, load, servers = self._inquiry, self._load_of(growth), self._servers_of(growth)
         if load is None:
             return None
@@ -310,13 +316,13 @@ class Attribution:
             if self._outages and self._surge.times < MUCH:
                 return None
             return Finding("traffic-surge", service, growth.at, words.on_rate(inquiry, "clients have", self._surge))
-        if found := self._of_key(growth):
-            return found
+        if finding := self._of_key(growth):
+            return finding
         everywhere = self._topology.services[service or ""]
         calls = inquiry.rise(inquiry.at(everywhere))
         if (
             calls is None or self._outages or not self._inquiry.depths[service or ""]
-        ):  # requests have moved, or piled up
+        ):  # requests have only moved between servers, or piled up
             return None
         return Finding("more-calls", service, growth.at, words.on_rate(inquiry, f"{service} is sent", calls))
 
@@ -329,7 +335,7 @@ class Attribution:
         return Finding("hot-key", self._topology.service_of(servers[0]), growth.at, because)
 
     def _or_change(self, finding: Finding, growth: Growth) -> Finding:
-        """The restart that is behind a finding, if the time and the place fit one; else the finding."""
+        """Blame a restart or a deployment instead, if one fits the finding's time and servers."""
         is_elsewhere = finding.cause == "unclear" and growth.place.what in (*SHARED, "no answer", "no leader")
         if finding.cause not in OF_CODE or is_elsewhere:
             return finding
@@ -337,22 +343,26 @@ class Attribution:
         for change in self._changes:
             service = self._topology.service_of(change.node)
             fits = service != finding.service if is_called else any(change.node in ends for ends in finding.at)
-            if fits and (change.deployed is not None or finding.cause == "memory-pressure"):  # or its cache is empty
-                servers = [one.node for one in self._changes if self._topology.service_of(one.node) == service]
+            if fits and (
+                change.deployed is not None or finding.cause == "memory-pressure"
+            ):  # a restart empties its cache
+                servers = [stop.node for stop in self._changes if self._topology.service_of(stop.node) == service]
                 at = {(node, node): finding.more_ns / len(set(servers)) for node in servers}
                 return self._of_change(change, at)
-        if is_called and self._changes:  # such as of a cache, whose misses no trace links to it
+        if is_called and self._changes:  # a cache may have restarted, and no trace links its misses to it
             return finding._replace(cause="unclear")
         return finding
 
     @cached_property
     def _changes(self) -> list[Change]:
-        """The stops of servers, of the services in which one is at a time when the spike may have begun."""
+        """The server stops that may explain the spike: per service, from its first stop at a plausible start on."""
         inquiry, service_of = self._inquiry, self._topology.service_of
-        fit = [one for one in inquiry.evidence.changes if inquiry.may_begin_at(one.time_ns)]
-        first_ns = {service_of(one.node): one.time_ns for one in reversed(fit)}
-        changes = (one for one in inquiry.evidence.changes if one.time_ns < inquiry.spike.end_ns)
-        return [one for one in changes if one.time_ns >= first_ns.get(service_of(one.node), one.time_ns + 1)]
+        fit = [change for change in inquiry.evidence.changes if inquiry.may_begin_at(change.time_ns)]
+        first_ns = {service_of(change.node): change.time_ns for change in reversed(fit)}
+        changes = (change for change in inquiry.evidence.changes if change.time_ns < inquiry.spike.end_ns)
+        return [
+            change for change in changes if change.time_ns >= first_ns.get(service_of(change.node), change.time_ns + 1)
+        ]
 
 
 def _unexplained(growth: Growth) -> Finding:

@@ -30,34 +30,34 @@ REPORTS = (Waited, Worked, CallBegan, Deployed, NodeStarted, NodeStopped, Abando
 SMALL_BYTES = 255  # smaller messages take about equally long
 
 Device: TypeAlias = tuple[str, NodeId, NodeId]
-"""A link, a disk or a processor: what is waited for there, its node, and the link's other end or that node again."""
+"""A link, a disk or a processor: (kind of wait, node, the link's other end or the same node again)."""
 
 
 class Use(NamedTuple):
-    """A message on a link or a processor, or a sync of a disk."""
+    """One use of a device: a message on a link or a processor, or a sync of a disk."""
 
     time_ns: int
     took_ns: int
-    kind: tuple[str, int]  # the message's type and the order of magnitude of its size; of a sync, its batch
+    kind: tuple[str, int]  # a message's type and the magnitude of its size; for a sync, its batch size
 
 
 class Arrival(NamedTuple):
-    """A request at a server; its copies don't count."""
+    """A request to a server. Retries to the same server don't count."""
 
     time_ns: int
     key: str | None
 
 
 class Evidence(msgspec.Struct, frozen=True, kw_only=True):
-    """What an operator would have. Times are ns since the run's start."""
+    """The data that an operator would have. Times are ns since the run's start."""
 
     topology: Topology
     from_ns: int  # the end of the warm-up
     to_ns: int  # when clients stopped sending
-    operations: Sequence[Spent]  # of clients, answered or not, in order of their start
+    operations: Sequence[Spent]  # the clients' operations, answered or not, in order of their start
     arrivals: Mapping[NodeId, Sequence[Arrival]]
     uses: Mapping[Device, Sequence[Use]]
-    syncs_take_time: bool  # by the disks' model; else a healthy disk has no recorded syncs
+    syncs_take_time: bool  # whether the disk model has a sync time; if not, a healthy disk records no syncs
     messages: Sequence[Message]
     changes: Sequence[Change]
     standstills: Mapping[NodeId, Sequence[tuple[int, int]]]
@@ -66,14 +66,14 @@ class Evidence(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def unanswered_ns(self) -> list[int]:
         """When the operations without an answer began."""
-        return [one.begin_ns for one in self.operations if not one.answered]
+        return [operation.begin_ns for operation in self.operations if not operation.answered]
 
     @property
     def requests(self) -> dict[str, list[int]]:
         """Service -> when requests were sent to it."""
         services = self.topology.services.items()
         return {
-            name: sorted(one.time_ns for node in nodes for one in self.arrivals.get(node, ()))
+            name: sorted(arrival.time_ns for node in nodes for arrival in self.arrivals.get(node, ()))
             for name, nodes in services
         }
 
@@ -84,7 +84,7 @@ def gather(stored: StoredRun) -> Evidence:
     traced, lost, syncs = list[Traced](), list[Message](), list[Sync]()
     for happened in happenings(stored):
         if happened.step is not None:
-            steps.append((happened.step, happened.step.message))  # a step forgets its message later
+            steps.append((happened.step, happened.step.message))  # `Causes.forget` clears `step.message` later
         elif happened.traced is not None:
             traced.append(happened.traced)
         elif happened.lost is not None:
@@ -97,9 +97,9 @@ def gather(stored: StoredRun) -> Evidence:
         topology, log, notes=Notes(events), standstills=Standstills(still), changes=stops, calls=_calls(traced)
     )
     spent = [
-        Spent(one.operation, span.start_ns, span.end_ns, splitter.split(span))
-        for one in traced
-        if (span := one.span).kind == "operation"
+        Spent(record.operation, span.start_ns, span.end_ns, splitter.split(span))
+        for record in traced
+        if (span := record.span).kind == "operation"
     ]
     end_ns = steps[-1][0].time_ns if steps else 0
     return Evidence(
@@ -113,7 +113,9 @@ def gather(stored: StoredRun) -> Evidence:
         messages=log.messages,
         changes=stops,
         standstills=still,
-        slow_queries=[(one.time_ns, one.node, one.item) for one in events if isinstance(one.item, SlowQuery)],
+        slow_queries=[
+            (record.time_ns, record.node, record.item) for record in events if isinstance(record.item, SlowQuery)
+        ],
     )
 
 
@@ -126,52 +128,56 @@ def _untraced(stored: StoredRun, events: Iterable[Entry], end_ns: int) -> Iterat
     for time_ns, node, item in events:
         if isinstance(item, Abandoned):
             yield spent("free client", node, (item.intended_ns, time_ns), None)
-    for one in operations(stored):
-        if one.ended_ns is None:
-            yield spent("no answer", one.node, (one.intended_ns, max(end_ns, one.invoke_ns)), one)
+    for unfinished in operations(stored):
+        if unfinished.ended_ns is None:
+            yield spent(
+                "no answer", unfinished.node, (unfinished.intended_ns, max(end_ns, unfinished.invoke_ns)), unfinished
+            )
 
 
 def _calls(traced: Sequence[Traced]) -> dict[Name, list[Span]]:
     """The calls that were made for each request, in order of their start."""
-    found: dict[Name, list[Span]] = defaultdict(list)
-    for span in with_calls(one.span for one in traced):
-        found[name_of(span)] += [child for child in span.children if child.kind == "call"]
-    for one in traced:
-        if one.parent:
-            found[parsed(one.parent)].append(one.span)
-    return {name: sorted(calls, key=attrgetter("start_ns")) for name, calls in found.items()}
+    by_request: dict[Name, list[Span]] = defaultdict(list)
+    for span in with_calls(trace.span for trace in traced):
+        by_request[name_of(span)] += [child for child in span.children if child.kind == "call"]
+    for trace in traced:
+        if trace.parent:
+            by_request[parsed(trace.parent)].append(trace.span)
+    return {name: sorted(calls, key=attrgetter("start_ns")) for name, calls in by_request.items()}
 
 
 def _arrivals(traced: Sequence[Traced], log: MessageLog) -> dict[NodeId, list[Arrival]]:
-    found: dict[NodeId, list[Arrival]] = defaultdict(list)
-    for span in with_calls(one.span for one in traced):
+    arrivals: dict[NodeId, list[Arrival]] = defaultdict(list)
+    for span in with_calls(item.span for item in traced):
         assert span.operation is not None
         requests = log.sent(span.node, span.operation.process, span.operation.invoke_ns, span.end_ns)
-        for server, time_ns in {one.target: one.asked_ns for one in reversed(requests)}.items():
-            found[server].append(Arrival(time_ns, span.operation.key))
-    return found
+        for server, time_ns in {item.target: item.asked_ns for item in reversed(requests)}.items():
+            arrivals[server].append(Arrival(time_ns, span.operation.key))
+    return arrivals
 
 
 def _of_disks(log: MessageLog, syncs: Iterable[Sync]) -> dict[Device, list[Use]]:
-    """A sync that follows another one writes what the handlers saved meanwhile, and may take longer for that alone."""
-    found: dict[Device, list[Use]] = defaultdict(list)
+    """The syncs of each disk, with their batch size: back-to-back syncs write more, and so may take longer."""
+    by_device: dict[Device, list[Use]] = defaultdict(list)
     runs_ns: dict[NodeId, list[int]] = defaultdict(list)
     for step in log.handled:
         runs_ns[step.node].append(step.time_ns)
     for node, start_ns, end_ns in syncs:
-        uses, batch = found["disk write", node, node], 0
+        uses, batch = by_device["disk write", node, node], 0
         if uses and start_ns <= uses[-1].time_ns + uses[-1].took_ns:
             batch = bisect_right(runs_ns[node], start_ns) - bisect_left(runs_ns[node], uses[-1].time_ns)
         uses.append(Use(start_ns, end_ns - start_ns, ("", batch)))
-    return found
+    return by_device
 
 
 def _of_messages(log: MessageLog) -> dict[Device, list[Use]]:
-    found: dict[Device, list[Use]] = defaultdict(list)
-    for one in log.messages:
-        kind = one.kind, max(one.bytes, SMALL_BYTES).bit_length()
-        if one.due_ns is not None:
-            found["network", one.source, one.target].append(Use(one.left_ns, one.due_ns - one.left_ns, kind))
-        if (step := one.handled) is not None:
-            found["handling", step.node, step.node].append(Use(step.served_ns, step.time_ns - step.served_ns, kind))
-    return found
+    by_device: dict[Device, list[Use]] = defaultdict(list)
+    for message in log.messages:
+        kind = message.kind, max(message.bytes, SMALL_BYTES).bit_length()
+        if message.due_ns is not None:
+            by_device["network", message.source, message.target].append(
+                Use(message.left_ns, message.due_ns - message.left_ns, kind)
+            )
+        if (step := message.handled) is not None:
+            by_device["handling", step.node, step.node].append(Use(step.served_ns, step.time_ns - step.served_ns, kind))
+    return by_device

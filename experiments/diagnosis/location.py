@@ -1,4 +1,4 @@
-"""The service and the servers at which a cause is."""
+"""Locates a cause: its service, and the affected servers."""
 
 from collections import Counter
 from collections.abc import Collection
@@ -7,11 +7,11 @@ from splitbrain.actors.message import NodeId
 from splitbrain.experiments.diagnosis.causes import OF_LINKS, Finding
 from splitbrain.experiments.diagnosis.inquiry import SpikeInquiry
 
-NEARLY_ALL = 0.9  # of the wait on links
+NEARLY_ALL = 0.9  # share of the wait on links that a common end must account for
 
 
 def locate(inquiry: SpikeInquiry, finding: Finding) -> tuple[str | None, tuple[NodeId, ...]]:
-    """The service of a cause, and its servers there; () for all of them."""
+    """The service of a cause and its affected servers; () if all of them are affected."""
     topology = inquiry.evidence.topology
     if finding.cause in OF_LINKS:
         hit = _shared_end(inquiry, finding)
@@ -27,27 +27,27 @@ def locate(inquiry: SpikeInquiry, finding: Finding) -> tuple[str | None, tuple[N
 
 
 def _shared_end(inquiry: SpikeInquiry, finding: Finding) -> tuple[NodeId, ...]:
-    """The server or service that the links have in common; () if there is none.
+    """The servers that the affected links have in common; () if there are none.
 
-    Of several, those with the largest share of bad links, then with the most: both ends of a link, if nothing shows
-    which is at fault.
+    Among several candidates, those with the largest share of bad links win, then those with the most. Both ends of a
+    link are returned if nothing shows which is at fault.
     """
     topology = inquiry.evidence.topology
 
     def is_shared(nodes: Collection[NodeId]) -> bool:
-        time_ns = sum(time_ns for (one, other), time_ns in finding.at.items() if one in nodes or other in nodes)
+        time_ns = sum(time_ns for (source, target), time_ns in finding.at.items() if source in nodes or target in nodes)
         return time_ns >= NEARLY_ALL * finding.more_ns
 
-    found: list[tuple[NodeId, ...]] = []
+    candidates: list[tuple[NodeId, ...]] = []
     for servers in topology.services.values():
         single = [(node,) for node in servers if is_shared((node,))]
-        found += single or ([tuple(servers)] if is_shared(servers) else [])
-    bad = {nodes: _bad_links(inquiry, finding, nodes) for nodes in found}
-    return tuple(node for nodes in found if bad[nodes] == max(bad.values()) for node in nodes)
+        candidates += single or ([tuple(servers)] if is_shared(servers) else [])
+    bad = {nodes: _bad_links(inquiry, finding, nodes) for nodes in candidates}
+    return tuple(node for nodes in candidates if bad[nodes] == max(bad.values()) for node in nodes)
 
 
 def _bad_links(inquiry: SpikeInquiry, finding: Finding, nodes: Collection[NodeId]) -> tuple[float, int]:
-    """Of some servers' links that are in use, the share and the number that lose messages or are slower."""
+    """The share and the number of these servers' active links that lose messages or have become slower."""
     spike, servers = inquiry.spike, inquiry.evidence.topology.servers
     during = (one for one in inquiry.evidence.messages if spike.begin_ns <= one.left_ns <= spike.end_ns)
     links = {(one.source, one.target) for one in during if one.source in nodes or one.target in nodes}

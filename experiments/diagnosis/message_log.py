@@ -28,12 +28,12 @@ class Change(NamedTuple):
 
 
 class MessageLog:
-    """Finds the messages of a request, and those of a server that were lost or late."""
+    """An index that finds the messages of a request, and the lost or late messages of a server."""
 
     def __init__(
         self, topology: Topology, steps: Sequence[tuple[Step, Message | None]], lost: Iterable[Message]
     ) -> None:
-        """Args: steps: in order of time, each with the message that it handled. lost: those never handled."""
+        """`steps`: in order of time, each with the message that it handled. `lost`: the messages never handled."""
         self.handled = dict(steps)
         self.messages = sorted([*(message for _, message in steps if message is not None), *lost], key=ASKED_NS)
         self._steps = {(step.node, step.time_ns, step.kind): step for step, _ in reversed(steps)}
@@ -41,32 +41,32 @@ class MessageLog:
         self._late: dict[NodeId, list[Message]] = defaultdict(list)
         self._answers: dict[str, list[Message]] = defaultdict(list)
         callers: dict[int, NodeId] = {}
-        for one in self.messages:
-            if one.process >= 0 and (one.kind in REQUESTS or one.source in topology.clients):
-                callers.setdefault(one.process, one.source)
-            caller = callers.get(one.process)
-            if caller in (one.source, one.target):
-                self._of_process[one.source, one.process].append(one)
-                if caller == one.target and one.kind not in REDIRECTS:
-                    self._answers[topology.service_of(one.source)].append(one)
-            elif end_ns(one) - one.asked_ns >= STILL_NS:
-                for node in {one.source, one.target}:
-                    self._late[node].append(one)
+        for sent in self.messages:
+            if sent.process >= 0 and (sent.kind in REQUESTS or sent.source in topology.clients):
+                callers.setdefault(sent.process, sent.source)
+            caller = callers.get(sent.process)
+            if caller in (sent.source, sent.target):
+                self._of_process[sent.source, sent.process].append(sent)
+                if caller == sent.target and sent.kind not in REDIRECTS:
+                    self._answers[topology.service_of(sent.source)].append(sent)
+            elif end_ns(sent) - sent.asked_ns >= STILL_NS:
+                for node in {sent.source, sent.target}:
+                    self._late[node].append(sent)
 
     def step(self, node: NodeId, time_ns: int, kind: str) -> Step | None:
         """The first handler run of this kind at this time."""
         return self._steps.get((node, time_ns, kind))
 
     def sent(self, node: NodeId, process: int, from_ns: int, to_ns: int) -> Sequence[Message]:
-        """The requests of a process that a caller sent in this time, or the replies to it that a server sent."""
+        """The requests of a process that a caller sent in this period, or the replies to them that a server sent."""
         return _between(self._of_process.get((node, process), ()), from_ns, to_ns)
 
     def late(self, node: NodeId, from_ns: int, to_ns: int) -> Sequence[Message]:
-        """The lost or late messages, sent in this time from or to a server, that are no request or reply."""
+        """The lost or late messages from or to a server in this period, except for requests and replies."""
         return _between(self._late.get(node, ()), from_ns, to_ns)
 
     def last_answer(self, service: str, before_ns: int) -> Message | None:
-        """The last reply of a service that was no redirect."""
+        """The last reply of a service before `before_ns`, not counting redirects."""
         answers = self._answers.get(service, ())
         index = bisect_left(answers, before_ns, key=ASKED_NS)
         return answers[index - 1] if index else None
@@ -82,8 +82,8 @@ def end_ns(message: Message) -> int:
 
 
 def changes(events: Sequence[Entry]) -> Iterator[Change]:
-    """The stops of servers."""
-    deployed = {(one.time_ns, one.node): one.item for one in events if isinstance(one.item, Deployed)}
+    """Yield each stop of a server, with its restart and any new deployment."""
+    deployed = {(entry.time_ns, entry.node): entry.item for entry in events if isinstance(entry.item, Deployed)}
     stopped_ns: dict[NodeId, int] = {}
     running: dict[NodeId, Deployed | None] = {}
     for time_ns, node, item in events:
@@ -100,10 +100,10 @@ def changes(events: Sequence[Entry]) -> Iterator[Change]:
 
 
 def find_standstills(steps: Iterable[tuple[Step, Message | None]]) -> dict[NodeId, list[tuple[int, int]]]:
-    """When each node ran no handler though a message waited, and its processor was not at work on another one."""
-    found: dict[NodeId, list[tuple[int, int]]] = defaultdict(list)
+    """Each node's stalls: periods in which a message waited, yet it ran no handler and its processor was idle."""
+    stalls: dict[NodeId, list[tuple[int, int]]] = defaultdict(list)
     ended_ns: dict[NodeId, int] = {}
-    idle: dict[NodeId, tuple[int, int]] = {}  # the last time in which it ran nothing
+    idle: dict[NodeId, tuple[int, int]] = {}  # by node, the latest period in which it ran nothing
     for step, message in steps:
         node = step.node
         if step.kind != "start" and step.served_ns - ended_ns.get(node, step.served_ns) >= STILL_NS:
@@ -112,7 +112,7 @@ def find_standstills(steps: Iterable[tuple[Step, Message | None]]) -> dict[NodeI
         since_ns, until_ns = idle.get(node, (0, 0))
         if message is not None and message.due_ns is not None and until_ns - message.due_ns >= STILL_NS:
             since_ns = max(since_ns, message.due_ns)
-            if found[node] and found[node][-1][1] == until_ns:
-                since_ns = min(since_ns, found[node].pop()[0])
-            found[node].append((since_ns, until_ns))
-    return found
+            if stalls[node] and stalls[node][-1][1] == until_ns:
+                since_ns = min(since_ns, stalls[node].pop()[0])
+            stalls[node].append((since_ns, until_ns))
+    return stalls

@@ -1,4 +1,4 @@
-"""The portions of an operation's time, each with a place and what was waited for there."""
+"""The breakdown of an operation's time into portions, each with the site at which it was spent."""
 
 from bisect import bisect_right
 from collections import defaultdict
@@ -14,11 +14,11 @@ CLIENTS = "clients"
 OUTAGES = ("down", "lost", "standstill")  # the waits in which a request makes no progress
 
 Name: TypeAlias = tuple[int, int]
-"""A request: its process, and its serial there."""
+"""The id of a request: its process, and its serial number in that process."""
 
 
 class Place(NamedTuple):
-    """Where time went, and for what."""
+    """A wait site: the resource that was waited for, and the service that it belongs to."""
 
     what: str  # what was waited for: `network`, `disk write`, `worker`, `lock`, `cpu`, ...
     service: str
@@ -26,20 +26,20 @@ class Place(NamedTuple):
 
 
 class Portion(NamedTuple):
-    """A stretch of an operation's time."""
+    """An interval of an operation's time that was spent at one site."""
 
     place: Place
     node: NodeId
     begin_ns: int
     end_ns: int
-    within: tuple[str, ...]  # the services that were at work on it, the caller first
+    within: tuple[str, ...]  # the chain of services that were handling it, outermost first
     target: NodeId = -1  # the other end of a link; elsewhere `node` again
 
 
 class Spent(NamedTuple):
     """An operation of a client, with a breakdown of its time."""
 
-    operation: Operation | None  # None: it found no free client
+    operation: Operation | None  # None if no client was free to send it
     begin_ns: int
     end_ns: int  # without an answer: when its client gave up
     portions: tuple[Portion, ...]
@@ -51,7 +51,7 @@ class Spent(NamedTuple):
 
     @property
     def key(self) -> str | None:
-        """Its key; None if it found no free client."""
+        """The operation's key; None if no client was free to send it."""
         return None if self.operation is None else self.operation.key
 
     @property
@@ -88,7 +88,7 @@ class Notes:
                     self._notes[node, (event.cause, event.cause_serial)].append(note)
 
     def within(self, node: NodeId, name: Name, begin_ns: int, end_ns: int) -> Iterator[Note]:
-        """The notes of a request at a node that fall into this time, cut to it, without gaps."""
+        """The request's waits at a node, clipped to this period. Gaps are filled with notes whose `what` is empty."""
         for note in sorted(self._notes.get((node, name), ())):
             if note.end_ns <= begin_ns or note.begin_ns >= end_ns:
                 continue
@@ -102,24 +102,24 @@ class Notes:
 
 
 class Standstills:
-    """When servers did nothing though messages waited for them, as in a garbage collection."""
+    """The periods in which servers stalled although messages were waiting, as in a garbage collection pause."""
 
     def __init__(self, found: Mapping[NodeId, Sequence[tuple[int, int]]]) -> None:
-        self._found = found
+        self._stalls = found
 
     def within(self, node: NodeId, begin_ns: int, end_ns: int) -> Iterator[tuple[int, int, bool]]:
-        """The time in pieces, each with whether the node stood still."""
-        known = self._found.get(node, ())
-        for index in range(max(0, bisect_right(known, (begin_ns, 0)) - 1), len(known)):
-            stopped_ns, went_on_ns = known[index]
+        """Split a period into (begin, end, whether the node was stalled)."""
+        stalls = self._stalls.get(node, ())
+        for index in range(max(0, bisect_right(stalls, (begin_ns, 0)) - 1), len(stalls)):
+            stopped_ns, resumed_ns = stalls[index]
             if stopped_ns >= end_ns:
                 break
-            if went_on_ns <= begin_ns:
+            if resumed_ns <= begin_ns:
                 continue
             if stopped_ns > begin_ns:
                 yield begin_ns, stopped_ns, False
                 begin_ns = stopped_ns
-            yield begin_ns, min(went_on_ns, end_ns), True
-            begin_ns = min(went_on_ns, end_ns)
+            yield begin_ns, min(resumed_ns, end_ns), True
+            begin_ns = min(resumed_ns, end_ns)
         if begin_ns < end_ns:
             yield begin_ns, end_ns, False

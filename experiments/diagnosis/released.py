@@ -1,4 +1,4 @@
-"""What earlier releases offered in this package and the diagnosis no longer uses; see `splitbrain/moved_names.py`."""
+"""Names that earlier releases offered and the diagnosis no longer uses; see `splitbrain/moved_names.py`."""
 
 from collections.abc import Iterable, Sequence
 
@@ -38,27 +38,29 @@ VISIT = {
 
 
 class Inquiry(SpikeInquiry):
-    """A `SpikeInquiry` with single questions about its spike."""
+    """A `SpikeInquiry` with the query methods of earlier releases."""
 
     def chain(self) -> list[Growth]:
         """What slow operations waited for most, what its holders waited for most, and so on."""
-        found, attribution = [self.excess[0]], Attribution(self)
-        while found[-1].place.what in SHARED:
-            held = attribution.held(found[-1].place, frozenset(one.place for one in found))
-            if not held or held[0].more_ns < LONGER * sum(one.calm_ns for one in held):
+        chain, attribution = [self.excess[0]], Attribution(self)
+        while chain[-1].place.what in SHARED:
+            held = attribution.held(chain[-1].place, frozenset(growth.place for growth in chain))
+            if not held or held[0].more_ns < LONGER * sum(growth.calm_ns for growth in held):
                 break
-            found.append(held[0])
-        return found
+            chain.append(held[0])
+        return chain
 
     def queue_behind(self, place: Place) -> Growth | None:
-        """The queue that forms because requests take longer at a place; None if that delays no other request."""
-        queues = (one for one in self.excess if one.place.what in SHARED and one.place.service == place.service)
-        return next((one for one in queues if one.more_ns >= PART * self.excess_ns), None)
+        """The queue that forms because requests take longer at a site; None if that delays no other request."""
+        queues = (
+            growth for growth in self.excess if growth.place.what in SHARED and growth.place.service == place.service
+        )
+        return next((growth for growth in queues if growth.more_ns >= PART * self.excess_ns), None)
 
     def servers(self, place: Place) -> tuple[str, ...]:
         """The servers of a service at which its additional time is spent; () if that is all of them."""
         topology = self.evidence.topology
-        hit = next((one.nodes for one in self.excess if one.place == place), ())
+        hit = next((growth.nodes for growth in self.excess if growth.place == place), ())
         return () if len(hit) >= len(topology.services.get(place.service, ())) else tuple(map(topology.name, hit))
 
     def end_of_slow_links(self) -> str:
@@ -69,19 +71,23 @@ class Inquiry(SpikeInquiry):
         return locate(self, Finding("network", None, at))[0] or ""
 
     def requests(self, service: str) -> tuple[float, float]:
-        """Requests per second to a service: in the spike, in calm time. Those of clients count for CLIENTS."""
+        """Requests per second to a service: (in the spike, in the baseline). For CLIENTS, those that clients send."""
         arrivals = self.of_clients if service == CLIENTS else self.at(self.evidence.topology.services.get(service, ()))
-        found = self.rate(arrivals, self.spike.end_ns)
-        return found.now, found.before
+        rise = self.rate(arrivals, self.spike.end_ns)
+        return rise.now, rise.before
 
     def on_the_way(self) -> set[str]:
         """The services that slow operations passed through."""
-        return {service for one in self.slow for portion in one.portions for service in portion.within}
+        return {service for operation in self.slow for portion in operation.portions for service in portion.within}
 
     def changes(self) -> list[Change]:
         """The stops of servers on the path of slow operations, at times when the spike may have begun."""
-        way, service_of = self.on_the_way(), self.evidence.topology.service_of
-        return [one for one in self.evidence.changes if service_of(one.node) in way and self.may_begin_at(one.time_ns)]
+        on_path, service_of = self.on_the_way(), self.evidence.topology.service_of
+        return [
+            change
+            for change in self.evidence.changes
+            if service_of(change.node) in on_path and self.may_begin_at(change.time_ns)
+        ]
 
 
 class Splitter:
@@ -102,8 +108,8 @@ def standstills(steps: Iterable[Step]) -> dict[NodeId, list[tuple[int, int]]]:
 
 def cause_of(inquiry: SpikeInquiry) -> tuple[Cause, str, str]:
     """The cause of the spike in an inquiry's evidence, the service where it is, and a sentence on it."""
-    found = explain(inquiry.evidence)
-    return found.cause, found.service or "", " ".join(found.evidence[1:2])
+    diagnosis = explain(inquiry.evidence)
+    return diagnosis.cause, diagnosis.service or "", " ".join(diagnosis.evidence[1:2])
 
 
 def rate(per_s: float) -> str:
@@ -119,4 +125,4 @@ def in_place(inquiry: SpikeInquiry, servers: Sequence[str]) -> str:
 
 def on_change(inquiry: SpikeInquiry, changes: Sequence[Change]) -> str:
     """Sentences on the servers that restarted: when, and with which version or settings."""
-    return " ".join(words.on_stop(inquiry.evidence.topology, one) for one in changes)
+    return " ".join(words.on_stop(inquiry.evidence.topology, change) for change in changes)

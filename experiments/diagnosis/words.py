@@ -29,13 +29,13 @@ SPENT = {
     "no answer": "waiting in {service}, for something that the traces don't show",
     "free client": "waiting for a free client",
 }
-"""What was waited for -> how time was spent there."""
+"""What was waited for -> the phrase that describes time spent there."""
 USE = {
     "network": "a message from {node} to {target}",
     "disk write": "a sync of the disk of {node}",
     "handling": "handling a message in {node}",
 }
-"""Device -> the name of one use of it."""
+"""Kind of device -> the phrase for one use of it."""
 SLOW_START = "The first operations of the run are slow too, and are left out; see --from and --until."
 
 
@@ -50,7 +50,7 @@ def spread(time_ns: float) -> str:
 
 
 def period(begin_ns: int, end_ns: int) -> str:
-    """A stretch of the run."""
+    """A period of the run, as a phrase."""
     return f"from {_at(begin_ns)} to {_at(end_ns)}"
 
 
@@ -63,7 +63,7 @@ def _sentence(text: str) -> str:
 
 
 def spent_on(place: Place) -> str:
-    """How time was spent in a place."""
+    """The phrase for time spent at a wait site, such as "waiting for a lock in db"."""
     what, service, detail = place
     between = f" between the servers of {service}" if service == detail else f" from {service} to {detail}"
     words = SPENT.get(what, "waiting for {what} in {service}")
@@ -71,7 +71,7 @@ def spent_on(place: Place) -> str:
 
 
 def for_resource(place: Place) -> str:
-    """What a wait for a shared resource is for."""
+    """The phrase for the object of a wait, such as "for a lock in db"."""
     return spent_on(place).removeprefix("waiting ")
 
 
@@ -87,20 +87,20 @@ def on_spike(inquiry: SpikeInquiry) -> str:
 
 def on_unanswered(operations: Sequence[Spent]) -> list[str]:
     """A sentence on the operations that got no answer, if there are any."""
-    count = sum(not one.answered for one in operations)
+    count = sum(not operation.answered for operation in operations)
     total = f"{count:,} of the {len(operations):,} operations of that time"
     return [f"{total} got no definite answer; they count with the time that they waited."] if count else []
 
 
 def on_others(inquiry: SpikeInquiry) -> list[str]:
-    """A sentence on the other stretches of slow operations, if there are any."""
+    """A sentence on the other periods of slow operations, if there are any."""
     others = inquiry.spike.others
-    first = ", ".join(period(*one) for one in others[:3]) + (" and later" if len(others) > 3 else "")
+    first = ", ".join(period(*other) for other in others[:3]) + (" and later" if len(others) > 3 else "")
     return [f"Slow operations also cluster {first}, which is left out; see --from and --until."] if others else []
 
 
 def changed(growth: Growth) -> str:
-    """A sentence on the change in a place: the number of waits there, and the time that each takes."""
+    """A sentence on the change at a wait site: the number of waits there, and the time that each takes."""
     now = f"{growth.spike_visits:.2f} times for {spread(growth.visit_ns[0])}"
     before = "never"
     if growth.calm_visits:
@@ -131,17 +131,17 @@ def on_key(inquiry: SpikeInquiry, servers: str, key: str, share: Rise) -> str:
 
 
 def on_standstill(inquiry: SpikeInquiry, node: NodeId) -> str:
-    """A sentence on the longest standstill of a node in a spike."""
-    known = inquiry.evidence.standstills[node]
-    during = [one for one in known if one[1] >= inquiry.spike.begin_ns and one[0] <= inquiry.last_ns]
-    longest = max(during or known, key=lambda one: one[1] - one[0])
+    """A sentence on the longest stall of a node in a spike."""
+    stalls = inquiry.evidence.standstills[node]
+    during = [stall for stall in stalls if stall[1] >= inquiry.spike.begin_ns and stall[0] <= inquiry.last_ns]
+    longest = max(during or stalls, key=lambda stall: stall[1] - stall[0])
     often = f", the longest of {len(during)} such times" if len(during) > 1 else ""
     return f"{inquiry.evidence.topology.name(node)} handled nothing {period(*longest)} though messages waited{often}."
 
 
 def on_loss(topology: Topology, sent: Sequence[Message]) -> str:
     """A sentence on the messages of one link."""
-    lost, first = sum(one.due_ns is None for one in sent), sent[0]
+    lost, first = sum(message.due_ns is None for message in sent), sent[0]
     link = f"the link from {topology.name(first.source)} to {topology.name(first.target)}"
     return _sentence(f"{period(first.left_ns, sent[-1].left_ns)} {link} lost {lost:,} of {len(sent):,} messages")
 

@@ -1,4 +1,4 @@
-"""Arithmetic as files write it, read by recursive descent and never by `eval`:
+"""A recursive-descent parser for the arithmetic in files, which is never passed to `eval`:
 
     sum     = product {("+" | "-") product}
     product = factor {("*" | "/") factor}
@@ -13,7 +13,7 @@ from typing import ClassVar, Generic, NoReturn, TypeVar
 
 MAX_LENGTH = 500
 MAX_NESTING = 20
-TYPESET = {"\u2264": "<=", "\u2265": ">=", "\u2260": "!="}  # as word processors and pages write them
+TYPESET = {"\u2264": "<=", "\u2265": ">=", "\u2260": "!="}  # as word processors and web pages write them
 
 T = TypeVar("T")
 
@@ -55,7 +55,7 @@ class ArithmeticReader(Generic[T]):
         return self.tokens[self.at][0] if self.at < len(self.tokens) else ""
 
     def next(self, wanted: str) -> tuple[str, re.Match[str]]:
-        """Take the next token, which must be there."""
+        """Consume the next token. `wanted` describes it in the error if the line has ended."""
         if self.at >= len(self.tokens):
             raise MalformedExpectation(f"the line breaks off where {wanted} is expected")
         self.at += 1
@@ -63,17 +63,17 @@ class ArithmeticReader(Generic[T]):
 
     def whole(self) -> T:
         """Parse a sum that must end the line."""
-        found = self.sum()
+        value = self.sum()
         if self.at < len(self.tokens):
             self.left_over()
-        return found
+        return value
 
     def alone(self) -> T:
         """Parse a single factor that must end the line."""
-        found = self._factor()
+        value = self._factor()
         if self.at < len(self.tokens):
             self.left_over()
-        return found
+        return value
 
     def left_over(self) -> NoReturn:
         """Raise for tokens that remain after the end."""
@@ -120,12 +120,12 @@ class ArithmeticReader(Generic[T]):
         while text[at:].strip():
             match = self.token.match(text, at)
             if match is None:
-                raise MalformedExpectation(f"{text[at:].strip()[:20]!r} can't be read; {self._mend(text, at)}")
+                raise MalformedExpectation(f"{text[at:].strip()[:20]!r} can't be read; {self._fix_hint(text, at)}")
             at = match.end()
             sign = match["sign"]
             yield match[0].strip() if sign is None else TYPESET.get(sign, sign), match
 
-    def _mend(self, text: str, at: int) -> str:
+    def _fix_hint(self, text: str, at: int) -> str:
         """A hint on how to fix a line that can't be read from here on."""
         comma = re.compile(r"(\d+),(\d+)").search(text, max(0, text.rfind(" ", 0, at)))
         if comma and comma.start(2) - 1 == at:

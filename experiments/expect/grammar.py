@@ -31,13 +31,13 @@ class Dimension(NamedTuple):
 
 PLAIN, TIME, RATE, SIZE = Dimension(), Dimension(time=1), Dimension(time=-1), Dimension(size=1)
 
-UNITS: dict[str, tuple[Fraction, Dimension]] = {  # exact: 57% is the 0.57 that a metric is, not a bit more
+UNITS: dict[str, tuple[Fraction, Dimension]] = {  # fractions, so that 57% equals a metric of 0.57 exactly
     "": (Fraction(1), PLAIN),
     "%": (Fraction(1, 100), PLAIN),
     "ns": (Fraction(1, 10**6), TIME),
     "us": (Fraction(1, 10**3), TIME),
     "\u00b5s": (Fraction(1, 10**3), TIME),
-    "\u03bcs": (Fraction(1, 10**3), TIME),  # another letter that looks the same
+    "\u03bcs": (Fraction(1, 10**3), TIME),  # Greek mu, which looks like the micro sign above
     "ms": (Fraction(1), TIME),
     "s": (Fraction(10**3), TIME),
     "min": (Fraction(60 * 10**3), TIME),
@@ -115,9 +115,9 @@ class Expectation(NamedTuple):
     """One line."""
 
     text: str
-    variants: tuple[str, ...]  # in whose runs it must hold; () for all
+    variants: tuple[str, ...]  # the variants in whose runs it must hold; () for all
     claim: Comparison | VerdictIs
-    share: float | None  # of the runs, in which it must hold; None: in every one
+    share: float | None  # the share of runs in which it must hold; None: all of them
 
     @property
     def checker(self) -> str | None:
@@ -219,8 +219,8 @@ class _Reader(ArithmeticReader[Expression]):
             if left.dimension != right.dimension:
                 raise MalformedExpectation(f"{left.dimension} {sign} {right.dimension} means nothing")
             return Arithmetic(sign, left, right, left.dimension)
-        way = 1 if sign == "*" else -1
-        time, size = (mine + way * other for mine, other in zip(left.dimension, right.dimension, strict=True))
+        direction = 1 if sign == "*" else -1
+        time, size = (power + direction * other for power, other in zip(left.dimension, right.dimension, strict=True))
         return Arithmetic(sign, left, right, Dimension(time, size))
 
     def claim(self) -> Comparison | VerdictIs:
@@ -276,24 +276,24 @@ def _reference(name: str, labels: str) -> Reference:
 
 
 def _labels(metric: str, text: str) -> str:
-    """The labels in the order in which metrics have them."""
+    """The labels in canonical form: in the order that the names of metrics use."""
     if not text:
         return ""
-    found: dict[str, str] = {}
+    values: dict[str, str] = {}
     labels = METRICS[metric].labels
-    known = labels if METRICS[metric].of_run else (*labels, SERVICE)
+    allowed = labels if METRICS[metric].of_run else (*labels, SERVICE)
     for part in text[1:-1].split(","):
         label, equals, value = (piece.strip() for piece in part.partition("="))
         if not equals or not value:
             raise MalformedExpectation(f"{text}: labels are written as [region=eu-west-1,op=write]")
-        if label not in known:
+        if label not in allowed:
             services = "" if METRICS[metric].of_run else f", and {SERVICE} where there are several"
             there_are = f"it has {', '.join(labels) or 'none'}{services}"
             raise MalformedExpectation(f"{metric} has no label {label!r}; {there_are}")
-        if label in found:
+        if label in values:
             raise MalformedExpectation(f"{text}: the label {label} is given twice")
-        found[label] = value
-    return "[" + ",".join(f"{label}={found[label]}" for label in known if label in found) + "]"
+        values[label] = value
+    return "[" + ",".join(f"{label}={values[label]}" for label in allowed if label in values) + "]"
 
 
 def _remedy(left: Expression, right: Expression) -> str:

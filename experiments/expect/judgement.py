@@ -40,7 +40,7 @@ class GroupRun(NamedTuple):
     """One run of a group."""
 
     variant: str | None
-    pairing: tuple[Any, ...]  # equal in runs that are compared: seed, place in the matrix, fabric
+    pairing: tuple[Any, ...]  # equal in runs that are compared: seed, matrix point, fabric
     metrics: Metrics
     verdicts: Mapping[str, Verdict]
 
@@ -83,11 +83,11 @@ def range_of(values: Sequence[Any], number: Callable[[float], str]) -> str:
     Args:
         number: formats a number.
     """
-    numbers = [one for one in values if isinstance(one, int | float) and not isinstance(one, bool)]
+    numbers = [item for item in values if isinstance(item, int | float) and not isinstance(item, bool)]
     if numbers:
         text = " to ".join(dict.fromkeys((number(min(numbers)), number(max(numbers)))))
     else:
-        text = ", ".join(sorted({"no value" if one is None else str(one) for one in values}))
+        text = ", ".join(sorted({"no value" if item is None else str(item) for item in values}))
     return text if len(values) == 1 else f"{text} in {len(values)} runs"
 
 

@@ -80,7 +80,7 @@ class Causes:
         self.requests: dict[int, list[Step]] = defaultdict(list)  # process -> the steps that handled its requests
         self._begun: dict[tuple[int, int], StepKey] = {}  # (time, process) -> the first step that began an operation
         self._ended: dict[tuple[int, int], StepKey] = {}
-        self._on_the_way: dict[tuple[NodeId, NodeId, int], deque[Message]] = {}
+        self._in_flight: dict[tuple[NodeId, NodeId, int], deque[Message]] = {}
         self._synced: dict[NodeId, list[int]] = defaultdict(list)  # by node, the end times of its disk syncs
         self._entries = 0
 
@@ -154,7 +154,7 @@ class Causes:
 
     def unhandled(self) -> list[Message]:
         """The messages that were not handled so far, in the order of sending."""
-        left = [message for waiting in self._on_the_way.values() for message in waiting]
+        left = [message for waiting in self._in_flight.values() for message in waiting]
         return sorted(left, key=lambda message: (message.left_ns, message.source, message.target))
 
     def _sent(self, time_ns: int, node: NodeId, item: MessageSent) -> list[Message]:
@@ -172,17 +172,17 @@ class Causes:
             message.sender.sent.append(message)
         if message.due_ns is not None:
             key = (message.source, message.target, message.due_ns)
-            self._on_the_way.setdefault(key, deque()).append(message)
+            self._in_flight.setdefault(key, deque()).append(message)
 
     def _handled(self, time_ns: int, node: NodeId, item: Handled) -> Step:
         step = self.steps[node, item.step] = Step(node, time_ns, item)
         key = (item.source, node, item.due_ns)
-        waiting = self._on_the_way.get(key)
+        waiting = self._in_flight.get(key)
         if item.source >= 0 and waiting:
             message = next((candidate for candidate in waiting if candidate.kind == item.kind), waiting[0])
             waiting.remove(message)
             if not waiting:
-                del self._on_the_way[key]
+                del self._in_flight[key]
             message.handled, step.message = step, message
             if message.process >= 0 and self.is_request(message):
                 self.requests[message.process].append(step)

@@ -197,8 +197,8 @@ class PrometheusCollector:
         active = Counter(event.fault for event in self._active.values())
         for fault in self._injected:
             yield self._of("splitbrain_faults_active", active[fault], fault=fault)
-        for fate, count in self._messages.items():
-            yield self._of("splitbrain_messages", count, fate=fate)
+        for outcome, count in self._messages.items():
+            yield self._of("splitbrain_messages", count, fate=outcome)
         if self._bytes:
             yield self._of("splitbrain_sent_bytes", self._bytes)
 

@@ -117,7 +117,7 @@ def _children(bounds: Way, causes: Causes, made: Sequence[Made]) -> tuple[list[S
     ):  # on Ray, messages leave once all handlers that were due have run
         node = hops[-1].after.node
         children.append(_span("turn", "turn", node, start_ns=hops[-1].after.time_ns, end_ns=bounds.end_ns))
-    children += _beside(hops, causes, bounds)
+    children += _off_path(hops, causes, bounds)
     on_path = {hop.call.traced.span.id for hop in hops if hop.call is not None}
     complete = complete and all(finished.traced.whole for finished in made if finished.traced.span.id in on_path)
     spans = [finished.traced.span for finished in made if finished.traced.span.id not in on_path]
@@ -156,7 +156,7 @@ class Path:
     """The path of one operation, traced back from its end to its start."""
 
     def __init__(self, way: Way, causes: Causes, made: Sequence[Made] = ()) -> None:
-        self._way = way
+        self._bounds = way
         self._causes = causes
         self._begin = way.begin
         self._anchors = causes.requests_since(way.process, way.start_ns)
@@ -164,7 +164,7 @@ class Path:
 
     def hops(self) -> tuple[list[Hop], bool]:
         """The hops in order of time, and whether they reach back to the operation's beginning by known causes."""
-        last = self._way.last
+        last = self._bounds.last
         if last is None:
             return [], False
         backwards: list[Hop] = []
@@ -178,7 +178,7 @@ class Path:
             if cut is None:
                 backwards += chain
                 earliest = step if not chain else _before(chain[-1])
-                backwards.append(Hop(None, earliest, None, start_ns=self._way.start_ns))
+                backwards.append(Hop(None, earliest, None, start_ns=self._bounds.start_ns))
                 complete = False
                 break
             hops, step = cut
@@ -195,13 +195,13 @@ class Path:
 
     def _cause_of(self, step: Step) -> Hop | None:
         """The hop that led to a step; None if it is unknown, belongs to another operation, or predates this one."""
-        message, invoked_ns = step.message, self._way.start_ns
+        message, invoked_ns = step.message, self._bounds.start_ns
         made = self._made.get((step.node, step.number))
         if made is not None and made.begin is not None and not self._is_older(made.begin):
             return Hop(made.begin, step, None, start_ns=made.traced.span.start_ns, call=made)
         if message is not None:
             before = message.sender
-            foreign = self._causes.is_request(message) and message.process != self._way.process
+            foreign = self._causes.is_request(message) and message.process != self._bounds.process
             if before is None or foreign or self._is_older(before):
                 return None
             return Hop(before, step, message, start_ns=max(before.time_ns, invoked_ns))
@@ -212,7 +212,7 @@ class Path:
 
     def _is_older(self, step: Step) -> bool:
         """Whether a step came before the operation, whose first step may have run a moment before it was recorded."""
-        return step is not self._begin and step.time_ns < self._way.start_ns
+        return step is not self._begin and step.time_ns < self._bounds.start_ns
 
     def _joined(self, last: Step, chain: list[Hop]) -> tuple[list[Hop], Step] | None:
         """Cut a chain that does not reach the start, at the first node that already had this operation's request.
@@ -224,7 +224,7 @@ class Path:
         for index in range(len(steps) - 1, -1, -1):
             step = steps[index]
             if self._begin is not None and step.node == self._begin.node and step.number > self._begin.number:
-                return [*chain[:index], Hop(self._begin, step, None, start_ns=self._way.start_ns)], self._begin
+                return [*chain[:index], Hop(self._begin, step, None, start_ns=self._bounds.start_ns)], self._begin
             arrivals = [
                 request for request in self._anchors if request.node == step.node and request.number <= step.number
             ]
@@ -287,7 +287,7 @@ def message_span(message: Message, after: Step, start_ns: int, *, causes: Causes
     )
 
 
-def _beside(hops: list[Hop], causes: Causes, bounds: Way) -> list[Span]:
+def _off_path(hops: list[Hop], causes: Causes, bounds: Way) -> list[Span]:
     """The spans of other messages that steps on the path sent, if they were handled before the operation ended.
 
     Messages of calls are left out, since they have their own spans; so are requests for other operations.

@@ -100,7 +100,7 @@ class Upcoming:
     """Operations in order of their end, with a look-ahead of one; those that never ended are left out."""
 
     def __init__(self, found: Iterator[Operation]) -> None:
-        self._found = found
+        self._operations = found
         self._next = next(found, None)
 
     def ended_before(self, time_ns: int | None) -> Iterator[Operation]:
@@ -109,7 +109,7 @@ class Upcoming:
             if time_ns is not None and self._next.ended_ns >= time_ns:
                 return
             yield self._next
-            self._next = next(self._found, None)
+            self._next = next(self._operations, None)
 
 
 class Tracer:

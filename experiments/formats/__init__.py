@@ -86,7 +86,7 @@ def read_history(
     with opened(path) as file:
         if _is_fenced(file.head):
             file = Source(Unfenced(file))
-        name = format_name or _begin(file, notes)
+        name = format_name or _detect_format(file, notes)
         builder = HistoryBuilder()
         for rows in FORMATS[name].read(file, skip if lenient else None, notes):
             builder.add(rows)
@@ -124,7 +124,7 @@ def _is_instant(history: Columns) -> bool:
     return bool(time_ns == history.invoke_ns[-1] and np.isin(history.return_ns, (time_ns, NEVER_NS)).all())
 
 
-def _begin(file: Source, notes: Notes) -> str:
+def _detect_format(file: Source, notes: Notes) -> str:
     """Detect a file's format and return its name. Skips the lines above the first record."""
     recognised = look_at(file.head)
     if recognised.title:

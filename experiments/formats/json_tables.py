@@ -108,14 +108,14 @@ def _one_by_one(chunk: Chunk, skip: Skip, notes: Notes) -> Table:
             if not isinstance(record, dict):
                 raise ValueError(f"{str(record)[:40]!r} is not an object")
         except (ValueError, RecursionError) as error:
-            skip_or_raise(HistoryError(_why(error), line=number), skip)
+            skip_or_raise(HistoryError(_error_message(error), line=number), skip)
             continue
         records.append(record)
         lines.append(number)
     return table_of(records, lines, notes)
 
 
-def _why(error: Exception) -> str:
+def _error_message(error: Exception) -> str:
     if isinstance(error, RecursionError):
         return TOO_DEEP
     if isinstance(error, UnicodeDecodeError):
@@ -157,7 +157,7 @@ def _records(parts: Iterator[Chunk], skip: Skip) -> Iterator[tuple[int, dict[str
             continue
         if failure is None:
             return
-        skip_or_raise(HistoryError(_why(failure), line=line), skip)
+        skip_or_raise(HistoryError(_error_message(failure), line=line), skip)
         at = text.find("\n", at) + 1 or len(text)
 
 

@@ -63,11 +63,11 @@ def frozen(values: Sequence[Any]) -> Sequence[Any]:
 
 def as_python_has_it(table: list[Any]) -> list[Any]:
     """The values with Python's booleans, which a user's model expects; unchanged if a 0 or 1 occurs among them."""
-    return table if any(map(_equals_a_truth, table)) else [_thawed(value) for value in table]
+    return table if any(map(_has_zero_or_one, table)) else [_thawed(value) for value in table]
 
 
-def _equals_a_truth(value: Any) -> bool:
-    return any(map(_equals_a_truth, value)) if isinstance(value, tuple) else value in (0, 1)
+def _has_zero_or_one(value: Any) -> bool:
+    return any(map(_has_zero_or_one, value)) if isinstance(value, tuple) else value in (0, 1)
 
 
 def _thawed(value: Any) -> Any:

@@ -34,8 +34,10 @@ def figures(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
     """One row per run: its identity, whether it is ok, its parameters and all its metrics."""
     rows = []
     for run in runs:
-        own = {"run": run.origin.run, "variant": run.plan.variant, "seed": run.plan.seed}
-        own |= {"fabric": run.plan.fabric, "ok": run.summary.ok if run.summary else None}
+        identity = {"run": run.origin.run, "variant": run.plan.variant, "seed": run.plan.seed}
+        identity |= {"fabric": run.plan.fabric, "ok": run.summary.ok if run.summary else None}
         values = run.plan.params | (run.summary.metrics if run.summary else {})
-        rows.append(own | values | own)  # `own` again: a parameter `seed`, shared by all runs, must not win
+        rows.append(
+            identity | values | identity
+        )  # `identity` twice: its columns come first, and beat a parameter `seed`
     return rows

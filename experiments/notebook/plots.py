@@ -20,14 +20,14 @@ from splitbrain.experiments.report.markup import Markup, h
 
 SECOND = 1_000_000_000
 WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 900, 240, 64, 16, 30, 30
-BINS = 120  # over a run, at most
+BINS = 120  # the most time bins in a run
 LANE = 20  # height of a node's lane
 COLOURS = {"ok": "#2a9d6f", "fail": "#8a8f98", "info": "#e0912f", "p50": "#3b7dd8", "p99": "#c2452d"}
 ROLES = {"leader": "#3b7dd8", "candidate": "#e0912f", "follower": "#8a8f9855", "up": "#8a8f9855", "down": "none"}
 
 
 class Plot(NamedTuple):
-    """A picture. A notebook shows it by itself; `save` writes it to a file."""
+    """An SVG picture. A notebook displays it automatically; `save` writes it to a file."""
 
     title: str
     svg: str
@@ -56,19 +56,19 @@ class Frame:
 
 
 def latency(run: Recording) -> Plot:
-    """Median and 99th percentile of answered operations over time, in ms, by the time when they were meant to start."""
+    """Median and 99th percentile latency of answered operations in ms, binned by their intended start."""
     width_ns = _bin_ns(run)
     bins: dict[int, list[int]] = {}
     for operation in run.history:
         if is_answered(operation) and operation.return_ns is not None:
             bins.setdefault(operation.intended_ns // width_ns, []).append(operation.return_ns - operation.intended_ns)
     curves: dict[str, list[tuple[int, float]]] = {"p50": [], "p99": []}
-    for place in sorted(bins):
-        values = sorted_ns(bins[place])
+    for index in sorted(bins):
+        values = sorted_ns(bins[index])
         for name, per_mille in (("p50", 500), ("p99", 990)):
             value_ns = percentile(values, per_mille)
             assert value_ns is not None
-            curves[name].append((place * width_ns + width_ns // 2, value_ns / 1e6))
+            curves[name].append((index * width_ns + width_ns // 2, value_ns / 1e6))
     most = max((value for curve in curves.values() for _, value in curve), default=1.0)
     frame = Frame(run.end_ns, _round_up(most))
     lines = [_curve(frame, curve, COLOURS[name], gap_ns=width_ns) for name, curve in curves.items()]
@@ -76,21 +76,21 @@ def latency(run: Recording) -> Plot:
 
 
 def throughput(run: Recording) -> Plot:
-    """Operations a second over time, by outcome, on top of each other."""
+    """Operations per second over time, stacked by outcome."""
     width_ns = _bin_ns(run)
     names = ("ok", "fail", "info")
     counts = {name: [0] * (run.end_ns // width_ns + 1) for name in names}
     for operation in run.history:
         counts[operation.outcome][_end_of(operation, run) // width_ns] += 1
-    totals = [sum(counts[name][place] for name in names) for place in range(len(counts["ok"]))]
+    totals = [sum(counts[name][index] for name in names) for index in range(len(counts["ok"]))]
     frame = Frame(run.end_ns, _round_up(max(totals) * SECOND / width_ns))
     boxes = []
-    for place in range(len(totals)):
+    for index in range(len(totals)):
         below = 0.0
         for name in names:
-            value = counts[name][place] * SECOND / width_ns
+            value = counts[name][index] * SECOND / width_ns
             if value:
-                where = (place * width_ns, min(run.end_ns, (place + 1) * width_ns))
+                where = (index * width_ns, min(run.end_ns, (index + 1) * width_ns))
                 boxes.append(_box(frame, where, (below, below + value), COLOURS[name]))
             below += value
     return _plot("Operations a second", frame, [*_bands(frame, run), *boxes], key=names)
@@ -104,13 +104,13 @@ def roles(run: Recording) -> Plot:
     for number, row in enumerate(rows):
         top = TOP + LANE * number
         drawn.append(_text(LEFT - 6, top + 13, row["name"], anchor="end"))
-        for start_ns, end_ns, what, term in row["spans"]:
-            about = f"{row['name']} {what}{f', term {term}' if term is not None else ''}"
-            drawn.append(_lane(frame, (start_ns, end_ns), top, ROLES.get(what, "none"), about))
+        for start_ns, end_ns, role, term in row["spans"]:
+            about = f"{row['name']} {role}{f', term {term}' if term is not None else ''}"
+            drawn.append(_lane(frame, (start_ns, end_ns), top, ROLES.get(role, "none"), about))
         for start_ns, end_ns in row["pauses"]:
             drawn.append(_lane(frame, (start_ns, end_ns), top, "#9b59b6", f"{row['name']} paused"))
-    there = {span[2] for row in rows for span in row["spans"]}
-    key = tuple(name for name in ("leader", "candidate", "down") if name in there)
+    present = {span[2] for row in rows for span in row["spans"]}
+    key = tuple(name for name in ("leader", "candidate", "down") if name in present)
     return _plot("Roles", frame, drawn, key=key, values=False)
 
 
@@ -149,7 +149,7 @@ def _end_of(operation: Operation, run: Recording) -> int:
 
 
 def _bin_ns(run: Recording) -> int:
-    """A bin of a round width, such that there are at most BINS."""
+    """The smallest round bin width that divides the run into at most BINS bins."""
     width_ns = 1_000_000
     while run.end_ns > width_ns * BINS:
         width_ns = width_ns * 5 // 2 if str(width_ns)[0] == "2" else width_ns * 2
@@ -173,7 +173,7 @@ def _step(value: float) -> float:
 def _marks(most: float) -> list[float]:
     """The values that an axis labels."""
     step = _step(most)
-    return [place * step for place in range(round(most / step) + 1)]
+    return [index * step for index in range(round(most / step) + 1)]
 
 
 def _plot(title: str, frame: Frame, drawn: Sequence[Markup], *, key: Sequence[str], values: bool = True) -> Plot:
@@ -195,7 +195,7 @@ def _svg(frame: Frame, parts: Sequence[Markup]) -> str:
 
 
 def _bands(frame: Frame, run: Recording) -> Iterator[Markup]:
-    """The faults, behind all else."""
+    """A shaded band for each fault, to be drawn behind everything else."""
     for fault in run.faults:
         end_ns = run.fault_end_ns(fault)
         left, right = frame.x(fault.injected_ns), frame.x(end_ns)
@@ -211,7 +211,7 @@ def _curve(frame: Frame, points: Sequence[tuple[int, float]], colour: str, *, ga
     for time_ns, value in points:
         joined = last_ns is not None and time_ns - last_ns <= gap_ns
         path += f"{'L' if joined else 'M'}{frame.x(time_ns)} {frame.y(value)}"
-        path += "" if joined else "h0.1"  # a point by itself shows too
+        path += "" if joined else "h0.1"  # makes an isolated point visible
         last_ns = time_ns
     return h("path", d=path, fill="none", stroke=colour, stroke_width=2, stroke_linecap="round")
 
@@ -248,7 +248,7 @@ def _value_axis(frame: Frame) -> Iterator[Markup]:
 
 
 def _key(names: Sequence[str]) -> Iterator[Markup]:
-    """What the colours mean, at the top right."""
+    """The legend, at the top right."""
     words = {"fail": "failed", "info": "unknown", "leader": "leads", "candidate": "is candidate"}
     right = WIDTH - RIGHT
     for name in reversed(names):

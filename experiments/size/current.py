@@ -1,4 +1,4 @@
-"""Finds the stored runs of a file as it is now. Runs from before an edit say nothing about its sums."""
+"""Finds the stored runs that match a file's current content. Runs from before an edit can't confirm its sums."""
 
 from collections.abc import Collection, Iterator, Sequence
 from functools import cache
@@ -25,7 +25,7 @@ _NEUTRAL = ("fabric", "check", "check_options", "record")  # they don't change w
 
 
 class Current(NamedTuple):
-    """What a store has of a file."""
+    """The stored runs that match a file, and notes on the outdated ones."""
 
     runs: Sequence[StoredRun]
     outdated: Sequence[str]  # for each variant that has only runs from before an edit: which group, and what differs
@@ -38,26 +38,32 @@ def current_runs(tree: Tree, path: Path, store: Path, experiment: str, variants:
     """
 
     @cache
-    def plans(seed: int) -> dict[str, Plan]:  # by seed, which may draw the faults
-        return {one.title: one for one in unfold(spec_of(tree, path, {"seed": str(seed), "repeat": "1"}), fabric="sim")}
+    def plans(seed: int) -> dict[str, Plan]:  # cached per seed, since the seed may draw the faults
+        return {
+            plan.title: plan for plan in unfold(spec_of(tree, path, {"seed": str(seed), "repeat": "1"}), fabric="sim")
+        }
 
-    points = [place for place in places(tree) if place.variant in variants]
+    points = [point for point in places(tree) if point.variant in variants]
     runs: list[StoredRun] = []
     outdated: dict[str | None, str] = {}
-    for group in groups_of(store, experiment, [place.params for place in points]):
-        for variant in dict.fromkeys(place.variant for place in points if place.variant not in _variants(runs)):
-            own = [run for run in group if run.plan.variant == variant and run.plan.title in plans(run.plan.seed)]
-            if not own or (runs and own[0].plan.fabric != runs[0].plan.fabric):
+    for group in groups_of(store, experiment, [point.params for point in points]):
+        for variant in dict.fromkeys(point.variant for point in points if point.variant not in _variants(runs)):
+            of_variant = [
+                run for run in group if run.plan.variant == variant and run.plan.title in plans(run.plan.seed)
+            ]
+            if not of_variant or (runs and of_variant[0].plan.fabric != runs[0].plan.fabric):
                 continue
-            changes = [change for run in own for change in _changes(run, plans(run.plan.seed)[run.plan.title])]
-            has = [run.plan.matrix for run in own]
-            if any(place.variant == variant and place.matrix not in has for place in points) and _is_whole(group):
+            changes = [change for run in of_variant for change in _changes(run, plans(run.plan.seed)[run.plan.title])]
+            matrices = [run.plan.matrix for run in of_variant]
+            if any(point.variant == variant and point.matrix not in matrices for point in points) and _has_all_runs(
+                group
+            ):
                 changes.append("the matrix has other values")
             if changes:
-                outdated.setdefault(variant, f"group {own[0].origin.group}: {', '.join(dict.fromkeys(changes))}")
+                outdated.setdefault(variant, f"group {of_variant[0].origin.group}: {', '.join(dict.fromkeys(changes))}")
             else:
-                runs += own
-        if _variants(runs) >= {place.variant for place in points}:
+                runs += of_variant
+        if _variants(runs) >= {point.variant for point in points}:
             break
     lines = (line for variant, line in outdated.items() if variant not in _variants(runs))
     return Current(runs, tuple(dict.fromkeys(lines)))
@@ -67,13 +73,13 @@ def _variants(runs: Sequence[StoredRun]) -> set[str | None]:
     return {run.plan.variant for run in runs}
 
 
-def _is_whole(group: Sequence[StoredRun]) -> bool:
-    """Whether no run is missing; else the group is reported as lost."""
+def _has_all_runs(group: Sequence[StoredRun]) -> bool:
+    """Whether a group has all its runs. An incomplete group is reported as lost, not as outdated."""
     return len(group) >= group[0].origin.group_size
 
 
 def _changes(run: StoredRun, plan: Plan) -> Iterator[str]:
-    """The settings, and the user's own files, that have changed since a run."""
+    """Describe the settings and the user's source files that have changed since a run."""
     was, now = parameters_of(run.plan), parameters_of(plan)
     for key in was | now:
         if key.partition(".")[0] not in _NEUTRAL and was.get(key) != now.get(key):
@@ -86,4 +92,4 @@ def _changes(run: StoredRun, plan: Plan) -> Iterator[str]:
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
         yield f"its {CODE} can't be read"
         return
-    yield from (f"{one.path} has changed" for one in (*code.files, *code.modules.values()) if not is_current(one))
+    yield from (f"{file.path} has changed" for file in (*code.files, *code.modules.values()) if not is_current(file))

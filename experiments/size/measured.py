@@ -15,23 +15,23 @@ from splitbrain.experiments.store.naming import find_group
 
 
 def last_runs(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Sequence[StoredRun]:
-    """The first of `groups_of`; empty if there is none."""
+    """The runs of the latest group that `groups_of` yields; empty if there is none."""
     return next(groups_of(store, experiment, own), [])
 
 
 def groups_of(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Iterator[Sequence[StoredRun]]:
-    """The groups of this experiment, the latest first.
+    """Yield the groups of this experiment, the latest first.
 
     Args:
-        own: what the variants and the matrix of the file set. Groups with only other settings, of a command's `--set`
-            or of a sweep, say nothing about the file's.
+        own: the settings of each variant and matrix point of the file. Groups that have only other settings, from
+            `--set` or a sweep, are skipped.
 
     Raises: StoreError if the store can't be read, or a run of the next group is damaged.
     """
-    known = [entry for entry in entries(store) if entry.experiment == experiment]
+    of_experiment = [entry for entry in entries(store) if entry.experiment == experiment]
     fitting = (
         entry
-        for entry in reversed(known)
+        for entry in reversed(of_experiment)
         if entry.state == "unreadable" or (entry.ok is not None and _without_seeds(entry.params) in own)
     )
     for group in dict.fromkeys(entry.group for entry in fitting):
@@ -50,9 +50,9 @@ def measured(expression: Expression, runs: Sequence[StoredRun]) -> Quantity | No
 
     def median_of(metric: expect.Reference) -> float | None:
         summaries = [run.summary for run in runs if run.summary and metric.variant in (None, run.plan.variant)]
-        known = [trusted(summary.metrics, too_small=summary.too_small) for summary in summaries]
-        values = [value for metrics in known if (value := metrics.get(metric.name + metric.labels)) is not None]
-        return median(values) if values and len(values) == len(known) else None
+        by_run = [trusted(summary.metrics, too_small=summary.too_small) for summary in summaries]
+        values = [value for metrics in by_run if (value := metrics.get(metric.name + metric.labels)) is not None]
+        return median(values) if values and len(values) == len(by_run) else None
 
     value = expect.value(expression, median_of)
     return None if value is None else value * unit_of(expression)

@@ -1,4 +1,4 @@
-"""Price lists: figures of one provider on one day, which sums may use as if they were given."""
+"""Price lists: one provider's prices on one day, which sums may use like the quantities under `given`."""
 
 from pathlib import Path
 from typing import Annotated, Any, TypeAlias
@@ -16,7 +16,7 @@ PRICES = Path(__file__).parent / "prices"
 
 
 def _price(value: Any) -> str:
-    """A figure as a file has it."""
+    """Validate a price in a file, and return its text unchanged."""
     if not isinstance(value, str):
         raise ValueError(f"{value!r} is not a price; write one such as 0.02 USD/GB")
     figure(value)
@@ -46,10 +46,10 @@ def price_list(name: str) -> PriceFile:
     """
     file = Path(name) if name.endswith((".yaml", ".yml")) else PRICES / f"{name}.yaml"
     if not file.is_file():
-        known = did_you_mean(name, (path.stem for path in sorted(PRICES.glob("*.yaml"))))
-        raise MalformedExpectation(f"there is no price list {name!r}, and no file of this name; {known}")
+        hint = did_you_mean(name, (path.stem for path in sorted(PRICES.glob("*.yaml"))))
+        raise MalformedExpectation(f"there is no price list {name!r}, and no file of this name; {hint}")
     tree = read_tree(file)
     try:
         return PriceFile.model_validate(tree.plain())
     except Unreadable as error:
-        raise InvalidFile(tree.problem(one.path, one.message) for one in error.mistakes) from error
+        raise InvalidFile(tree.problem(mistake.path, mistake.message) for mistake in error.mistakes) from error

@@ -1,4 +1,4 @@
-"""Reads and checks the section `size:` of a file: its figures, its sums, and what they are compared with."""
+"""Reads and checks the section `size:` of a file: its quantities, its sums, and what they are compared with."""
 
 import re
 from collections.abc import Callable, Iterator, Mapping
@@ -20,11 +20,11 @@ from splitbrain.experiments.spec.sizing import SizeFile
 
 SECTION = "size"
 Figures = Mapping[str, Quantity]
-Finding = tuple[tuple[str, ...], str]  # where in the section, what is wrong
+Finding = tuple[tuple[str, ...], str]  # (path in the section, error message)
 
 
 class Said(NamedTuple):
-    """The figure that a text gives, as a range; usually both ends are equal."""
+    """The value that a source text claims for a sum, as a range; usually both ends are equal."""
 
     least: Quantity
     most: Quantity
@@ -39,11 +39,11 @@ class Section(NamedTuple):
 
     written: SizeFile
     prices: PriceFile | None
-    given: Figures  # its prices too
-    run: Figures  # the scaled-down run's values for given figures
-    results: Figures  # the given figures, and the sums computed from them
-    said: Mapping[str, Said]  # by sum
-    measures: Mapping[str, Expression]  # by sum
+    given: Figures  # including the prices
+    run: Figures  # the scaled-down run's replacements for given quantities
+    results: Figures  # the given quantities, and the sums computed from them
+    said: Mapping[str, Said]  # sum -> the value that the text claims
+    measures: Mapping[str, Expression]  # sum -> the metrics that it is compared with
 
 
 def section_of(tree: Tree) -> Section:
@@ -55,23 +55,23 @@ def section_of(tree: Tree) -> Section:
     try:
         written = SizeFile.model_validate(tree.value[SECTION].plain())
     except Unreadable as error:
-        raise InvalidFile(tree.problem((SECTION, *one.path), one.message) for one in error.mistakes) from error
-    wrong: list[Finding] = [*_names(written)]
-    prices = _prices(written.prices, wrong)
+        raise InvalidFile(tree.problem((SECTION, *item.path), item.message) for item in error.mistakes) from error
+    errors: list[Finding] = [*_names(written)]
+    prices = _prices(written.prices, errors)
     priced = {} if prices is None else prices.figures()
-    given = priced | _given(written.given, wrong)
-    run = replaced(given, written.run, lambda name, message: wrong.append((("run", name), message)))
-    results = work_out({name: one.sum for name, one in written.sums.items()}, given, written.given.keys() - given)
-    wrong += [(("sums", name), message) for name, message in results.wrong.items()]
-    said = _claimed(written, results.figures, wrong)
-    measures = _measures(written, results.figures, variant_names(tree), wrong)
-    if wrong:
-        raise InvalidFile(tree.problem((SECTION, *where), message) for where, message in wrong)
-    return Section(written, prices, given, run, results.figures, said, measures)
+    given = priced | _given(written.given, errors)
+    run = replaced(given, written.run, lambda name, message: errors.append((("run", name), message)))
+    results = work_out({name: item.sum for name, item in written.sums.items()}, given, written.given.keys() - given)
+    errors += [(("sums", name), message) for name, message in results.wrong.items()]
+    claimed = _claimed(written, results.figures, errors)
+    measures = _measures(written, results.figures, variant_names(tree), errors)
+    if errors:
+        raise InvalidFile(tree.problem((SECTION, *where), message) for where, message in errors)
+    return Section(written, prices, given, run, results.figures, claimed, measures)
 
 
 def _names(written: SizeFile) -> Iterator[Finding]:
-    """Names that sums can't use, or that mean two things."""
+    """Yield an error for each name that is invalid or defined twice."""
     for part, names in (("given", written.given), ("sums", written.sums)):
         for name in names:
             if not re.fullmatch(NAME, name):
@@ -80,32 +80,32 @@ def _names(written: SizeFile) -> Iterator[Finding]:
         yield ("sums", name), f"{name} is given already; rename the sum"
 
 
-def _prices(name: str | None, wrong: list[Finding]) -> PriceFile | None:
-    """The price list of this name. Raises InvalidFile with its own mistakes."""
+def _prices(name: str | None, errors: list[Finding]) -> PriceFile | None:
+    """The price list of this name. Raises InvalidFile if that list has errors."""
     try:
         return None if name is None else price_list(name)
     except MalformedExpectation as error:
-        wrong.append((("prices",), str(error)))
+        errors.append((("prices",), str(error)))
         return None
 
 
-def _given(written: Mapping[str, str], wrong: list[Finding]) -> dict[str, Quantity]:
-    found = {}
+def _given(written: Mapping[str, str], errors: list[Finding]) -> dict[str, Quantity]:
+    quantities = {}
     for name, text in written.items():
         try:
-            found[name] = figure(text)
+            quantities[name] = figure(text)
         except MalformedExpectation as error:
-            wrong.append((("given", name), str(error)))
-    return found
+            errors.append((("given", name), str(error)))
+    return quantities
 
 
 def replaced(given: Figures, texts: Mapping[str, str], refuse: Callable[[str, str], None]) -> Figures:
-    """Parse figures that replace given ones.
+    """Parse quantities that replace given ones.
 
     Args:
         refuse: called with the name and the reason for each invalid one.
     """
-    found = {}
+    quantities = {}
     for name, text in texts.items():
         if name not in given:
             refuse(name, f"no figure {name!r} is given; {did_you_mean(name, given)}")
@@ -116,56 +116,59 @@ def replaced(given: Figures, texts: Mapping[str, str], refuse: Callable[[str, st
             refuse(name, str(error))
             continue
         if value.is_compatible_with(given[name]):
-            found[name] = value
+            quantities[name] = value
         else:
             refuse(name, f"{text} is of another kind than {text_of(given[name])}")
-    return found
+    return quantities
 
 
-def _claimed(written: SizeFile, results: Figures, wrong: list[Finding]) -> Mapping[str, Said]:
-    """The text's figures. One that differs from its sum needs a reason."""
-    found = {}
-    for name, one in written.sums.items():
-        if one.says is None or name not in results:
+def _claimed(written: SizeFile, results: Figures, errors: list[Finding]) -> Mapping[str, Said]:
+    """The values that the text claims, by sum. One that differs from its sum needs a `because`."""
+    ranges = {}
+    for name, formula in written.sums.items():
+        if formula.says is None or name not in results:
             continue
-        least, _, most = one.says.partition("..")
+        least, _, most = formula.says.partition("..")
         try:
-            said = Said(figure(least), figure(most or least))
+            claimed = Said(figure(least), figure(most or least))
         except MalformedExpectation as error:
-            wrong.append((("sums", name, "says"), str(error)))
+            errors.append((("sums", name, "says"), str(error)))
             continue
         result = results[name]
-        if not result.is_compatible_with(said.least) or not result.is_compatible_with(said.most):
-            message = f"the sum is {text_of(readable(result))}, and {one.says} is of another kind"
-            wrong.append((("sums", name, "says"), message))
+        if not result.is_compatible_with(claimed.least) or not result.is_compatible_with(claimed.most):
+            message = f"the sum is {text_of(readable(result))}, and {formula.says} is of another kind"
+            errors.append((("sums", name, "says"), message))
             continue
-        found[name] = said
-        if not said.holds(result, one.within) and not one.because:
-            message = f"the sum is {text_of(result.to(said.least.units))}; say what is wrong in the text: because: ..."
-            wrong.append((("sums", name, "says"), message))
-    return found
+        ranges[name] = claimed
+        if not claimed.holds(result, formula.within) and not formula.because:
+            message = (
+                f"the sum is {text_of(result.to(claimed.least.units))}; say what is wrong in the text: because: ..."
+            )
+            errors.append((("sums", name, "says"), message))
+    return ranges
 
 
 def _measures(
-    written: SizeFile, results: Figures, variants: tuple[str, ...], wrong: list[Finding]
+    written: SizeFile, results: Figures, variants: tuple[str, ...], errors: list[Finding]
 ) -> Mapping[str, Expression]:
     """The metrics that each sum is compared with."""
-    found = {}
-    for name, one in written.sums.items():
-        if one.measured is None:
+    expressions = {}
+    for name, formula in written.sums.items():
+        if formula.measured is None:
             continue
         where = ("sums", name, "measured")
         try:
-            found[name] = expect.measure(one.measured)
+            expressions[name] = expect.measure(formula.measured)
         except MalformedExpectation as error:
-            wrong.append((where, str(error)))
+            errors.append((where, str(error)))
             continue
-        for variant in (metric.variant for metric in expect.references(found[name])):
+        for variant in (metric.variant for metric in expect.references(expressions[name])):
             if variant is None and len(variants) > 1:
-                wrong.append((where, f"name the variant, such as {variants[0]}.latency_p50_ms"))
+                errors.append((where, f"name the variant, such as {variants[0]}.latency_p50_ms"))
             elif variant not in (None, *variants):
-                wrong.append((where, f"there is no variant {variant!r}; {did_you_mean(variant or '', variants)}"))
-        if name in results and not results[name].is_compatible_with(unit_of(found[name])):
-            message = f"the sum is {text_of(readable(results[name]))}, and {one.measured} is {found[name].dimension}"
-            wrong.append((where, message))
-    return found
+                errors.append((where, f"there is no variant {variant!r}; {did_you_mean(variant or '', variants)}"))
+        if name in results and not results[name].is_compatible_with(unit_of(expressions[name])):
+            result = text_of(readable(results[name]))
+            message = f"the sum is {result}, and {formula.measured} is {expressions[name].dimension}"
+            errors.append((where, message))
+    return expressions

@@ -1,4 +1,4 @@
-"""Computes a file's sums for the user's figures and for a scaled-down run, and compares with that run."""
+"""Computes a file's sums for the user's inputs and for a scaled-down run, and compares them with that run."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -21,26 +21,26 @@ from splitbrain.experiments.store.lost import lost_runs
 
 
 class Sum(NamedTuple):
-    """One sum, computed for the user's figures."""
+    """One sum, computed for the user's inputs."""
 
     name: str
     written: SumFile
-    figure: Quantity  # in the unit of the text's figure, if there is one
-    is_as_said: bool | None  # whether the text's figure is right for the file's own figures; None if there is none
+    figure: Quantity  # in the unit of the text's value, if there is one
+    is_as_said: bool | None  # whether the text's value is right for the file's inputs; None if it gives none
 
 
 class Held(NamedTuple):
-    """One sum, computed for the scaled-down run's figures, with that run's measurement."""
+    """One sum, computed for the scaled-down run's inputs, with that run's measurement."""
 
     name: str
     written: SumFile
     expected: Quantity
     measured: Quantity | None  # in the same unit
-    matrix: str = ""  # of a file with a matrix: the place whose measurement is farthest from the sum, which this is
+    matrix: str = ""  # with a matrix: the point that `measured` is from, which is the farthest from the sum
 
     @property
     def is_confirmed(self) -> bool | None:
-        """Whether the run measured what the sum says; None if it measured nothing."""
+        """Whether the measurement is within the tolerance of the sum; None if there is no measurement."""
         if self.measured is None:
             return None
         return bool(abs(self.measured - self.expected) <= self.written.within * abs(self.expected))
@@ -51,15 +51,15 @@ class Sizing(NamedTuple):
 
     experiment: str
     prices: PriceFile | None
-    given: Figures  # its prices too
+    given: Figures  # including the prices
     sums: Sequence[Sum]
-    run: Figures  # the scaled-down run's values for given figures
-    scale: Mapping[str, float]  # the file's figure divided by the run's
+    run: Figures  # the scaled-down run's replacements for given quantities
+    scale: Mapping[str, float]  # the file's quantity divided by the run's
     held: Sequence[Held]
     runs: Sequence[StoredRun]  # the runs that the measurements come from
     lost: Sequence[str] = ()  # runs that their group lacks; then nothing counts as measured
     outdated: Sequence[str] = ()  # see `Current`
-    replaced: Sequence[str] = ()  # the given figures that differ from the file's
+    replaced: Sequence[str] = ()  # the given quantities that differ from the file's
 
 
 def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | None = None) -> Sizing:
@@ -67,8 +67,8 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
 
     Args:
         store: where runs of the file may be.
-        sets: figures that the user gives in place of the file's.
-        prices: a price list that the user names in place of the file's.
+        sets: the user's replacements for given quantities, from `--set`.
+        prices: a price list to use instead of the file's.
 
     Raises: InvalidFile with all errors; StoreError if the store can't be read.
     """
@@ -88,52 +88,54 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
         given=given,
         sums=tuple(_sums(section, given)),
         run=section.run,
-        scale={name: (section.given[name] / figure).m_as("") for name, figure in section.run.items() if figure},
+        scale={name: (section.given[name] / quantity).m_as("") for name, quantity in section.run.items() if quantity},
         held=tuple(_held(section, () if lost else runs)),
         runs=runs,
         lost=lost,
         outdated=outdated,
-        replaced=tuple(name for name, figure in given.items() if name not in of_file or figure != of_file[name]),
+        replaced=tuple(name for name, quantity in given.items() if name not in of_file or quantity != of_file[name]),
     )
 
 
 def _sums(section: Section, given: Figures) -> Iterator[Sum]:
     results = _results(section, given, "with these figures")
     for name, written in section.written.sums.items():
-        said, figure = section.said.get(name), results[name]
-        if said is None:
-            yield Sum(name, written, readable(figure), None)
+        claimed, quantity = section.said.get(name), results[name]
+        if claimed is None:
+            yield Sum(name, written, readable(quantity), None)
         else:
-            is_as_said = said.holds(section.results[name], written.within)
-            yield Sum(name, written, figure.to(said.least.units), is_as_said)
+            is_as_said = claimed.holds(section.results[name], written.within)
+            yield Sum(name, written, quantity.to(claimed.least.units), is_as_said)
 
 
 def _held(section: Section, runs: Sequence[StoredRun]) -> Iterator[Held]:
     results = _results(section, {**section.given, **section.run}, f"{SECTION}.run")
-    by_place: dict[str, list[StoredRun]] = {}
+    by_point: dict[str, list[StoredRun]] = {}
     for run in runs:
-        by_place.setdefault(words_of_place(run.plan.matrix), []).append(run)
+        by_point.setdefault(words_of_place(run.plan.matrix), []).append(run)
     for name, measure in section.measures.items():
         written, expected = section.written.sums[name], readable(results[name])
-        found = {place: measured(measure, there) for place, there in by_place.items()}
-        known = {place: one.to(expected.units) for place, one in found.items() if one is not None}
-        if known and len(known) == len(found):
-            _, farthest = max((abs(one - expected), place) for place, one in known.items())
-            yield Held(name, written, expected, known[farthest], farthest)
+        measurements = {point: measured(measure, of_point) for point, of_point in by_point.items()}
+        converted = {
+            point: quantity.to(expected.units) for point, quantity in measurements.items() if quantity is not None
+        }
+        if converted and len(converted) == len(measurements):
+            _, farthest = max((abs(quantity - expected), point) for point, quantity in converted.items())
+            yield Held(name, written, expected, converted[farthest], farthest)
         else:
             yield Held(name, written, expected, None)
 
 
 def _results(section: Section, given: Figures, whose: str) -> Figures:
-    """The sums for figures other than the file's. Raises InvalidFile, for example on a division by 0."""
-    results = work_out({name: one.sum for name, one in section.written.sums.items()}, given)
+    """The sums for inputs other than the file's. Raises InvalidFile, for example on a division by 0."""
+    results = work_out({name: formula.sum for name, formula in section.written.sums.items()}, given)
     if results.wrong:
         raise InvalidFile(Problem(whose, 0, name, message) for name, message in results.wrong.items())
     return results.figures
 
 
 def _priced(section: Section, prices: str) -> Section:
-    """The section with another price list, and none of the prices of its own. Raises InvalidFile."""
+    """The section with its price list replaced by another. Raises InvalidFile."""
     try:
         listed = price_list(prices)
     except MalformedExpectation as error:
@@ -143,11 +145,13 @@ def _priced(section: Section, prices: str) -> Section:
 
 
 def _set(section: Section, sets: Mapping[str, str]) -> Figures:
-    """The figures of a user. Raises InvalidFile."""
-    wrong: list[Problem] = []
-    found = replaced(
-        section.given, sets, lambda name, message: wrong.append(Problem(f"--set {name}={sets[name]}", 0, "", message))
+    """Parse the user's `--set` replacements for given quantities. Raises InvalidFile."""
+    problems: list[Problem] = []
+    quantities = replaced(
+        section.given,
+        sets,
+        lambda name, message: problems.append(Problem(f"--set {name}={sets[name]}", 0, "", message)),
     )
-    if wrong:
-        raise InvalidFile(wrong)
-    return found
+    if problems:
+        raise InvalidFile(problems)
+    return quantities

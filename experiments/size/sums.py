@@ -14,50 +14,50 @@ from splitbrain.experiments.spec.sizing import MAX_POWER
 
 NAME = r"[A-Za-z][A-Za-z0-9_]{0,79}"
 ROUNDING = 1e-12  # the relative error allowed for several floating-point steps
-CEIL = "ceil"  # the only function: servers and disks are whole
+CEIL = "ceil"  # the only function, since servers and disks come in whole numbers
 
 
 class Results(NamedTuple):
     """The results of the sums."""
 
-    figures: dict[str, Quantity]  # those given too
+    figures: dict[str, Quantity]  # including the given quantities
     wrong: dict[str, str]  # name of a sum -> why it could not be computed
 
 
 def work_out(lines: Mapping[str, str], given: Mapping[str, Quantity], unknown: Collection[str] = ()) -> Results:
-    """Evaluate sums, each after those that it uses. One that uses a wrong one is left out.
+    """Evaluate sums in dependency order. A sum that depends on an invalid one is left out.
 
     Args:
-        unknown: names of given figures that could not be read.
+        unknown: names of given quantities that could not be parsed.
     """
     readers: dict[str, _Reader] = {}
-    found = Results(dict(given), {})
+    results = Results(dict(given), {})
     for name, line in lines.items():
         try:
             readers[name] = _Reader(line)
         except MalformedExpectation as error:
-            found.wrong[name] = str(error)
+            results.wrong[name] = str(error)
     try:
         order = tuple(
-            TopologicalSorter({name: one.names & set(readers) for name, one in readers.items()}).static_order()
+            TopologicalSorter({name: reader.names & set(readers) for name, reader in readers.items()}).static_order()
         )
     except CycleError as error:
-        circle = error.args[1][::-1]
-        found.wrong[circle[0]] = (
-            f"{', which needs '.join(circle).replace(', which', '', 1)}; give one of them a figure of its own"
+        cycle = error.args[1][::-1]
+        results.wrong[cycle[0]] = (
+            f"{', which needs '.join(cycle).replace(', which', '', 1)}; give one of them a figure of its own"
         )
-        return found
-    missing = {*unknown, *found.wrong}
+        return results
+    missing = {*unknown, *results.wrong}
     for name in order:
         if readers[name].names & missing:
             missing.add(name)
             continue
         try:
-            found.figures[name] = readers[name].result(found.figures)
+            results.figures[name] = readers[name].result(results.figures)
         except MalformedExpectation as error:
-            found.wrong[name] = str(error)
+            results.wrong[name] = str(error)
             missing.add(name)
-    return found
+    return results
 
 
 class _Reader(ArithmeticReader[Quantity]):
@@ -70,7 +70,7 @@ class _Reader(ArithmeticReader[Quantity]):
 
     @property
     def names(self) -> set[str]:
-        """The figures that it uses."""
+        """The names that the formula refers to."""
         return {match["name"] for _, match in self.tokens if match["name"]}
 
     def result(self, known: Mapping[str, Quantity]) -> Quantity:
@@ -102,12 +102,12 @@ class _Reader(ArithmeticReader[Quantity]):
             raise MalformedExpectation(f"{both} means nothing: the units differ in kind")
         if sign == "/" and not right:
             raise MalformedExpectation("it divides by 0")
-        found = _OPERATIONS[sign](left, right)
-        if not math.isfinite(found.magnitude):
+        quantity = _OPERATIONS[sign](left, right)
+        if not math.isfinite(quantity.magnitude):
             raise MalformedExpectation("the figure is too large")
-        if any(abs(power) > MAX_POWER for power in found.dimensionality.values()):
+        if any(abs(power) > MAX_POWER for power in quantity.dimensionality.values()):
             raise MalformedExpectation(f"units to the power of more than {MAX_POWER} mean nothing")
-        return found
+        return quantity
 
 
 def rounded_up(quantity: Quantity) -> Quantity:

@@ -1,4 +1,4 @@
-"""Parses and formats figures with units. pint does the arithmetic."""
+"""Parses and formats quantities with units. pint does the arithmetic."""
 
 import math
 import re
@@ -28,15 +28,15 @@ SHOWN_IN = (
     ("/day", "/h", "/min", "/s"),
     *((f"{currency}/month",) for currency in CURRENCIES),
 )
-"""Units of one dimension, from the smallest on."""
+"""Each row lists the units of one dimension, in ascending order."""
 COUNTED = ("day", "week", "month", "year")  # written out, so that they have a plural
-DIGITS = 4  # that are shown at least
+DIGITS = 4  # the least number of significant digits to show
 
 
 @cache
 def registry() -> "UnitRegistry[Any]":
     """The unit registry. It is small, so that `m` is not taken for a metre, nor a misspelt name for a unit."""
-    from pint import UnitRegistry  # here: it takes a third of a second
+    from pint import UnitRegistry  # imported late, since it takes a third of a second
 
     units: UnitRegistry[Any] = UnitRegistry(None)
     units.define("s = [time]")
@@ -72,17 +72,17 @@ def units_named(text: str) -> Any:
     """Units such as GB, /s or USD/GB/month. Raises MalformedExpectation."""
     from pint import UndefinedUnitError
 
-    first, *under = text.replace("\u03bc", "u").replace("\u00b5", "u").split("/")
-    found = registry().Unit("")
-    for name, power in ((first, 1), *((name, -1) for name in under)):
+    first, *denominators = text.replace("\u03bc", "u").replace("\u00b5", "u").split("/")
+    unit = registry().Unit("")
+    for name, power in ((first, 1), *((name, -1) for name in denominators)):
         try:
-            found *= registry().parse_units(name) ** power
+            unit *= registry().parse_units(name) ** power
         except UndefinedUnitError as error:
-            there = did_you_mean(
+            hint = did_you_mean(
                 name, ("B", *(f"{prefix}B" for prefix in PREFIXES), "Gbit", "s", *TIMES, *CALENDAR, *CURRENCIES)
             )
-            raise MalformedExpectation(f"there is no unit {name!r}; {there}") from error
-    return found
+            raise MalformedExpectation(f"there is no unit {name!r}; {hint}") from error
+    return unit
 
 
 def is_unit(word: str) -> bool:
@@ -97,10 +97,10 @@ def is_unit(word: str) -> bool:
 def readable(quantity: Quantity) -> Quantity:
     """The quantity converted to the unit that is easiest to read."""
     for units in SHOWN_IN:
-        known = [units_named(unit) for unit in units]
-        if quantity.is_compatible_with(known[0]):
-            fitting = [unit for unit in known if abs(quantity.m_as(unit)) >= 1]
-            return quantity.to(fitting[-1] if fitting and quantity else known[0])
+        parsed = [units_named(unit) for unit in units]
+        if quantity.is_compatible_with(parsed[0]):
+            fitting = [unit for unit in parsed if abs(quantity.m_as(unit)) >= 1]
+            return quantity.to(fitting[-1] if fitting and quantity else parsed[0])
     return quantity.to_reduced_units()
 
 
@@ -110,14 +110,14 @@ def unit_text(quantity: Quantity) -> str:
 
 
 def text_of(quantity: Quantity) -> str:
-    """A quantity as people read it, in its own unit."""
+    """A quantity as text, in its current unit."""
     unit, number = unit_text(quantity), number_text(quantity.magnitude)
     plural = "s" if unit in COUNTED and number != "1" else ""
     return f"{number}{'' if unit[:1] in ('', '/', '%') else ' '}{unit}{plural}"
 
 
 def number_text(number: float) -> str:
-    """With commas, and four digits at least: 1,600, 345.6, 0.02."""
+    """A number with thousands separators, rounded to no fewer than four significant digits: 1,600, 345.6, 0.02."""
     if not math.isfinite(number) or number == 0:
         return f"{number:g}"
     decimals = max(0, DIGITS - 1 - math.floor(math.log10(abs(number))))

@@ -1,4 +1,4 @@
-"""Dashboards and annotations as Grafana's HTTP API takes them. Uids are made from names: the same each time."""
+"""Builds dashboards and annotations for Grafana's HTTP API. Uids are derived from names, so they are stable."""
 
 import re
 from collections.abc import Sequence
@@ -14,10 +14,10 @@ from splitbrain.experiments.recording import FaultRecord
 
 SOURCE_UID, FOLDER_UID = "splitbrain-prometheus", "splitbrain"
 TAG = "splitbrain"
-LEAST_VERSION = (9, 0)  # of Grafana: `folderUid` of dashboards and `dashboardUID` of annotations
+LEAST_VERSION = (9, 0)  # the oldest Grafana with `folderUid` in dashboards and `dashboardUID` in annotations
 SCHEMA_VERSION = 36  # of the dashboard's JSON, Grafana 9.0's
-MARGIN_MS = 5_000  # shown in front of and behind the runs, at least
-MARGIN_SHARE = 0.05  # of their time; Grafana rounds the end of a query down to the time between two points
+MARGIN_MS = 5_000  # the least time shown before and after the runs
+MARGIN_SHARE = 0.05  # of the runs' duration; Grafana rounds the end of a query down to a multiple of its step
 SHOWN_FAULTS = 1_000_000  # Grafana hides the annotations beyond its query's limit
 UID_LENGTH = 40  # the longest uid that Grafana allows
 Fields: TypeAlias = dict[str, Any]
@@ -31,7 +31,7 @@ def dashboard_uid(experiment: str) -> str:
 
 
 def data_source(prometheus_url: str) -> Fields:
-    """Where Grafana finds Prometheus."""
+    """The data source that points Grafana to Prometheus."""
     return {
         "uid": SOURCE_UID,
         "name": "splitbrain",
@@ -44,7 +44,7 @@ def data_source(prometheus_url: str) -> Fields:
 
 
 def folder() -> Fields:
-    """The folder of all dashboards of ours."""
+    """The folder that holds all of splitbrain's dashboards."""
     return {"uid": FOLDER_UID, "title": "splitbrain"}
 
 
@@ -52,9 +52,9 @@ def dashboard(plans: Sequence[Plan], *, from_ms: int, to_ms: int, panels: Sequen
     """The dashboard of an experiment.
 
     Args:
-        plans: of the runs that are pushed, all of one experiment.
-        from_ms, to_ms: the time that they cover, in ms since 1970.
-        panels: None: all that such runs may have data for.
+        plans: the plans of the runs to push, all of one experiment.
+        from_ms, to_ms: the period that the runs cover, in ms since 1970.
+        panels: by default, all panels that such runs may have data for.
     """
     margin_ms = max(MARGIN_MS, round(MARGIN_SHARE * (to_ms - from_ms)))
     placed = [
@@ -77,7 +77,7 @@ def dashboard(plans: Sequence[Plan], *, from_ms: int, to_ms: int, panels: Sequen
 
 
 def annotation(fault: FaultRecord, run: str, uid: str, *, start_ns: int, end_ns: int) -> Fields:
-    """The window of a fault.
+    """The annotation that marks the period in which a fault was active.
 
     Args:
         start_ns: the wall time of the run's start.
@@ -94,7 +94,7 @@ def annotation(fault: FaultRecord, run: str, uid: str, *, start_ns: int, end_ns:
 
 
 def _variable(label: str, experiment: str) -> Fields:
-    """A variable with the values of a label; all of them at first."""
+    """A dashboard variable over the values of a label, with all of them selected by default."""
     if label == "run":
         query = f'label_values(splitbrain_run_info{{experiment="{escaped(experiment)}"}}, run)'
     else:

@@ -22,14 +22,14 @@ _FIRST_GROUPS = f"at most {MAX_GROUPS} groups of a service"
 
 
 class Query(NamedTuple):
-    """A PromQL expression and what its curves are called."""
+    """A PromQL expression, and the legend of its curves."""
 
     expression: str
     legend: str
 
 
 class State(NamedTuple):
-    """What a value means, and its colour by one of Grafana's names."""
+    """A value of a state timeline, with its label and the Grafana name of its colour."""
 
     value: int
     word: str
@@ -37,7 +37,7 @@ class State(NamedTuple):
 
 
 class Panel(NamedTuple):
-    """One panel; `shown` says whether a run of a plan may have data for it, and `family` whether a run has."""
+    """A dashboard panel. `shown` predicts from a plan whether its runs may have data for the panel."""
 
     title: str
     unit: str
@@ -212,8 +212,8 @@ PANELS: tuple[Panel, ...] = (
 
 def panels_of(plans: Iterable[Plan]) -> list[Panel]:
     """The panels that a run of one of these plans may have data for, by the events that its systems declare."""
-    known = list(plans)
-    return [panel for panel in PANELS if any(panel.shown(plan) for plan in known)]
+    all_plans = list(plans)
+    return [panel for panel in PANELS if any(panel.shown(plan) for plan in all_plans)]
 
 
 def panels_with(families: Collection[str]) -> list[Panel]:
@@ -222,7 +222,7 @@ def panels_with(families: Collection[str]) -> list[Panel]:
 
 
 def written(panel: Panel, number: int, *, source: str, at: tuple[int, int]) -> dict[str, Any]:
-    """A panel as a dashboard's JSON has it.
+    """A panel in the JSON form of a dashboard.
 
     Args:
         source: the uid of the data source.
@@ -231,13 +231,13 @@ def written(panel: Panel, number: int, *, source: str, at: tuple[int, int]) -> d
     data_source = {"type": "prometheus", "uid": source}
     targets = [
         {
-            "refId": chr(ord("A") + place),
+            "refId": chr(ord("A") + index),
             "datasource": data_source,
             "expr": query.expression,
             "legendFormat": query.legend,
             **({"format": "table", "instant": True} if panel.kind == "table" else {"range": True}),
         }
-        for place, query in enumerate(panel.queries)
+        for index, query in enumerate(panel.queries)
     ]
     return {
         "id": number,
@@ -251,6 +251,6 @@ def written(panel: Panel, number: int, *, source: str, at: tuple[int, int]) -> d
 
 
 def _mappings(panel: Panel) -> list[dict[str, Any]]:
-    """Grafana's value mappings: a word and a colour in the place of a number."""
+    """Grafana's value mappings, which show a label and a colour instead of a number."""
     options = {str(state.value): {"text": state.word, "color": state.colour} for state in panel.states}
     return [{"type": "value", "options": options}] if options else []

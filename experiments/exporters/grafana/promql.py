@@ -20,8 +20,8 @@ def latest(series: str) -> str:
 def per_second(counter: str) -> str:
     """The rate of each series of a selector.
 
-    It reaches from the last sample before the window to the last one in it, since `rate` alone would miss what is
-    counted between two windows. `rate` serves the first window, and `irate` a window without a sample.
+    The rate is taken from the last sample before the window to the last one in it, since `rate` alone would miss what
+    is counted between two windows. `rate` serves the first window, and `irate` a window without a sample.
     """
     seconds = f"max by (run) ({_increase(ELAPSED)} > 0)"
     exact = f"({_increase(counter)}) / on (run) group_left () {seconds}"

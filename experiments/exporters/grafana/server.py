@@ -15,7 +15,7 @@ from grafana_api.grafana_api import GrafanaAPI, GrafanaClientError, GrafanaServe
 from splitbrain.experiments.exporters.grafana.dashboard import FOLDER_UID, LEAST_VERSION, Fields
 
 TIMEOUT_S = 10.0
-MOST_ANNOTATIONS = 5000  # that are requested of one run, beyond the number of its faults
+MOST_ANNOTATIONS = 5000  # annotations to fetch for a run, in addition to one per fault
 CONFLICT, FORBIDDEN, NOT_FOUND, PRECONDITION = 409, 403, 404, 412
 T = TypeVar("T")
 
@@ -29,7 +29,7 @@ class Grafana:
 
     def __init__(self, url: str, token: str, *, timeout_s: float = TIMEOUT_S) -> None:
         """`url`: with its scheme, and a path if Grafana is served under one. Raises GrafanaError if it is invalid."""
-        if not re.fullmatch(r"[!-~]+", token):  # else a library's error message would show it
+        if not re.fullmatch(r"[!-~]+", token):  # otherwise a library's error message would reveal the token
             raise GrafanaError("the token holds what no token does: blanks, line feeds or characters outside ASCII")
         parts = urlsplit(url)
         try:
@@ -53,17 +53,17 @@ class Grafana:
         self._api.s.max_redirects = 0  # a POST would arrive as a GET, and without the token on another host
 
     def version(self) -> str:
-        """The server's version, "" if it does not report one. Raises GrafanaError if it is too old for what we send."""
+        """The server's version, "" if it does not report one. Raises GrafanaError if it is older than LEAST_VERSION."""
         health = self._fields(self._call("ask for its health", lambda: self._api.GET("/health")), "health")
         version = str(health.get("version", ""))
-        found = re.match(r"(\d+)\.(\d+)", version)
-        if found and (int(found[1]), int(found[2])) < LEAST_VERSION:
+        match = re.match(r"(\d+)\.(\d+)", version)
+        if match and (int(match[1]), int(match[2])) < LEAST_VERSION:
             least = ".".join(map(str, LEAST_VERSION))
             raise GrafanaError(f"{self.url} runs Grafana {version}; splitbrain needs {least} or later")
         return version
 
     def put_data_source(self, source: Fields) -> None:
-        """Create a data source, or bring the one of its uid to this state."""
+        """Create a data source, or update the one with the same uid."""
         doing = "write the data source"
         try:
             self._api_call(lambda: self._api.POST("/datasources", json=source))
@@ -87,7 +87,7 @@ class Grafana:
         return self._refused(f"write the {what}", error)
 
     def put_folder(self, folder: Fields) -> None:
-        """Create a folder, or bring the one of its uid to this state."""
+        """Create a folder, or update the one with the same uid."""
         doing = "write the folder"
         try:
             self._api_call(lambda: self._api.POST("/folders", json=folder))
@@ -101,9 +101,9 @@ class Grafana:
                 raise self._not_ours("folder", folder["title"], again) from again
 
     def put_dashboard(self, dashboard: Fields) -> str:
-        """Create or replace the dashboard of its uid. Returns its address."""
-        whole = {"dashboard": dashboard, "folderUid": FOLDER_UID, "overwrite": True, "message": "splitbrain"}
-        answer = self._call("write the dashboard", lambda: self._api.POST("/dashboards/db", json=whole))
+        """Create a dashboard, or replace the one with the same uid. Returns its URL."""
+        body = {"dashboard": dashboard, "folderUid": FOLDER_UID, "overwrite": True, "message": "splitbrain"}
+        answer = self._call("write the dashboard", lambda: self._api.POST("/dashboards/db", json=body))
         return self._address(str(self._fields(answer, "dashboard").get("url", f"/d/{dashboard['uid']}")))
 
     def _address(self, path: str) -> str:
@@ -112,36 +112,36 @@ class Grafana:
         return self.url.removesuffix(below) + path if path.startswith(f"{below}/") else self.url + path
 
     def put_annotations(self, uid: str, run: str, wanted: list[Fields]) -> None:
-        """Make the annotations of a run on a dashboard exactly these: each is known by its tag `fault:NUMBER`."""
+        """Add, update and remove a run's annotations until they equal `wanted`, matched by the tag `fault:NUMBER`."""
         present: dict[str, Fields] = {}
         stale = []
-        tags = {_fault_tag(one["tags"]) for one in wanted}
-        for found in self._annotations(uid, run, limit=len(wanted) + MOST_ANNOTATIONS):
-            tag = _fault_tag(found.get("tags", ()))
+        tags = {_fault_tag(annotation["tags"]) for annotation in wanted}
+        for stored in self._annotations(uid, run, limit=len(wanted) + MOST_ANNOTATIONS):
+            tag = _fault_tag(stored.get("tags", ()))
             if tag in present or tag not in tags:
-                stale.append(found)
+                stale.append(stored)
             else:
-                present[tag] = found
-        for one in wanted:
-            known = present.get(_fault_tag(one["tags"]))
-            if known is None:
-                self._call("write an annotation", lambda: self._api.POST("/annotations", json=one))  # noqa: B023
-            elif not _same(known, one):
-                changed = {key: one[key] for key in ("time", "timeEnd", "tags", "text")}
-                path = f"/annotations/{known['id']}"
+                present[tag] = stored
+        for annotation in wanted:
+            existing = present.get(_fault_tag(annotation["tags"]))
+            if existing is None:
+                self._call("write an annotation", lambda: self._api.POST("/annotations", json=annotation))  # noqa: B023
+            elif not _same(existing, annotation):
+                changed = {key: annotation[key] for key in ("time", "timeEnd", "tags", "text")}
+                path = f"/annotations/{existing['id']}"
                 self._call("change an annotation", lambda: self._api.PATCH(path, json=changed))  # noqa: B023
-        for found in stale:
-            path = f"/annotations/{found['id']}"
+        for stored in stale:
+            path = f"/annotations/{stored['id']}"
             self._call("remove an annotation", lambda: self._api.DELETE(path))  # noqa: B023
 
     def _annotations(self, uid: str, run: str, *, limit: int) -> list[Fields]:
         query = urlencode([("dashboardUID", uid), ("tags", "splitbrain"), ("tags", f"run:{run}"), ("limit", limit)])
-        found = self._call("read annotations", lambda: self._api.GET(f"/annotations?{query}"))
-        if not isinstance(found, list) or not all(isinstance(one, dict) for one in found):
-            raise GrafanaError(f"{self.url} answered no list of annotations: {_short(found)}")
-        return found
+        answer = self._call("read annotations", lambda: self._api.GET(f"/annotations?{query}"))
+        if not isinstance(answer, list) or not all(isinstance(annotation, dict) for annotation in answer):
+            raise GrafanaError(f"{self.url} answered no list of annotations: {_short(answer)}")
+        return answer
 
-    # what can go wrong
+    # Error handling
 
     def _call(self, doing: str, call: Callable[[], T]) -> T:
         try:
@@ -194,9 +194,9 @@ def _fault_tag(tags: Any) -> str:
     return next((str(tag) for tag in tags if str(tag).startswith("fault:")), "")
 
 
-def _same(known: Fields, wanted: Fields) -> bool:
+def _same(existing: Fields, wanted: Fields) -> bool:
     plain = ("time", "timeEnd", "text")
-    return all(known.get(key) == wanted[key] for key in plain) and sorted(known.get("tags", ())) == wanted["tags"]
+    return all(existing.get(key) == wanted[key] for key in plain) and sorted(existing.get("tags", ())) == wanted["tags"]
 
 
 def _short(value: Any) -> str:
