@@ -1,13 +1,13 @@
 """A bully election without a quorum: the highest reachable node leads.
 
-Source: Garcia-Molina, "Elections in a distributed computing system", 1982: its bully algorithm, with heartbeats in
-place of its assumption that a silent node is a dead one. Under a partition that assumption fails, and each side
-elects a leader of its own: the split brain that a quorum prevents. The leader serves a key-value store and copies
-writes to the others without waiting, so both sides accept writes.
+Source: Garcia-Molina, "Elections in a distributed computing system", 1982: its bully algorithm, with heartbeats instead
+of its assumption that a silent node is a dead one. Under a partition that assumption fails, and each side elects a
+leader of its own: the split brain that a quorum prevents. The leader serves a key-value store and copies writes to the
+others without waiting, so both sides accept writes.
 
 A server that knows the last round begins the next one, so two sides of a partition lead in the same round. A server
 that was down does not know the last round, because a leader may have announced itself meanwhile. It begins a new series
-of rounds, which neither another server nor an earlier incarnation of its own begins.
+of rounds, unique to this server and incarnation.
 """
 
 from typing import ClassVar
@@ -60,12 +60,12 @@ class BullySettings(Settings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = []
+        problems = []
         if self.heartbeat_ns <= 0:
-            found.append(("heartbeat_ns", "a heartbeat must be above 0"))
+            problems.append(("heartbeat_ns", "a heartbeat must be above 0"))
         if self.timeout_ns <= self.heartbeat_ns:
-            found.append(("timeout_ns", "the time-out must be longer than the heartbeat"))
-        return found
+            problems.append(("timeout_ns", "the time-out must be longer than the heartbeat"))
+        return problems
 
 
 class Bully(Actor):
@@ -90,7 +90,7 @@ class Bully(Actor):
 
     @classmethod
     def bounds(cls, settings: BullySettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`. The paper's network is never lossy or late; here a heartbeat or two may be.
+        """Bound message delays. The paper's network is never lossy or late; here a heartbeat or two may be.
 
         A request and its answer share the time-out, with the network's normal delays and a second such fault.
         """
@@ -125,7 +125,7 @@ class Bully(Actor):
         return tuple(peer for peer in self.others if self.heard_ns.get(peer, -1) >= since)
 
     def on_heartbeat(self) -> None:
-        """Send heartbeats; start an election if other nodes are reachable than at the last one."""
+        """Send heartbeats; start an election if the set of reachable nodes has changed since the last one."""
         self.node.set_timer("heartbeat", self.settings.heartbeat_ns)
         for peer in self.others:
             self.node.send(peer, Alive())
@@ -152,11 +152,11 @@ class Bully(Actor):
     def new_series(self, known: int) -> int:
         """The first round of a series that only this server begins, and only once, since it saves its round."""
         servers = len(self.others) + 1
-        place = sum(peer < self.node.id for peer in self.others)
-        return ((known // SERIES // servers + 1) * servers + place) * SERIES
+        rank = sum(peer < self.node.id for peer in self.others)
+        return ((known // SERIES // servers + 1) * servers + rank) * SERIES
 
     def become_candidate(self, election: int) -> None:
-        """Ask all higher nodes; if none answers in time, this one leads."""
+        """Challenge all higher nodes; if none answers in time, this node leads."""
         self.enter_round(election)
         self.knows_last = True
         self.role, self.leader = "candidate", None
@@ -214,7 +214,7 @@ class Bully(Actor):
     # clients
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """Answer at once if this node takes itself for the leader; it needs no other node's answer."""
+        """Reply at once if this node believes that it leads, without waiting for any other node."""
         command = request.command
         if self.role != "leader":
             self.node.send(client, Redirect(command.process, command.serial, self.leader))

@@ -1,7 +1,7 @@
 """Gossip: one rumour, pushed and pulled between random pairs of nodes until all know it.
 
 Source: Demers et al., "Epidemic algorithms for replicated database maintenance", 1987, §1.3: in each round a node picks
-another at random; with push it sends its rumour, with pull it asks for one. Pull finishes faster than push once most
+another at random; with push it sends its rumour, with pull it requests one. Pull finishes faster than push once most
 nodes know the rumour (the share of the others is squared each round, not divided by e), so push-pull takes about
 log2(n) + ln(n) rounds at most. The first node starts the rumour; a client's write replaces it by a later one, a read
 returns the node's rumour.
@@ -21,19 +21,19 @@ NEWS: Value = "news"
 class Push(Message, frozen=True):
     """The latest rumour that the sender knows."""
 
-    version: tuple[int, NodeId]  # counts up; of two equal counts that of the larger node is later
+    version: tuple[int, NodeId]  # (counter, node); the larger node breaks ties
     value: Value
-    is_answer: bool = False  # it ends an exchange: answers to answers would multiply while messages are doubled
+    is_answer: bool = False  # ends an exchange: replies to replies would multiply if messages are duplicated
 
 
 class Pull(Message, frozen=True):
-    """The sender asks for a later rumour than this."""
+    """A request for a rumour later than this version."""
 
     version: tuple[int, NodeId]
 
 
 class Heard(Event, frozen=True):
-    """The emitting node has got this rumour."""
+    """The emitting node has learned this rumour."""
 
     version: tuple[int, NodeId]
 
@@ -53,7 +53,7 @@ NOTHING: tuple[int, NodeId] = (0, 0)
 
 
 class Gossip(Actor):
-    """One node. Its rumour is not saved: after a restart it asks again. Its counter is saved."""
+    """One node. It saves its counter, but not its rumour, which it must learn again after a restart."""
 
     settings_type = GossipSettings
     volatile: ClassVar = {"version": tuple[int, NodeId], "value": Value, "begun": int}
@@ -75,7 +75,7 @@ class Gossip(Actor):
         self.node.set_timer("round", self.draws.randrange(self.settings.interval_ns))
 
     def on_round(self) -> None:
-        """Send a random node this one's rumour, or ask it for its own (§1.3)."""
+        """Push this node's rumour to a random node, or pull that node's (§1.3)."""
         self.node.set_timer("round", self.settings.interval_ns)
         others = len(self.node.peers) - 1
         if not others:
@@ -89,7 +89,7 @@ class Gossip(Actor):
             self.node.send(peer, Pull(self.version))
 
     def on_push(self, peer: NodeId, push: Push) -> None:
-        """Take a later rumour; send the sender this node's if that is later and the sender pulls."""
+        """Adopt a later rumour; with push-pull, reply to an earlier one with this node's."""
         if push.version > self.version:
             self.learn(push.version, push.value)
         elif push.version < self.version and self.settings.style == "push-pull" and not push.is_answer:
@@ -122,7 +122,7 @@ class Gossip(Actor):
         assert self.version != NOTHING or self.value is None
 
     def check_with_peers(self, peers: Mapping[NodeId, "Gossip"]) -> None:
-        """See `Actor.check_with_peers`: of two rumours with one version neither would replace the other."""
+        """Versions must be unique: of two rumours with one version, neither would replace the other."""
         same = (peer for peer in peers.values() if peer.version == self.version)
         assert all(peer.value == self.value for peer in same), "a version names one rumour"
 

@@ -1,13 +1,16 @@
 """A Dynamo-style store, with one file for each mechanism. Read `dynamo.py` first, which combines them into a server.
 
-write, read   a coordinator asks the owners of a key, and answers after w or r of them
-hints         writes for an owner that is down
-anti_entropy  replicas compare their data
-tombstones    when a deleted key may be forgotten
-ring          a server's view of the owners of each key; `lost_partitions` has what it drops after an absence
-ring_changes  servers join, leave and take over, by the operators' `ring_commands`, which `command_gossip` spreads
-refusals      which refusals of commands stand; `last_member` keeps the ring from ending up empty
-swim          failure detection, spread by `membership_gossip`; `phi_detector` is the alternative
-replica       the data of one server
-client        clients that carry the causal contexts of their reads
+write, read     a coordinator sends a request to the owners of a key, and replies after w or r of them
+hints           hinted handoff of writes for an owner that is down
+anti_entropy    replicas compare their data
+tombstones      garbage collection of deleted keys
+ring            a server's view of the owners of each key; `lost_partitions` cleans up after an absence
+ring_changes    servers join, leave and replace others, on operators' `ring_commands`, spread by `command_gossip`
+refusals        withdraws wrong refusals of commands; `last_member` keeps the ring from becoming empty
+swim            failure detection, spread by `membership_gossip`; `phi_detector` is the alternative
+replica         the data of one server
+client          clients that carry the causal contexts of their reads
+
+In identifiers, a node's `place` is its membership state, its `seat` identifies the token ranges that it holds, an
+`heir` is a replacement or next owner, and a `stand_in` is a fallback node of a sloppy quorum.
 """

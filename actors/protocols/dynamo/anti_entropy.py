@@ -16,11 +16,11 @@ from splitbrain.actors.protocols.dynamo.replica import encode
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.state.ring import Ring
 
-WHOLE = -1  # in place of a leaf: all keys of the partition
+WHOLE = -1  # a leaf number that means all keys of the partition
 
 
 class AntiEntropy(HintedHandoff):
-    """Compares and repairs in the background."""
+    """The layer that compares and repairs replicas in the background."""
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
@@ -40,17 +40,17 @@ class AntiEntropy(HintedHandoff):
                 for owner in self.ring.owners(partition):
                     if owner != self.node.id:
                         shared.setdefault(owner, []).append(partition)
-            self._sharing = self.ring, {owner: tuple(found) for owner, found in sorted(shared.items())}
+            self._sharing = self.ring, {owner: tuple(partitions) for owner, partitions in sorted(shared.items())}
         return self._sharing[1]
 
     def on_anti_entropy_due(self) -> None:
         """Compare with one other owner, drawn at random from the healthy ones."""
         self.node.set_timer("anti_entropy", self.settings.anti_entropy_every_ns)
         sharing = self.sharing()
-        able = [peer for peer in sharing if self.is_up(peer)]
-        if not able or not self.knows_ring():
+        healthy = [peer for peer in sharing if self.is_up(peer)]
+        if not healthy or not self.knows_ring():
             return
-        peer = self.partners.choice(able)
+        peer = self.partners.choice(healthy)
         if self.settings.anti_entropy == "full":
             for partition in sharing[peer]:
                 keys = tuple(sorted((key, self.fingerprints[key]) for key in self.tree(partition)))
@@ -59,10 +59,10 @@ class AntiEntropy(HintedHandoff):
             self.say(peer, CompareRoots(tuple((partition, self.tree(partition).root) for partition in sharing[peer])))
 
     def say(self, peer: NodeId, message: Message, keys: int = 0) -> None:
-        """Send a message, and count its bytes.
+        """Send an anti-entropy message, and record its size.
 
-        Sends nothing by an outdated ring. After a pause, a node may find requests from before it was removed. The
-        others have collected tombstones since, and would take its copies for new writes.
+        Sends nothing while this node's ring may be outdated. After a pause, its inbox may hold requests from before it
+        was removed. The other nodes have collected tombstones since, and would mistake its copies for new writes.
         """
         if self.knows_ring():
             self.node.send(peer, message)
@@ -76,7 +76,7 @@ class AntiEntropy(HintedHandoff):
                 self.say(peer, Compare(partition, 0, (0,), tuple(tree.children(0, (0,)).items())))
 
     def on_compare(self, peer: NodeId, compare: Compare) -> None:
-        """Compare the next level, or the keys."""
+        """Descend one level where the hashes differ; at the leaves, compare the keys."""
         tree = self.tree(compare.partition)
         below = tuple(tree.differing(compare.level, compare.nodes, dict(compare.hashes)))
         level = compare.level + 1
@@ -90,12 +90,12 @@ class AntiEntropy(HintedHandoff):
             self.say(peer, CompareKeys(compare.partition, below, keys))
 
     def on_compare_keys(self, peer: NodeId, compare: CompareKeys) -> None:
-        """Send the copies that differ on the peer, and ask for those that differ here."""
+        """Send the copies that differ on the peer, and request those that differ here."""
         tree, theirs = self.tree(compare.partition), dict(compare.keys)
         if compare.leaves == (WHOLE,):
             mine = {key: self.fingerprints[key] for key in tree}
         else:
-            mine = {key: mark for leaf in compare.leaves for key, mark in tree.bucket(leaf)}
+            mine = {key: fingerprint for leaf in compare.leaves for key, fingerprint in tree.bucket(leaf)}
         differing = sorted(key for key in mine.keys() | theirs.keys() if mine.get(key) != theirs.get(key))
         if differing:
             batch = differing[: self.settings.batch]
@@ -106,7 +106,7 @@ class AntiEntropy(HintedHandoff):
         return tuple((key, self.store[key].clock) for key in keys if key in self.store)
 
     def on_repair(self, peer: NodeId, repair: Repair) -> None:
-        """Merge the peer's copies, and send those that it asked for."""
+        """Merge the peer's copies, and send those that it requested."""
         for key, clock in repair.copies:
             self.merge(key, clock)
         copies = self.copies(list(repair.wanted))

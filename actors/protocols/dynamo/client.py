@@ -34,13 +34,13 @@ UNSEEN = Seen(b"", ())
 
 
 class ContextWorkload(SettlingWorkload, frozen=True):
-    """A workload for stores with contexts. Its last stretch, `settle`, is reads only: all keys in turn."""
+    """A workload for stores with causal contexts. Its last phase, `settle`, only reads: all keys in turn."""
 
     model: ClassVar[str] = "siblings"
 
-    r: int | Named | None = None  # the answers that a read needs; without it, as many as the system says
+    r: int | Named | None = None  # the replies that a read needs; by default the system's `r`
     w: int | Named | None = None
-    once: bool = False  # whether each put is by a client of its own, which reads the key, writes it, and never returns
+    once: bool = False  # whether each put comes from a new client, which reads the key, writes it, and never returns
 
 
 class ContextClient(SettlingClient):
@@ -56,10 +56,10 @@ class ContextClient(SettlingClient):
     def __init__(self, node: Node, settings: ClientSettings) -> None:
         super().__init__(node, settings)
         self.sessions: dict[int, dict[str, Seen]] = {}
-        self.planned: dict[int, Call] = {}  # process -> the put that it reads a key for
+        self.planned: dict[int, Call] = {}  # process -> the put that follows its current read
 
     def next_call(self, slot: Slot) -> Call:
-        """See `Client.next_call`; with `once`, each put is by a new process, which reads the key first."""
+        """With `once`, each put comes from a new process, which reads the key first."""
         workload = self.settings.workload
         if not isinstance(workload, ContextWorkload) or not workload.once or self.settles(workload):
             return super().next_call(slot)
@@ -74,11 +74,11 @@ class ContextClient(SettlingClient):
         return Call("get", call.key, None)
 
     def settled_number(self) -> int:
-        """See `SettlingClient.settled_number`; here each pool reads all keys, since regions may see different data."""
+        """Each pool reads all keys, since regions may see different data."""
         return self.settled + self.settings.pool
 
     def value_for(self, slot: Slot, call: Call, key: str) -> Value:
-        """See `Client.value_for`; a write also has the values that its process has seen of the key."""
+        """A write's value also lists the values of the key that its process has seen."""
         if call.function not in ("put", "delete"):
             return call.value
         return (call.value, *self.seen_by(slot.process, key).values)  # type: ignore[arg-type]
@@ -87,7 +87,7 @@ class ContextClient(SettlingClient):
         return self.sessions.get(process, {}).get(key, UNSEEN)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
-        """See `Caller.request_for`; the request carries its process's context."""
+        """The request carries its process's context."""
         assert slot.open is not None
         return self.message_for(slot.open)
 
@@ -108,20 +108,20 @@ class ContextClient(SettlingClient):
             assert isinstance(value, tuple)
             value = value[0]
         context = self.seen_by(process, key).context
-        first = self.settings.processes[self.places[process]]  # in this one's seat
+        first = self.settings.processes[self.places[process]]  # the first process of this slot
         seat = -1 if process == first else first
         return Put(process, serial, key, value, command.function == "delete", context, w, seat)
 
     def on_answer(self, server: NodeId, answer: Answer) -> None:
-        """End the operation; the process keeps the context that came with the answer."""
+        """Complete the operation; the process keeps the context that came with the reply."""
         slot = self.slot_of(answer.process, answer.serial)
         if slot is None:
             return
         assert slot.open is not None
         command = slot.open
         if answer.error is not None:
-            several = slot.attempts > 1 and outcome_of(answer.error) == "fail"
-            self.end(slot, "copy-refused" if several else answer.error, None)
+            was_retried = slot.attempts > 1 and outcome_of(answer.error) == "fail"
+            self.end(slot, "copy-refused" if was_retried else answer.error, None)
             if answer.process != slot.process:
                 self.sessions.pop(answer.process, None)
             return
@@ -131,7 +131,7 @@ class ContextClient(SettlingClient):
         self.end(slot, None, self.result(command, answer))
 
     def written(self, command: Command) -> tuple[Value, ...]:
-        """A process's view of a key after an acknowledged write: that write alone, which covers all before it."""
+        """A process's view of a key after an acknowledged write: that write alone, which replaces what it saw."""
         if command.function == "write":
             return (command.value,)
         assert isinstance(command.value, tuple)
@@ -146,11 +146,11 @@ class ContextClient(SettlingClient):
         return command.value
 
     def on_deadline(self) -> None:
-        """See `Client.on_deadline`; a process that gave up has no session any more."""
+        """Also drop the sessions of processes that timed out."""
         super().on_deadline()
-        present = {slot.process for slot in self.slots}
-        for of_process in (self.sessions, self.planned):
-            for process in [process for process in of_process if process not in present]:
-                del of_process[process]
+        active = {slot.process for slot in self.slots}
+        for by_process in (self.sessions, self.planned):
+            for process in [process for process in by_process if process not in active]:
+                del by_process[process]
 
     handlers: ClassVar = {Answer: on_answer, Load: Client.on_load}

@@ -1,7 +1,7 @@
-"""Operators' commands spread by gossip, with their outcomes, so that no server goes by an outdated one for long.
+"""Operators' commands and their outcomes spread by gossip, so that no server acts on an outdated command for long.
 
-They travel in one message with the members' records. So a server that was away has the later commands when it knows
-the ring again, and one that hears that a command was done also hears of the changes that it made.
+They travel in one message with the membership records. So a server that was away has the later commands as soon as it
+has the current ring, and a server that learns that a command is done also learns of the changes that it made.
 """
 
 from typing import ClassVar
@@ -11,11 +11,11 @@ from splitbrain.actors.operator import ChangeMembers, CommandRefused
 from splitbrain.actors.protocols.dynamo.membership_gossip import Exchange
 from splitbrain.actors.protocols.dynamo.ring_commands import RingCommands, names_of
 
-UNASKED = -1  # in place of the number of a question
+UNASKED = -1  # the request number of an exchange that nobody requested
 
 
 class CommandExchange(Message, frozen=True):
-    """An `Exchange`, and the last command for each server that the sender knows, with the outcomes of these."""
+    """An `Exchange`, plus the last command that the sender knows for each server, with their outcomes."""
 
     exchange: Exchange
     commands: tuple[ChangeMembers, ...]
@@ -25,10 +25,10 @@ class CommandExchange(Message, frozen=True):
 
 
 class CommandGossip(RingCommands):
-    """Passes commands on, and answers a peer that repeats one which has ended."""
+    """The layer that gossips commands, and updates a peer that repeats a command which has already ended."""
 
     def send_exchange(self, peer: NodeId, exchange: Exchange) -> None:
-        """See `Gossip.send_exchange`; earlier commands are left out, since the last ones call them off."""
+        """Attach the last command for each server; earlier commands are superseded, and left out."""
         if not self.commands:
             super().send_exchange(peer, exchange)
             return
@@ -43,7 +43,7 @@ class CommandGossip(RingCommands):
         return ()
 
     def on_command_exchange(self, peer: NodeId, news: CommandExchange) -> None:
-        """Take up commands, records and outcomes, and go on if something was new or this server was away."""
+        """Merge commands, records and outcomes; advance the open commands if any was new or this server was away."""
         was_away = self.away
         commands = {change.command: change for change in news.commands if change.command not in self.commands}
         done = [number for number in news.done if number not in self.done]
@@ -59,18 +59,18 @@ class CommandGossip(RingCommands):
             self.go_on()
 
     def believes(self, peer: NodeId, refusal: CommandRefused) -> bool:
-        """Whether a refusal that a peer sends counts here; `refusals` overrides it."""
+        """Whether to trust a refusal that a peer sends; `Refusals` overrides it."""
         return True
 
     def adopt(self, refusal: CommandRefused) -> None:
-        """End an open command that another server has refused, unless it may be done soon."""
+        """End an open command that another server has refused, unless one of its nodes is joining or leaving."""
         number = refusal.command
         is_under_way = not names_of(self.commands[number]).isdisjoint(self.changers())
         if number not in self.ended and not is_under_way:
             self.end(refusal)
 
     def on_change_members(self, sender: NodeId, change: ChangeMembers) -> None:
-        """See `RingCommands.on_change_members`; a peer that repeats an ended command has missed something."""
+        """If a peer repeats a command that has ended, it has missed the outcome: send it an exchange."""
         super().on_change_members(sender, change)
         if sender in self.others and change.command in self.ended:
             self.exchange_with(sender, answer=False, question=UNASKED)

@@ -1,8 +1,9 @@
-"""A store without a leader, in the manner of Dynamo: each key has several replicas, and any server takes requests.
+"""A leaderless store in the manner of Dynamo: each key has several replicas, and any server takes requests.
 
-Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", SOSP 2007. The parts, each on top of
-the one before: gossip, swim, phi_detector, ring, replica, write, region_relay, read, hints, anti_entropy,
-tombstones, ring_changes, lost_partitions, ring_commands, command_gossip, refusals, last_member, plain_requests.
+Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", SOSP 2007. The layers, each a subclass
+of the one before: membership_gossip, swim, phi_detector, ring, replica, taken_puts, write, region_relay, read, hints,
+anti_entropy, tombstones, ring_changes, lost_partitions, ring_commands, command_gossip, refusals, last_member,
+plain_requests.
 """
 
 from collections.abc import Sequence
@@ -51,7 +52,7 @@ class Dynamo(PlainRequests):
 
     @classmethod
     def bounds(cls, settings: DynamoSettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`: a copy that is still on its way when its tombstone is forgotten brings the value back."""
+        """Bound message delays: a copy that is still in flight when its tombstone is collected resurrects the value."""
         if settings.tombstones == "keep":
             return ()
         most_ns, why = settings.tombstone_grace_ns / ADD_UP, "a tombstone must outlive every late message"
@@ -59,18 +60,18 @@ class Dynamo(PlainRequests):
 
     @classmethod
     def most_down(cls, settings: DynamoSettings) -> int | None:
-        """See `Actor.most_down`: a replica in memory is lost with its node, so one of a write's W must stay."""
+        """A replica in memory is lost with its node, so one of the W replicas of a write must stay up."""
         if settings.storage == "disk":
             return None
         return quorums_of(settings.r, settings.w, settings.n, ("",) * settings.n).w - 1
 
     @classmethod
     def settle_times(cls, settings: DynamoSettings, duration_ns: int) -> SettleTimes:
-        """See `Actor.settle_times`: an owner gets the writes that it missed as hints, or else by anti-entropy."""
+        """An owner gets the writes that it missed as hints, or else by anti-entropy."""
         times_ns = [0]
         if settings.hinted_handoff:
             every_ns = settings.handoff_every_ns
-            unnoticed_ns = settings.timeout_ns + 2 * every_ns  # a silent owner gets a hint only at the write's time-out
+            unnoticed_ns = settings.timeout_ns + 2 * every_ns  # a silent owner's hint is made at the timeout
             times_ns += (EXPIRED + 1) * every_ns, unnoticed_ns
         hints_last = settings.hinted_handoff and settings.hint_lifetime_ns >= duration_ns and settings.storage == "disk"
         if not hints_last and settings.anti_entropy != "none":
@@ -79,9 +80,9 @@ class Dynamo(PlainRequests):
 
     @classmethod
     def quorums_for(cls, settings: DynamoSettings, workload: Workload | None, regions: Sequence[str]) -> Quorums:
-        """See `Actor.quorums_for`: a workload may name its own levels."""
-        own = workload if isinstance(workload, ContextWorkload) else ContextWorkload()
-        quorums = quorums_of(own.r or settings.r, own.w or settings.w, settings.n, regions)
+        """A workload's `r` and `w` override the system's."""
+        levels = workload if isinstance(workload, ContextWorkload) else ContextWorkload()
+        quorums = quorums_of(levels.r or settings.r, levels.w or settings.w, settings.n, regions)
         overlap = quorums.overlap and settings.quorum == "strict"
         return quorums._replace(overlap=overlap, forgets=settings.storage == "memory")
 
@@ -90,7 +91,7 @@ class Dynamo(PlainRequests):
         self.counting: dict[int, Counting] = {}
 
     def start(self) -> None:
-        """See the parts; the first server emits the store's guarantees."""
+        """Start all layers; the first server emits the store's quorum configuration."""
         super().start()
         if self.rank == 0 and not self.node.incarnation:
             settings = self.settings
@@ -105,7 +106,7 @@ class Dynamo(PlainRequests):
     # scans: one shard if keys are in order, all shards if they are hashed
 
     def on_scan(self, client: NodeId, scan: Scan) -> None:
-        """Ask the first healthy owner of each partition that may hold keys of the range."""
+        """Query the first healthy owner of each partition that may hold keys of the range."""
         layout = self.layout
         partitions = range(layout.partitions)
         if layout.partitioner == "range":
@@ -117,8 +118,8 @@ class Dynamo(PlainRequests):
             shards.setdefault(next(filter(self.is_up, owners), owners[0]), []).append(partition)
         self.ops += 1
         self.counting[self.ops] = Counting(client, scan.process, scan.serial, len(shards), list(shards))
-        for node, asked in shards.items():
-            self.node.send(node, CountKeys(self.ops, tuple(asked), scan.first, scan.last))
+        for node, shard_partitions in shards.items():
+            self.node.send(node, CountKeys(self.ops, tuple(shard_partitions), scan.first, scan.last))
         self.await_until(self.ops)
 
     def on_count_keys(self, asker: NodeId, ask: CountKeys) -> None:
@@ -127,7 +128,7 @@ class Dynamo(PlainRequests):
         self.node.send(asker, KeysCounted(ask.op, count))
 
     def on_keys_counted(self, shard: NodeId, answer: KeysCounted) -> None:
-        """A shard has counted; the client gets (keys, shards asked) once all have."""
+        """Add a shard's count; once all shards have replied, the client gets (keys, shards queried)."""
         op = self.counting.get(answer.op)
         if op is None or shard not in op.waiting:
             return
@@ -147,7 +148,7 @@ class Dynamo(PlainRequests):
             self.node.send(op.client, Answer(op.process, op.serial, "read-timed-out"))
 
     def check(self) -> None:
-        """The invariants of one server."""
+        """Assert the invariants of one server."""
         assert self.store.keys() == self.fingerprints.keys()
         assert sum(len(tree) for tree in self.trees.values()) == len(self.store), "every key is in its tree"
         assert all(op.silent for op in self.writing.values()), "a write that all have answered is forgotten"

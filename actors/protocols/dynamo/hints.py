@@ -1,8 +1,8 @@
-"""Hinted handoff: another node keeps the writes for an owner that is down, and hands them over when it is back.
+"""Hinted handoff: another node stores the writes for an owner that is down, and hands them over when it is back.
 
-Source: Dynamo §4.6. Hints are stored apart from the replica's own keys, survive a crash of their keeper, and expire
-after their lifetime; anti-entropy then brings the writes. An owner gets one batch at a time, the next after its answer,
-so that a node that comes back isn't flooded.
+Source: Dynamo §4.6. Hints are stored apart from the replica's own keys, survive a crash of their holder, and expire
+after their lifetime; anti-entropy then delivers the writes. An owner gets one batch at a time, the next after it has
+acknowledged the last, so that a node that comes back isn't flooded.
 """
 
 from typing import ClassVar
@@ -21,7 +21,7 @@ from splitbrain.actors.state.ring import Ring
 from splitbrain.actors.versions import Clock
 
 HINT = "hint "  # prefix of hints among the facts on disk: "hint 3 k1"
-EXPIRED = 3  # handoff periods: a batch without an answer is sent again
+EXPIRED = 3  # handoff periods after which an unacknowledged batch is sent again
 
 
 class Hint(msgspec.Struct, frozen=True):
@@ -32,14 +32,14 @@ class Hint(msgspec.Struct, frozen=True):
 
 
 class Batch(msgspec.Struct, frozen=True):
-    """The hints that are on their way to an owner."""
+    """A batch of hints in flight to an owner."""
 
     op: int
     since_ns: int
 
 
 class HintedHandoff(Reads):
-    """Keeps hints and hands them over."""
+    """The layer that stores hints and hands them over."""
 
     volatile: ClassVar = {
         **Reads.volatile,
@@ -53,7 +53,7 @@ class HintedHandoff(Reads):
         super().__init__(node, settings)
         self.hints: dict[NodeId, dict[str, Hint]] = {}  # by owner and key
         self.handing: dict[NodeId, Batch] = {}  # by owner
-        self.wall_began_ns = 0  # the wall clock less the monotonic one, when this node started
+        self.wall_began_ns = 0  # the wall clock minus the monotonic clock, when this node started
         self.stand_in_epochs: dict[str, int] = {}  # epochs of this node's events for keys that it doesn't own
 
     def start(self) -> None:
@@ -67,12 +67,12 @@ class HintedHandoff(Reads):
         if self.hints:
             self.node.set_timer("handoff", self.settings.handoff_every_ns)
 
-    # keeping
+    # storing hints
 
     def hint_clock_ns(self) -> int:
         """The wall clock at this node's start, plus the monotonic time since.
 
-        A hint that lives too long brings deleted data back. So jumps of the wall clock while a node runs must not
+        A hint that lives too long resurrects deleted data. So jumps of the wall clock while a node runs must not
         count; the wall clock only shows how long a node was down.
         """
         return self.wall_began_ns + self.node.monotonic_ns()
@@ -102,7 +102,7 @@ class HintedHandoff(Reads):
             self.copy_for_heirs(owner, key, hint)
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
-        """See `Replica.on_write_replica`; a server that was paused or down takes no hint until it knows the ring.
+        """A server that was paused or down accepts no hint until it has the current ring.
 
         The hint may have waited in its inbox for any time: the value may be deleted, and its tombstone collected.
         """
@@ -112,8 +112,8 @@ class HintedHandoff(Reads):
     def joined(self, held: Hint, fresh: Hint) -> Hint:
         """Merge two hints: the result is as old as its oldest remaining write."""
         clock = held.clock.sync(fresh.clock)  # type: ignore[arg-type]
-        left = any(content in clock.siblings for content in held.clock.siblings)
-        return Hint(clock, min(held.since_ns, fresh.since_ns) if left else fresh.since_ns)
+        old_write_survives = any(content in clock.siblings for content in held.clock.siblings)
+        return Hint(clock, min(held.since_ns, fresh.since_ns) if old_write_survives else fresh.since_ns)
 
     def drop_hint(self, owner: NodeId, key: str) -> None:
         held = self.hints[owner]
@@ -125,7 +125,7 @@ class HintedHandoff(Reads):
             self.node.save(**{f"{HINT}{owner} {key}": None})
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
-        """See `RingView.owners_changed`; hints for an owner that loses a partition go to its new owners.
+        """Copy the hints for an owner that loses a partition to the partition's new owners.
 
         The old owner would drop a hint that comes late, and with a sloppy quorum hints may be a write's only copies.
         """
@@ -139,20 +139,21 @@ class HintedHandoff(Reads):
                     self.copy_for_heirs(owner, key, hint)
 
     def is_stray(self, owner: NodeId, key: str) -> bool:
-        """Whether a hint's owner has lost the key. Not by a ring that this node passes through while it catches up.
+        """Whether a hint's owner no longer owns the key; always False while this node catches up after an absence.
 
-        That ring may never have been in force. If it made this node the only owner, the write would be forgotten.
+        The intermediate rings that it sees then may never have been in force. If such a ring made this node the only
+        owner, the write would be lost.
         """
         return not self.away and self.has_lost(owner, self.partition(key))
 
     def pass_on_strays(self) -> None:
-        """Give the next owners the hints that came late for a former one, or were kept during an absence."""
+        """Redirect the hints for former owners: those that came late, or were held during an absence."""
         for owner in sorted(self.hints):
             for key in sorted(key for key in self.hints[owner] if self.is_stray(owner, key)):
                 self.pass_on(owner, key)
 
     def pass_on(self, former: NodeId, key: str) -> None:
-        """Replace a former owner's hint by hints for the next owners and the present ones: a change may be undone."""
+        """Replace a former owner's hint by hints for the next and the current owners, as a change may be undone."""
         hint, owners = self.hints[former][key], self.owners_in(self.ring, key, (NORMAL, LEAVING))
         self.copy_for_heirs(former, key, hint)
         for owner in owners:
@@ -162,25 +163,25 @@ class HintedHandoff(Reads):
             self.drop_hint(former, key)
 
     def next_owners(self, key: str) -> list[NodeId]:
-        """A key's owners after the present change; none while all members seem to leave."""
+        """A key's owners after the current ring change; none while all members seem to be leaving."""
         return self.owners_in(self.next_ring, key, (NORMAL, JOINING))
 
     def owners_in(self, ring: Ring, key: str, places: tuple[int, ...]) -> list[NodeId]:
-        """A key's owners that are in these places. The placeholder of an empty ring is not, and would drop the key."""
+        """A key's owners in these membership states. This excludes an empty ring's placeholder, which drops keys."""
         return [node for node in ring.owners(self.partition(key)) if self.record_of(node).place in places]
 
     def copy_for_heirs(self, owner: NodeId, key: str, hint: Hint) -> None:
-        """Keep a hint for the next owners too, if its owner is none of them."""
-        heirs = self.next_owners(key)
-        for heir in () if owner in heirs else heirs:
-            self.keep_hint(heir, key, hint.clock, age_ns=self.hint_clock_ns() - hint.since_ns)
+        """Also store the hint for the key's next owners, unless `owner` is one of them."""
+        next_owners = self.next_owners(key)
+        for next_owner in () if owner in next_owners else next_owners:
+            self.keep_hint(next_owner, key, hint.clock, age_ns=self.hint_clock_ns() - hint.since_ns)
 
     def has_lost(self, owner: NodeId, partition: int) -> bool:
-        """Whether a node is no owner now and after the change; until then the change may be taken back."""
+        """Whether a node owns the partition neither now nor after the change, which may still be cancelled."""
         return owner not in (*self.ring.owners(partition), *self.next_ring.owners(partition))
 
     def hinted(self, key: str) -> Clock | None:
-        """The merged hints of a key for all owners, without expired ones: they could bring deleted data back."""
+        """The merged hints of a key for all owners. Drops expired hints, which could resurrect deleted data."""
         merged: Clock | None = None
         for owner in [*self.hints]:
             hint = self.hints[owner].get(key)
@@ -193,22 +194,22 @@ class HintedHandoff(Reads):
         return merged
 
     def readable(self, key: str) -> Clock | None:
-        """See `Reads.readable`: a stand-in also answers with its hints.
+        """A fallback node also answers reads from its hints.
 
         Data left from its time as an owner is ignored: it may have been deleted since, and the tombstone collected.
         """
-        own, hinted = self.clock_of(key) if self.keeps(self.partition(key)) else None, self.hinted(key)
-        if own is None or hinted is None:
-            return hinted if own is None else own
-        return own.sync(hinted)  # type: ignore[arg-type]
+        stored, hinted = self.clock_of(key) if self.keeps(self.partition(key)) else None, self.hinted(key)
+        if stored is None or hinted is None:
+            return hinted if stored is None else stored
+        return stored.sync(hinted)  # type: ignore[arg-type]
 
     def base_of(self, key: str) -> Record:
-        """See `Writes.base_of`: a stand-in builds on its hints, and keeps one epoch as long as it has all of them."""
-        known = self.readable(key) or self.mechanism.empty
+        """A fallback node builds on its hints, and keeps one epoch for as long as it has all of them."""
+        clock = self.readable(key) or self.mechanism.empty
         if self.keeps(self.partition(key)):
-            own = self.store.get(key)
-            return Record(known, own.epoch if own is not None else 0)
-        return Record(known, self.stand_in_epochs.setdefault(key, self.new_epoch()))
+            stored = self.store.get(key)
+            return Record(clock, stored.epoch if stored is not None else 0)
+        return Record(clock, self.stand_in_epochs.setdefault(key, self.new_epoch()))
 
     # handing over
 
@@ -236,7 +237,7 @@ class HintedHandoff(Reads):
                 self.drop_hint(owner, key)
 
     def hand_over(self, owner: NodeId) -> None:
-        """Send one batch, and wait for its answer."""
+        """Send one batch of hints, and note that it awaits an acknowledgement."""
         held = self.hints[owner]
         self.ops += 1
         batch = Handoff(tuple((key, held[key].clock) for key in sorted(held)[: self.settings.batch]), self.ops)
@@ -245,28 +246,28 @@ class HintedHandoff(Reads):
         self.node.emit(Background("handoff", len(batch.copies), len(encode(batch))))
 
     def takes_hint(self, key: str) -> bool:
-        """Whether this node knows that it owns a key after the present change, if any.
+        """Whether this node knows that it owns a key after the current ring change, if any.
 
-        Else the keeper must keep the hint: this node would forget it, and the next owner may have fetched already.
+        If not, the sender must keep the hint: this node would drop it, and the next owner may have fetched already.
         """
         return self.node.id in self.next_owners(key)
 
     def on_handoff(self, keeper: NodeId, handoff: Handoff) -> None:
         """Merge the hints that another node kept for this one."""
-        mine = [(key, clock) for key, clock in handoff.copies if self.takes_hint(key)]
-        for key, clock in mine:
+        accepted = [(key, clock) for key, clock in handoff.copies if self.takes_hint(key)]
+        for key, clock in accepted:
             self.merge(key, clock)
-        taken = tuple((key, fingerprint(clock)) for key, clock in mine)
+        taken = tuple((key, fingerprint(clock)) for key, clock in accepted)
         self.node.send(keeper, HandedOff(taken, handoff.op))
 
     def on_handed_off(self, owner: NodeId, answer: HandedOff) -> None:
-        """Drop the hints that the owner has taken, unless they grew meanwhile; go on with the next batch.
+        """Drop the hints that the owner has accepted, unless they changed meanwhile, and send the next batch.
 
-        A duplicate answer, or one for a batch that was sent again, starts none: else batches would multiply.
+        A duplicate reply, or a reply to a batch that was resent, triggers no new batch: batches would multiply.
         """
         self.expire_hints()
         held = self.hints.get(owner, {})
-        taken = [key for key, mark in answer.keys if key in held and fingerprint(held[key].clock) == mark]
+        taken = [key for key, digest in answer.keys if key in held and fingerprint(held[key].clock) == digest]
         for key in taken:
             self.drop_hint(owner, key)
         if taken:

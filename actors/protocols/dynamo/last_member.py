@@ -17,10 +17,10 @@ from splitbrain.actors.state.consistency import Requirements
 
 
 class LastMember(Refusals):
-    """Returns to the ring if no other server has this one's keys, or the ring has no member."""
+    """The layer that rejoins the ring if no other server has this server's keys, or if the ring has no member."""
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
-        """See `Gossip.hear`. The only member takes part in every change, so it hears of others only after a split."""
+        """Detect a healed split: a sole member takes part in every change, so news of other members implies one."""
         was_alone = bool(rumours) and self.is_only_member() and not self.changers()
         super().hear(rumours)
         if was_alone and not self.is_only_member():
@@ -38,29 +38,29 @@ class LastMember(Refusals):
         return len(members) == 1 and not self.is_member(members[0].node)
 
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
-        """See `RingView.on_exchange`; a single rumour is no proof of an empty ring, for that of a join may be late."""
+        """Rejoin an empty ring. This needs a full exchange: with single rumours, that of a join may just be late."""
         super().on_exchange(peer, exchange)
         if not self.away and self.is_ring_empty() and self.must_return():
             self.stay()
 
     def must_return(self) -> bool:
-        """Whether this server refills an empty ring: all former members that have keys do, and the last to leave."""
+        """Whether this server must rejoin an empty ring: former members with keys do, and so does the last to leave."""
         left = [record for record in self.records.values() if record.place == LEFT and self.is_up(record.node)]
         mine = self.record_of(self.node.id)
         return mine in left and (bool(self.store) or mine.since == max(record.since for record in left))
 
     def stay(self) -> None:
-        """Announce that this server is a member, later than every removal of it that it has heard of."""
+        """Announce that this server is a member, with a change number above that of every removal that it knows of."""
         mine = self.record_of(self.node.id)
         is_taken = any(seat_of(self.record_of(node)) == seat_of(mine) for node in filter(self.is_member, self.others))
         self.describe_self(place=NORMAL, seat=self.free_seat() if is_taken else mine.seat, since=self.next_change())
 
     def enough(self, needs: Requirements, targets: list[Target]) -> bool:
-        """See `Writes.enough`; an empty ring has no replicas."""
+        """An empty ring has no replicas, so no quorum."""
         return super().enough(needs, targets) and not self.is_ring_empty()
 
     def tell_owned(self) -> None:
-        """See `RingView.tell_owned`; the placeholder of an empty ring is no member."""
+        """The placeholder of an empty ring reports no members and no partitions."""
         if self.is_ring_empty():
             self.node.emit(Owned(0, 0))
         else:

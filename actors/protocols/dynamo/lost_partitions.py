@@ -1,7 +1,7 @@
 """A node that comes back drops the partitions that it lost while it was away.
 
-It has missed their deletes, and their tombstones were collected without it. If it kept them as a former owner does, and
-gained them again or stood in for an owner meanwhile, deleted values would come back.
+It has missed their deletes, and their tombstones were collected without it. If it kept them for a while, as other
+former owners do, and meanwhile regained them or acted as a fallback node, deleted values would come back.
 """
 
 from typing import ClassVar
@@ -16,19 +16,22 @@ from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.state.ring import Ring
 
 ABSENCE = "absence"
-"""The fact on disk, if the rings change during an absence: a restart must not take them for those from before it."""
+"""The key of the `Absence` on disk.
+
+It is saved if the rings change during an absence, so that a restart does not mistake the new rings for the old ones.
+"""
 
 
 class Absence(msgspec.Struct, frozen=True):
     """The partitions of which a node had keys when it went away."""
 
-    owned: tuple[int, ...] = ()  # by the present ring or a former one
+    owned: tuple[int, ...] = ()  # by the current ring or a former one
     gaining: tuple[int, ...] = ()
-    changes: tuple[int, ...] = ()  # by which it was gaining them, see `Rumour.since`
+    changes: tuple[int, ...] = ()  # the ring changes by which it was gaining them, see `Rumour.since`
 
 
 class LostPartitions(RingChanges):
-    """Compares the partitions that a node owns before and after an absence."""
+    """The layer that compares the partitions that a node owns before and after an absence."""
 
     volatile: ClassVar = {**RingChanges.volatile, "absence": Absence, "dropped": list[int]}
     __slots__ = ("absence", "dropped")
@@ -36,14 +39,14 @@ class LostPartitions(RingChanges):
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.absence = Absence()
-        self.dropped: list[int] = []  # for which others may still take it for an owner
+        self.dropped: list[int] = []  # dropped partitions, of which others may still consider it an owner
 
     def start(self) -> None:
-        """Go on with an absence that a crash has interrupted."""
+        """Resume an absence that a crash has interrupted."""
         super().start()
-        known = self.node.load().facts.get(ABSENCE)
-        if known is not None:
-            self.absence = msgspec.convert(known, Absence)
+        saved = self.node.load().facts.get(ABSENCE)
+        if saved is not None:
+            self.absence = msgspec.convert(saved, Absence)
 
     @property
     def owned_before(self) -> list[int]:
@@ -51,7 +54,7 @@ class LostPartitions(RingChanges):
         return list(self.absence.owned)
 
     def ask_for_ring(self) -> None:
-        """See `RingView.ask_for_ring`; what it had just lost may have been dropped before a restart."""
+        """Record the partitions held as the absence begins. Those just lost may have been dropped before a restart."""
         if not self.away:
             me = self.node.id
             planned = (self.next_ring, *self.rings_between())
@@ -71,9 +74,9 @@ class LostPartitions(RingChanges):
             self.node.save(**{ABSENCE: self.absence})
 
     def came_back(self) -> None:
-        """See `RingView.came_back`. Not at each rumour: the rings in between may never have been in force.
+        """Drop the lost partitions only now, not at each rumour: intermediate rings may never have been in force.
 
-        What was fetched for a change that is still under way must stay: this node may have reported that it has it.
+        Keys fetched for a change that is still under way must stay: this node may have reported that it has them.
         """
         are_over = set(self.absence.changes).isdisjoint(self.changes())
         held = (*self.owned_before, *(self.absence.gaining if are_over else ()))
@@ -89,16 +92,16 @@ class LostPartitions(RingChanges):
             self.begin_change()
 
     def stop_reading(self, partitions: list[int]) -> None:
-        """Answer no reads of these partitions either, as long as this node takes their writes without owning them."""
-        every = sorted({*self.dropped, *partitions})
-        self.dropped = [p for p in every if self.keeps(p) and self.node.id not in self.ring.owners(p)]
+        """Ignore reads of these partitions too, for as long as this node accepts their writes without owning them."""
+        candidates = sorted({*self.dropped, *partitions})
+        self.dropped = [p for p in candidates if self.keeps(p) and self.node.id not in self.ring.owners(p)]
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
         super().owners_changed(before)
         self.stop_reading([])
 
     def on_read_replica(self, coordinator: NodeId, read: ReadReplica) -> None:
-        """See `Reads.on_read_replica`; an empty answer would count for a coordinator that goes by the former ring."""
+        """Ignore reads of dropped partitions: an empty reply would count for a coordinator that uses the old ring."""
         if not self.dropped or self.partition(read.key) not in self.dropped:
             super().on_read_replica(coordinator, read)
 

@@ -1,9 +1,10 @@
-"""Membership by gossip: each node's records of the others, and rumours that are added to other messages.
+"""Membership by gossip: each node's records of the others, and rumours that are piggybacked on other messages.
 
-Each node has one record with two parts. Its health is ordered by (incarnation, health): "suspect" and "dead" beat
-"alive" of the same incarnation, and only the node itself can raise its incarnation and be alive again. Its place in the
-ring is ordered by `since`, which counts the changes of the ring: others can remove or replace a lost node, and it hears
-of that when it comes back. A rumour is sent on about log n times and then dropped.
+Each node has one record with two parts. Its health is ordered by (incarnation, health): "suspect" and "dead" override
+"alive" of the same incarnation, and only the node itself can raise its incarnation and be alive again. Its membership
+state (`place`: out, joining, normal, leaving, left) is ordered by `since`, which counts the changes of the ring: others
+can remove or replace a lost node, and it learns of that when it comes back. A rumour is forwarded about log n times and
+then dropped.
 
 Source: Das, Gupta, Motivala, "SWIM: scalable weakly-consistent infection-style process group membership protocol",
 2002, §4.1-4.2.
@@ -27,25 +28,25 @@ SPREAD = 3  # times log2 n: how often a rumour is passed on
 
 
 class Rumour(Message, frozen=True):
-    """A record of a node: its health, and its place in the ring."""
+    """A record of a node: its health, and its membership state (`place`)."""
 
     node: NodeId
     incarnation: int = 0
     health: int = ALIVE
     place: int = NORMAL
-    seat: int = -1  # the node whose tokens it has; -1: its own
-    since: int = 0  # the change of the ring that gave it this place, counted over all nodes
+    seat: int = -1  # the node whose token ranges it holds; -1: its own
+    since: int = 0  # the ring change that put it in this state, counted over all nodes
 
     def beats(self, other: "Rumour") -> bool:
-        """Whether this record has later news of the node's health."""
+        """Whether this record's health is newer than the other's."""
         return (self.incarnation, self.health) > (other.incarnation, other.health)
 
     def moved_after(self, other: "Rumour") -> bool:
-        """Whether this record has later news of the node's place."""
+        """Whether this record's membership state is newer than the other's."""
         return (self.since, self.place) > (other.since, other.place)
 
     def moved_as(self, other: "Rumour") -> "Rumour":
-        """This record's health with the place of another record."""
+        """This record's health with the other's membership state."""
         return Rumour(self.node, self.incarnation, self.health, other.place, other.seat, other.since)
 
 
@@ -54,11 +55,11 @@ class Exchange(Message, frozen=True):
 
     rumours: tuple[Rumour, ...]
     answer: bool  # whether the receiver must send its own records
-    question: int = 0  # the asker's number; comes back with the answer
+    question: int = 0  # the request number, echoed in the reply
 
 
 class Gossip(Actor):
-    """Records of all nodes; a missing one means alive, in its initial place and in incarnation 0."""
+    """The layer that keeps a record of each node. No record means alive, in incarnation 0 and the initial state."""
 
     volatile: ClassVar = {
         "records": dict[NodeId, Rumour],
@@ -72,24 +73,24 @@ class Gossip(Actor):
         self.others = tuple(peer for peer in node.peers if peer != node.id)
         self.rank = node.id - node.peers[0]  # of this server among its peers, from 0
         self.records: dict[NodeId, Rumour] = {}
-        self.spread: dict[NodeId, int] = {}  # how often the record of a node was passed on; absent: no longer news
+        self.spread: dict[NodeId, int] = {}  # how often a node's record was forwarded; absent: no longer spread
         self.spread_limit = SPREAD * len(node.peers).bit_length()
-        self.question = first_number(node)  # number of this node's question for others' records
-        self.exchanged = False  # whether it was answered
+        self.question = first_number(node)  # the number of this node's latest request for records
+        self.exchanged = False  # whether that request was answered
 
     def start(self) -> None:
         """After a restart, begin a new incarnation, so that old rumours of this node's death don't count."""
-        known = self.node.load().facts.get("gossip")
-        if known is not None:
-            incarnation, place, seat = known
+        saved = self.node.load().facts.get("gossip")
+        if saved is not None:
+            incarnation, place, seat = saved
             since = self.record_of(self.node.id).since  # a layer above keeps it on disk
             self.records[self.node.id] = Rumour(self.node.id, incarnation, ALIVE, place, seat, since)
             self.describe_self()
         elif self.node.incarnation:
-            self.describe_self()  # its disk is lost: the others send its former place
+            self.describe_self()  # its disk is lost: the others will send its former state
 
     def initial(self, node: NodeId) -> Rumour:
-        """The record of a node before any news of it."""
+        """The record of a node before any rumour about it."""
         return Rumour(node)
 
     def record_of(self, node: NodeId) -> Rumour:
@@ -103,10 +104,11 @@ class Gossip(Actor):
     def describe_self(
         self, *, place: int | None = None, seat: int | None = None, incarnation: int = 0, since: int | None = None
     ) -> None:
-        """Spread a new record of this node, in a later incarnation than ever before.
+        """Spread a new record of this node, with an incarnation higher than any before.
 
         Args:
-            since: the change that gave it this place, if others made it; None: a new one, if it moves.
+            since: the ring change that put it in this state, if others made it; None: a new change, if the state or the
+                token ranges differ.
         """
         mine = self.record_of(self.node.id)
         place = mine.place if place is None else place
@@ -120,38 +122,38 @@ class Gossip(Actor):
             self.node.emit(PlaceChanged(PLACES[place]))
 
     def next_change(self) -> int:
-        """The number of a change of the ring that begins now: later than all that this node has heard of."""
+        """The number for a ring change that begins now: higher than any that this node knows."""
         return 1 + max((record.since for record in self.records.values()), default=0)
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
-        """Take up newer records. Deny this node's own death (§4.2), but accept a new place in the ring."""
+        """Merge newer records. Refute rumours of this node's death (§4.2), but accept a new membership state."""
         for rumour in rumours:
-            known = self.record_of(rumour.node)
-            moved = rumour.moved_after(known) and self.may_move(rumour)
+            current = self.record_of(rumour.node)
+            moved = rumour.moved_after(current) and self.may_move(rumour)
             if rumour.node == self.node.id:
-                self.hear_of_self(rumour, known, moved=moved)
-            elif rumour.beats(known):
-                self.take_up(rumour if moved else rumour.moved_as(known))
+                self.hear_of_self(rumour, current, moved=moved)
+            elif rumour.beats(current):
+                self.take_up(rumour if moved else rumour.moved_as(current))
             elif moved:
-                self.take_up(known.moved_as(rumour))
+                self.take_up(current.moved_as(rumour))
 
     def hear_of_self(self, rumour: Rumour, mine: Rumour, *, moved: bool) -> None:
-        """Take a place that others gave to this node, or that it had before it lost its disk."""
+        """Adopt a membership state that others assigned or that a lost disk erased; refute a suspicion."""
         if moved:
             place, seat, since = rumour.place, rumour.seat, rumour.since
             self.describe_self(place=place, seat=seat, since=since, incarnation=rumour.incarnation + 1)
         elif rumour.beats(mine):
             self.describe_self(incarnation=rumour.incarnation + 1)
         elif rumour.health != ALIVE:
-            self.spread[rumour.node] = 0  # denied before, but the sender has not heard it: spread it again
+            self.spread[rumour.node] = 0  # already refuted, but the sender doesn't know: spread it again
             self.records.setdefault(rumour.node, mine)
 
     def may_move(self, rumour: Rumour) -> bool:
-        """Whether to take up news of a place now; a layer above may have to wait for other news."""
+        """Whether to apply a rumour's membership state now; a layer above may have to wait for another rumour."""
         return True
 
     def take_up(self, rumour: Rumour) -> None:
-        """Store a record and pass it on."""
+        """Store a record and start spreading it."""
         former = self.record_of(rumour.node)
         self.records[rumour.node] = rumour
         self.spread[rumour.node] = 0
@@ -163,17 +165,17 @@ class Gossip(Actor):
         """Called after a record has changed; layers above override it."""
 
     def exchange_with(self, peer: NodeId, *, answer: bool = True, question: int | None = None) -> None:
-        """Send a node all records, whether or not they are news.
+        """Send a peer all records, whether or not they are recent.
 
         Args:
-            answer: whether to ask for the same.
-            question: the peer's, if this answers it; None: this node's own.
+            answer: whether to request the peer's records in return.
+            question: the peer's request number, if this is a reply; None: this node's.
         """
-        known = tuple(self.records[node] for node in sorted(self.records))
-        self.send_exchange(peer, Exchange(known, answer, self.question if question is None else question))
+        records = tuple(self.records[node] for node in sorted(self.records))
+        self.send_exchange(peer, Exchange(records, answer, self.question if question is None else question))
 
     def send_exchange(self, peer: NodeId, exchange: Exchange) -> None:
-        """Send the records; a layer above may add its own news."""
+        """Send the records; a layer above may attach more."""
         self.node.send(peer, exchange)
 
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
@@ -184,17 +186,17 @@ class Gossip(Actor):
             self.exchanged = True
 
     def rumours_for(self, peer: NodeId) -> tuple[Rumour, ...]:
-        """The rumours to add to a message: the newest, and first any doubt about the receiver itself."""
+        """The rumours to piggyback on a message: the newest, and first any suspicion of the receiver itself."""
         if not self.spread:
-            about = self.records.get(peer)
-            return (about,) if about is not None and about.health != ALIVE else ()
+            record = self.records.get(peer)
+            return (record,) if record is not None and record.health != ALIVE else ()
         fresh = sorted(self.spread, key=lambda node: (self.spread[node], node))[:RUMOURS_A_MESSAGE]
         for node in fresh:
             self.spread[node] += 1
             if self.spread[node] >= self.spread_limit:
                 del self.spread[node]
         if peer not in fresh and peer in self.records and self.records[peer].health != ALIVE:
-            fresh.insert(0, peer)  # or it could never deny it (Lifeguard's buddy system)
+            fresh.insert(0, peer)  # so that it can refute it (Lifeguard's buddy system)
         return tuple(self.records[node] for node in fresh)
 
     handlers: ClassVar = {Exchange: on_exchange}

@@ -1,4 +1,4 @@
-"""The messages between nodes of a Dynamo-style store, and its events for observers."""
+"""The messages of a Dynamo-style store, and a replica's record of a key."""
 
 from typing import TypeAlias
 
@@ -14,7 +14,7 @@ Copy: TypeAlias = tuple[str, Clock]
 
 
 class Get(Message, frozen=True):
-    """A client asks for all siblings of a key."""
+    """A client's request for all siblings of a key."""
 
     process: int
     serial: int
@@ -30,9 +30,9 @@ class Put(Message, frozen=True):
     key: str
     value: Value
     delete: bool
-    context: bytes  # opaque; empty: it has seen nothing
+    context: bytes  # opaque; empty if the client has seen nothing
     level: int | str | None = None
-    replaces: int = -1  # the first process of this one's seat; -1: this one
+    replaces: int = -1  # the first process of this process's client slot; -1: this process
 
 
 class Answer(Message, frozen=True):
@@ -46,7 +46,7 @@ class Answer(Message, frozen=True):
 
 
 class Scan(Message, frozen=True):
-    """A client asks how many live keys there are from `first` up to, not including, `last`."""
+    """A client's request to count the live keys from `first` up to, not including, `last`."""
 
     process: int
     serial: int
@@ -65,7 +65,7 @@ class Forwarded(Message, frozen=True):
 
 
 class ReadReplica(Message, frozen=True):
-    """Asks a replica for its data on a key."""
+    """A request for a replica's data on a key."""
 
     op: int
     key: str
@@ -73,7 +73,7 @@ class ReadReplica(Message, frozen=True):
 
 
 class ReplicaRead(Message, frozen=True):
-    """The answer to ReadReplica: the clock, or only its fingerprint."""
+    """The reply to ReadReplica: the clock, or only its fingerprint."""
 
     op: int
     fingerprint: int
@@ -81,38 +81,38 @@ class ReplicaRead(Message, frozen=True):
 
 
 class WriteReplica(Message, frozen=True):
-    """Merge this clock into the receiver's; `stands_for` is the owner that is down if the receiver stands in."""
+    """A clock to merge into the receiver's. If the receiver is a fallback node, `stands_for` is the owner."""
 
-    op: int  # 0: no answer needed
+    op: int  # 0: no reply needed
     key: str
     clock: Clock
     stands_for: NodeId | None = None
-    repair: bool = False  # a reader found the receiver behind
+    repair: bool = False  # whether this is a read repair
 
 
 class PassOn(Message, frozen=True):
-    """A write for several replicas of the receiver's region: it saves its copy, and sends the others theirs."""
+    """A write for several replicas of the receiver's region: it saves its copy, and forwards the others."""
 
     write: WriteReplica
-    others: tuple[tuple[NodeId, NodeId | None], ...]  # (node, the owner that it stands for)
+    others: tuple[tuple[NodeId, NodeId | None], ...]  # (node, the owner for which it is a fallback)
 
 
 class Passed(Message, frozen=True):
-    """A write by way of another replica; the answer goes to its coordinator."""
+    """A write forwarded by another replica; the reply goes to its coordinator."""
 
     coordinator: NodeId
     write: WriteReplica
 
 
 class ReplicaWrote(Message, frozen=True):
-    """The answer to WriteReplica: the clock is merged and durable."""
+    """The reply to WriteReplica: the clock is merged and durable."""
 
     op: int
     stands_for: NodeId | None = None
 
 
 class CountKeys(Message, frozen=True):
-    """Asks for the number of live keys of these partitions in a range."""
+    """A request for the number of live keys of these partitions in a range."""
 
     op: int
     partitions: tuple[int, ...]
@@ -136,10 +136,10 @@ class Handoff(Message, frozen=True):
 
 
 class HandedOff(Message, frozen=True):
-    """The answer to Handoff: these keys, with these fingerprints, need no hint any more."""
+    """The reply to Handoff: these keys, with these fingerprints, no longer need a hint."""
 
     keys: tuple[tuple[str, int], ...]
-    op: int = 0  # the batch's
+    op: int = 0  # the number of the batch
 
 
 class Compare(Message, frozen=True):
@@ -173,7 +173,7 @@ class Repair(Message, frozen=True):
 
 
 class AskForgotten(Message, frozen=True):
-    """Asks whether the receiver has exactly the same tombstones for a key, and no value."""
+    """A query whether the receiver has exactly the same tombstones for a key, and no value."""
 
     key: str
     fingerprint: int
@@ -181,11 +181,11 @@ class AskForgotten(Message, frozen=True):
 
 
 class SameHeld(Message, frozen=True):
-    """The answer to AskForgotten: the same."""
+    """The reply to AskForgotten, sent only if the tombstones are the same."""
 
     key: str
     fingerprint: int
-    op: int = 0  # the question's
+    op: int = 0  # the number of the query
 
 
 class Forget(Message, frozen=True):
@@ -196,11 +196,11 @@ class Forget(Message, frozen=True):
 
 
 class Fetch(Message, frozen=True):
-    """Asks for a partition's copies after this key, in order."""
+    """A request for a partition's copies after this key, in key order."""
 
     partition: int
     after: str
-    number: int = 0  # comes back with the batch
+    number: int = 0  # echoed in the reply
 
 
 class Fetched(Message, frozen=True):
@@ -209,17 +209,17 @@ class Fetched(Message, frozen=True):
     partition: int
     copies: tuple[Copy, ...]
     last: bool
-    number: int = 0  # of the question
+    number: int = 0  # the number of the request
 
 
 class Moved(Message, frozen=True):
-    """The sender has all partitions that it gains by the change to these members."""
+    """A report that the sender has fetched all partitions that it gains by a ring change."""
 
-    change: int  # a fingerprint of the members
+    change: int  # the fingerprint of the change, see `RingChanges.present_change`
 
 
 class Record(msgspec.Struct, frozen=True):
     """A replica's record of a key."""
 
     clock: Clock
-    epoch: int = 0  # of its own events for this key; 0: it has made none since it last had no data
+    epoch: int = 0  # of this replica's events for the key; 0: it has made none since it last held no data

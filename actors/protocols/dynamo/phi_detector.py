@@ -1,6 +1,6 @@
-"""Failure detection by heartbeats to all and the phi-accrual estimate, in place of SWIM's probes.
+"""Failure detection by all-to-all heartbeats and the phi-accrual estimate, as an alternative to SWIM's probes.
 
-Each node decides for itself, by the silence of others; heartbeats still carry rumours of places. Each node sends n
+Each node judges the others' health by itself; heartbeats still carry rumours of membership states. Each node sends n
 messages a period, where SWIM needs about two.
 """
 
@@ -16,8 +16,10 @@ from splitbrain.actors.protocols.dynamo.swim import Swim, SwimSettings
 from splitbrain.actors.state.phi import Arrivals
 
 LONGEST = 5
-"""Periods. A longer silence was an outage, and says nothing about the usual intervals. Cassandra's limit is 2, over
-connections without loss; here heartbeats may be lost, and the estimate must learn how many."""
+"""The longest interval, in periods, that enters the estimate: a longer silence was an outage.
+
+Cassandra's limit is 2, over connections without loss; here some get lost, and the estimate must learn how many.
+"""
 
 
 class Heartbeat(Message, frozen=True):
@@ -28,14 +30,14 @@ class Heartbeat(Message, frozen=True):
 
 
 class _Choice(Protocol):
-    """The setting that selects the detector."""
+    """The settings that select and tune the detector."""
 
     detector: str
     phi_threshold: float
 
 
 class PhiDetector(Swim):
-    """SWIM, phi-accrual or none, by the settings."""
+    """The layer that runs SWIM, phi-accrual or no detector, as the settings select."""
 
     volatile: ClassVar = {**Swim.volatile, "arrivals": dict[NodeId, Arrivals]}
 
@@ -54,13 +56,13 @@ class PhiDetector(Swim):
             self.begin_periods("heartbeat")
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
-        """See `Gossip.hear`; with phi-accrual, rumours of health are ignored: only the sender's link may be cut."""
+        """With phi-accrual, ignore the health in rumours: perhaps only the sender's link to that node is cut."""
         if cast(_Choice, self.settings).detector == "phi":
             rumours = tuple(self.as_seen_here(rumour) for rumour in rumours)
         super().hear(rumours)
 
     def as_seen_here(self, rumour: Rumour) -> Rumour:
-        """The rumour with the health that its node has by this node's own estimate."""
+        """The rumour with its health replaced by this node's own estimate."""
         return msgspec.structs.replace(rumour, health=self.record_of(rumour.node).health)
 
     def on_heartbeat_due(self) -> None:
@@ -68,9 +70,9 @@ class PhiDetector(Swim):
         self.node.set_timer("heartbeat", self.settings.probe_every_ns)
         self.exchange_now_and_then()
         mine = self.record_of(self.node.id)
-        now, stood_ns = self.node.monotonic_ns(), self.stood_still_ns()
+        now, paused_ns = self.node.monotonic_ns(), self.stood_still_ns()
         for peer in self.others:
-            self.arrivals[peer].excuse(stood_ns, now)
+            self.arrivals[peer].excuse(paused_ns, now)
             self.node.send(peer, Heartbeat(mine.incarnation, self.rumours_for(peer)))
             record = self.record_of(peer)
             silent = self.arrivals[peer].phi(now) >= cast(_Choice, self.settings).phi_threshold

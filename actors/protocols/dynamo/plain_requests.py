@@ -23,11 +23,11 @@ class Asked(msgspec.Struct):
 
     client: NodeId
     command: Command
-    puts: bool = False  # whether it has read, and now writes
+    puts: bool = False  # whether the read is done and the write has begun
 
 
 class PlainRequests(LastMember):
-    """Sends requests to this same node, as a client with contexts does."""
+    """The layer that turns a plain request into a get and a put to this same node, as a client with contexts would."""
 
     volatile: ClassVar = {**LastMember.volatile, "asked": dict[int, Asked]}
 
@@ -36,26 +36,26 @@ class PlainRequests(LastMember):
         self.asked: dict[int, Asked] = {}  # by process, which has one command open
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """Begin with a read."""
+        """Start a request with a get, which yields the context."""
         command = request.command
         if command.function not in FUNCTIONS:
             self.node.send(client, Reply(command.process, command.serial, "no-such-function", FUNCTIONS))
             return
-        known = self.asked.get(command.process)
-        if known is not None and known.command.serial >= command.serial:
-            return  # a copy
+        pending = self.asked.get(command.process)
+        if pending is not None and pending.command.serial >= command.serial:
+            return  # a duplicate
         self.asked[command.process] = Asked(client, command)
         self.node.send(self.node.id, Get(command.process, command.serial, command.key))
 
     def on_answer(self, _: NodeId, answer: Answer) -> None:
-        """Go on with the write, or send the caller the outcome."""
-        asked = self.asked.get(answer.process)
-        if asked is None or asked.command.serial != answer.serial:
+        """Follow the get with the put, or send the caller the outcome."""
+        pending = self.asked.get(answer.process)
+        if pending is None or pending.command.serial != answer.serial:
             return
-        command = asked.command
+        command = pending.command
         deletes = command.function == "delete"
-        if answer.error is None and not asked.puts and (deletes or command.function == "write"):
-            asked.puts = True
+        if answer.error is None and not pending.puts and (deletes or command.function == "write"):
+            pending.puts = True
             put = Put(command.process, command.serial, command.key, command.value, deletes, answer.context)
             self.node.send(self.node.id, put)
             return
@@ -65,6 +65,6 @@ class PlainRequests(LastMember):
             value = answer.siblings  # type: ignore[assignment]
         elif command.function == "read":
             value = max(answer.siblings, key=msgspec.msgpack.encode, default=None)
-        self.node.send(asked.client, Reply(command.process, command.serial, answer.error, value))
+        self.node.send(pending.client, Reply(command.process, command.serial, answer.error, value))
 
     handlers: ClassVar = {**LastMember.handlers, Request: on_request, Answer: on_answer}

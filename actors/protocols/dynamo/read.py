@@ -1,4 +1,4 @@
-"""Reads: a coordinator asks the owners, merges their data, answers after r of them, and repairs outdated ones.
+"""Reads: a coordinator queries the owners, merges their data, replies after r of them, and repairs stale ones.
 
 Source: Dynamo §4.5 (get, read repair); Cassandra's documentation for digests, speculative retry and blocking repair,
 which makes quorum reads monotonic: a quorum holds a read's result before the client gets it.
@@ -37,14 +37,14 @@ class Reading(msgspec.Struct):
     key: str
     needs: Requirements
     asked: list[Target]
-    spare: list[Target]  # not asked so far
+    spare: list[Target]  # not queried so far
     began_ns: int
     data: dict[NodeId, Clock | None] = {}  # by owner
     marks: dict[NodeId, int] = {}  # fingerprints, by owner; a repaired one has the merged fingerprint
-    fetching: list[NodeId] = []  # owners with another digest, which were asked for their data
+    fetching: list[NodeId] = []  # owners with a different digest, whose data was requested
     merged: Clock | None = None
-    mark: int = 0  # of merged
-    repairing: list[NodeId] = []  # owners with a repair that the answer waits for
+    mark: int = 0  # the fingerprint of `merged`
+    repairing: list[NodeId] = []  # owners whose repair the reply waits for
     answered: bool = False
     trips_ns: list[tuple[NodeId, int]] = []
 
@@ -60,7 +60,7 @@ class Reads(RegionRelay):
         self.speculations: list[tuple[int, int]] = []
 
     def on_get(self, client: NodeId, get: Get) -> None:
-        """Ask the owners."""
+        """Start a read: query the replicas, or refuse if too few are healthy."""
         partition = self.partition(get.key)
         owners = self.ring.owners(partition)
         needs = self.read_needs(owners, get.level)
@@ -68,7 +68,7 @@ class Reads(RegionRelay):
         if not self.enough(needs, targets):
             self.node.send(client, Answer(get.process, get.serial, "unavailable"))
             return
-        asked, spare = self.whom_to_ask(targets, needs)
+        chosen, spare = self.whom_to_ask(targets, needs)
         self.ops += 1
         op = Reading(
             client=client,
@@ -81,26 +81,26 @@ class Reads(RegionRelay):
             began_ns=self.node.monotonic_ns(),
         )
         self.reading[self.ops] = op
-        for place, target in enumerate(asked):
-            self.ask_replica(self.ops, op, target, digest=self.settings.digest_reads and place > 0)
+        for index, target in enumerate(chosen):
+            self.ask_replica(self.ops, op, target, digest=self.settings.digest_reads and index > 0)
         self.await_until(self.ops)
         if self.settings.speculative_retry_ns and op.spare:
             self.speculate_later(self.ops)
 
     def read_needs(self, owners: tuple[NodeId, ...], level: Level | str | None) -> Requirements:
-        """The answers that a read needs."""
+        """The replies that a read needs."""
         level = self.settings.r if level is None else level
         return self.needs(level, owners)
 
     def read_targets(self, partition: int) -> list[Target]:
-        """The owners; if stand-ins count, a healthy node for each owner that is down."""
+        """The owners; with a sloppy quorum, a healthy fallback node for each owner that is down."""
         owners = list(self.ring.owners(partition))
         if self.settings.quorum == "strict":
             return [Target(owner, owner) for owner in owners]
         return self.with_stand_ins(partition, owners)
 
     def whom_to_ask(self, targets: list[Target], needs: Requirements) -> tuple[list[Target], list[Target]]:
-        """The replicas that a read asks at once, and those that it may ask later."""
+        """The replicas that a read queries at once, and those left for a speculative retry."""
         settings = self.settings
         if settings.ask == "needed":
             targets = self.nearest_first(targets)
@@ -111,7 +111,7 @@ class Reads(RegionRelay):
     def nearest_first(self, targets: list[Target]) -> list[Target]:
         """Order replicas: healthy ones first, then this node, its region, and the fastest of the rest.
 
-        Writes show how fast each is, for they go to all replicas, also to those that no read asks.
+        Latencies are measured on writes, because those go to all replicas, even to the ones that no read queries.
         """
 
         def distance(target: Target) -> tuple[bool, bool, bool, int]:
@@ -125,7 +125,7 @@ class Reads(RegionRelay):
         """The nearest replicas that suffice for the quorum."""
         chosen: list[Target] = []
         for target in targets:
-            if met(needs, [each.owner for each in chosen]):
+            if met(needs, [replica.owner for replica in chosen]):
                 break
             if any(target.owner in nodes for nodes, _ in needs):
                 chosen.append(target)
@@ -138,22 +138,22 @@ class Reads(RegionRelay):
     def on_read_replica(self, coordinator: NodeId, read: ReadReplica) -> None:
         """Send this node's data on a key, hints included."""
         clock = self.readable(read.key)
-        mark = self.fingerprint_of(read.key) if clock is self.clock_of(read.key) else fingerprint(clock)
-        self.node.send(coordinator, ReplicaRead(read.op, mark, None if read.digest else clock))
+        digest = self.fingerprint_of(read.key) if clock is self.clock_of(read.key) else fingerprint(clock)
+        self.node.send(coordinator, ReplicaRead(read.op, digest, None if read.digest else clock))
 
     def readable(self, key: str) -> Clock | None:
-        """This node's clock of a key; see `splitbrain.actors.protocols.dynamo.hints` for a stand-in's."""
+        """The clock that this node returns to reads; `HintedHandoff` adds a fallback node's hints."""
         return self.clock_of(key)
 
     def on_replica_read(self, node: NodeId, answer: ReplicaRead) -> None:
-        """One replica's answer: data, or a digest."""
+        """Record one replica's reply: data, or a digest."""
         op = self.reading.get(answer.op)
-        owner = next((each.owner for each in op.asked if each.node == node), None) if op is not None else None
+        owner = next((target.owner for target in op.asked if target.node == node), None) if op is not None else None
         took_ns = self.node.monotonic_ns() - op.began_ns if op is not None else 0
         if op is None or owner is None or took_ns > self.settings.timeout_ns:
             return  # too late: if this node was paused since, the data may be deleted and forgotten by now
         if owner not in op.marks:
-            op.trips_ns.append((node, took_ns))  # the first time: the network may bring an answer twice
+            op.trips_ns.append((node, took_ns))  # the first reply only: the network may duplicate it
         op.marks[owner] = answer.fingerprint
         if answer.clock is not None or not answer.fingerprint:
             op.data[owner] = answer.clock
@@ -169,32 +169,32 @@ class Reads(RegionRelay):
             return
         if not met(op.needs, op.marks):
             return
-        have = {op.marks[owner] for owner in op.data}
-        hidden = [owner for owner, mark in op.marks.items() if mark not in have]
-        if hidden:
-            for owner in hidden:
+        with_data = {op.marks[owner] for owner in op.data}
+        digest_only = [owner for owner, digest in op.marks.items() if digest not in with_data]
+        if digest_only:
+            for owner in digest_only:
                 if owner not in op.fetching:
                     op.fetching.append(owner)
                     self.node.send(self.node_of(op, owner), ReadReplica(number, op.key, False))
             return
         op.merged = self.merged(op)
-        known = (op.marks[owner] for owner, clock in op.data.items() if clock == op.merged)
-        op.mark = next(known, None) or fingerprint(op.merged)
-        behind = self.behind_of(op)
-        if self.settings.read_repair == "blocking" and not met(op.needs, op.marks.keys() - set(behind)):
-            op.repairing = behind
-            self.repair(op, behind, number=number)
+        matching = (op.marks[owner] for owner, clock in op.data.items() if clock == op.merged)
+        op.mark = next(matching, None) or fingerprint(op.merged)
+        stale = self.behind_of(op)
+        if self.settings.read_repair == "blocking" and not met(op.needs, op.marks.keys() - set(stale)):
+            op.repairing = stale
+            self.repair(op, stale, number=number)
             return
         self.answer_read(number, op)
         if self.settings.read_repair != "none":
-            self.repair(op, behind)
+            self.repair(op, stale)
 
     def behind_of(self, op: Reading) -> list[NodeId]:
-        """The owners that lack a part of the merged data. Stand-ins are not repaired.
+        """The owners that lack part of the merged data. Fallback nodes are left out, and so never repaired.
 
-        A stand-in would save the data as a new hint, and might hand it over after a delete was forgotten.
+        A fallback node would save the data as a new hint, and might hand it over after a tombstone was collected.
         """
-        return [owner for owner, mark in op.marks.items() if mark != op.mark and self.node_of(op, owner) == owner]
+        return [owner for owner, digest in op.marks.items() if digest != op.mark and self.node_of(op, owner) == owner]
 
     def merged(self, op: Reading) -> Clock | None:
         """The merged data of all replicas."""
@@ -225,7 +225,7 @@ class Reads(RegionRelay):
         return next(target.node for target in op.asked if target.owner == owner)
 
     def repair(self, op: Reading, owners: list[NodeId], *, number: int = 0) -> None:
-        """Send the merged clock to outdated replicas; with a number, the read's answer waits for theirs."""
+        """Send the merged clock to stale replicas. With a `number`, the read waits for their acknowledgements."""
         clock = self.repair_clock(op)
         if clock is None or not owners:
             return
@@ -264,10 +264,10 @@ class Reads(RegionRelay):
                 self.repair(op, [owner])
         self.end_if_complete(number, op)
 
-    # time
+    # speculative retry and timeouts
 
     def speculate_later(self, number: int) -> None:
-        """Set the time at which to ask one more replica."""
+        """Schedule a speculative retry: a query to one more replica."""
         self.speculations.append((self.node.monotonic_ns() + self.settings.speculative_retry_ns, number))
         if len(self.speculations) == 1:
             self.node.set_timer("speculate", self.settings.speculative_retry_ns)

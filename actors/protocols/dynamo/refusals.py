@@ -1,11 +1,12 @@
-"""A refusal may rest on the view of a server that is cut off. It stands only as long as its arbiter upholds it.
+"""Refusals of ring commands that rest on the outdated view of a server that is cut off are withdrawn.
 
-The arbiter is the server that can best check the reason: the one that is said to be dead or the only member, or the one
-that is to take another's seat. Other servers adopt such a refusal only from the arbiter. One that has made it by
-itself asks the arbiter as soon as that is up, and withdraws it if the arbiter has decided otherwise.
+Such a refusal stands only as long as its arbiter upholds it. The arbiter is the server that can best check the reason:
+the server that is reported dead or the only member, or the replacement of another. Other servers adopt such a refusal
+only from the arbiter. A server that refused by itself queries the arbiter as soon as the arbiter is up, and withdraws
+the refusal if the arbiter has decided otherwise.
 
-A server that is said to be dead upholds the refusal if it learns of it as it comes back. If it has accepted the command
-while it was running, the refusal came from a server that could not reach it.
+A server that is reported dead upholds the refusal if it learns of it as it comes back. If it accepted the command while
+it was running, the refusal came from a server that could not reach it.
 """
 
 from typing import ClassVar
@@ -25,11 +26,11 @@ from splitbrain.actors.protocols.dynamo.ring_commands import (
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 
 ACCEPTED = "accepted"
-"""The fact on disk: the numbers of the commands to remove or replace this server that it got while it was running."""
+"""The key on disk for the numbers of the commands to remove or replace this server that it received while running."""
 
 
 class Refusals(CommandGossip):
-    """Decides which refusals to adopt, and withdraws those that turn out to be wrong."""
+    """The layer that decides which refusals to adopt, and withdraws those that turn out to be wrong."""
 
     volatile: ClassVar = {**CommandGossip.volatile, "accepted": list[int], "upheld": list[CommandRefused]}
     __slots__ = ("accepted", "upheld")
@@ -37,15 +38,15 @@ class Refusals(CommandGossip):
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.accepted: list[int] = []
-        self.upheld: list[CommandRefused] = []  # this server's refusals that their arbiters have sent too
+        self.upheld: list[CommandRefused] = []  # this server's refusals that their arbiters have confirmed
 
     def start(self) -> None:
-        """Load the accepted commands before any of them goes on."""
+        """Load the accepted commands first, since the layers below resume the open ones."""
         self.accepted = list(self.node.load().facts.get(ACCEPTED, ()))
         super().start()
 
     def obey(self, change: ChangeMembers) -> str | None:
-        """See `RingCommands.obey`; from now on no refusal that calls this server dead ends the command."""
+        """Record that this server accepts its removal: from now on, a refusal that calls it dead is ignored."""
         if change.command >= 0 and self.is_unaccepted(change):
             self.accepted.append(change.command)
             self.node.save(**{ACCEPTED: tuple(self.accepted)})
@@ -77,7 +78,7 @@ class Refusals(CommandGossip):
         return self.arbiter(refusal) in (None, peer)
 
     def exchange_now_and_then(self) -> None:
-        """See `Swim.exchange_now_and_then`; also with each arbiter that has not upheld a refusal yet."""
+        """Also exchange with each arbiter that has not upheld a refusal yet."""
         super().exchange_now_and_then()
         for refusal in self.refusals:
             if refusal not in self.upheld and not self.is_called_off(refusal.command):
@@ -86,32 +87,34 @@ class Refusals(CommandGossip):
                     self.exchange_with(arbiter)
 
     def on_command_exchange(self, peer: NodeId, news: CommandExchange) -> None:
-        """See `CommandGossip.on_command_exchange`; compare the refusals of which the peer is the arbiter."""
+        """Uphold or withdraw each refusal of which the peer is the arbiter."""
         super().on_command_exchange(peer, news)
         decided = {change.command for change in news.commands}.difference(news.undecided)
-        for refusal in [one for one in self.refusals if self.arbiter(one) == peer]:
+        for refusal in [candidate for candidate in self.refusals if self.arbiter(candidate) == peer]:
             if refusal in news.refusals:
                 self.upheld += [] if refusal in self.upheld else [refusal]
             elif refusal.command in decided and self.is_up(peer):
                 self.withdraw(refusal)
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
-        """A server has moved after its last command was refused: that is by an earlier one, so decide again."""
+        """Reconsider a refusal if its server has changed state since, which an earlier command must have caused."""
         super().record_changed(former, rumour)
         if self.refusals and former.place != rumour.place:
             self.reconsider(self.last_command(rumour.node))
 
     def reconsider(self, number: int) -> None:
-        """Withdraw this server's refusal of a command if it is the arbiter; not its confirmation that it was down."""
+        """Withdraw a refusal of a command if this server is its arbiter, unless it confirms that it was down."""
         was_down = DEAD_OWNER.format(self.name(self.node.id))
-        for refusal in [one for one in self.refusals if one.command == number and one.reason != was_down]:
+        for refusal in [
+            candidate for candidate in self.refusals if candidate.command == number and candidate.reason != was_down
+        ]:
             if self.arbiter(refusal) == self.node.id:
                 self.withdraw(refusal)
 
     def withdraw(self, refusal: CommandRefused) -> None:
-        """Open a refused command again."""
+        """Reopen a refused command."""
         self.refusals.remove(refusal)
-        self.upheld = [one for one in self.upheld if one != refusal]
+        self.upheld = [other for other in self.upheld if other != refusal]
         self.reopen(refusal.command)
         self.node.emit(RefusalWithdrawn(refusal.command))
 

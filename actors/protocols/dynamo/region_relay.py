@@ -1,4 +1,4 @@
-"""Sends one copy of a write to each other region, where one replica passes it on: links between regions are expensive.
+"""Sends one copy of a write to each other region, where one replica forwards it: links between regions are expensive.
 
 All replicas answer the coordinator themselves, so it waits for the same answers as without `relay`. A copy that is lost
 on its way to a region is missing on all replicas there, until a hint or a repair brings it.
@@ -17,7 +17,7 @@ from splitbrain.actors.protocols.dynamo.write import Target, Writes, Writing
 
 
 class RegionRelay(Writes):
-    """Writes that cross each border once, with `relay`."""
+    """The layer that, with `relay`, sends each write to another region only once."""
 
     def send_out(self, number: int, op: Writing, targets: list[Target]) -> None:
         if not self.settings.relay:
@@ -32,14 +32,14 @@ class RegionRelay(Writes):
             self.node.send(first.node, PassOn(self.copy_for(number, op, first), rest))
 
     def on_pass_on(self, coordinator: NodeId, message: PassOn) -> None:
-        """Save the own copy, and pass the write on without waiting for the disk."""
+        """Save this replica's copy, and forward the write without waiting for the disk."""
         for node, stands_for in message.others:
             write = msgspec.structs.replace(message.write, stands_for=stands_for)
             self.node.send_unsaved(node, Passed(coordinator, write))
         self.on_write_replica(coordinator, message.write)
 
     def on_passed(self, _: NodeId, message: Passed) -> None:
-        """Take a copy from another replica; the answer goes to the coordinator."""
+        """Apply a write that another replica forwarded; the reply goes to the coordinator."""
         self.on_write_replica(message.coordinator, message.write)
 
     handlers: ClassVar = {**Writes.handlers, PassOn: on_pass_on, Passed: on_passed}

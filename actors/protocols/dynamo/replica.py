@@ -1,6 +1,6 @@
 """A replica: its records of keys, on disk, in memory and in its partitions' Merkle trees.
 
-A key's record is saved in the handler that changes it; the node's barrier keeps the answer back until it is durable.
+A key's record is saved in the handler that changes it; the durability barrier holds the reply until it is on disk.
 """
 
 from typing import ClassVar, NamedTuple
@@ -46,11 +46,11 @@ class Mark(NamedTuple):
 
 
 class Replica(RingView):
-    """The store of one node."""
+    """The layer that stores one node's keys."""
 
     volatile: ClassVar = {**RingView.volatile, "store": dict[str, Record]}
-    # All parts together have too many attributes for a shared layout: with all of them in a server's dict each method
-    # call would take half as long again. So some parts have slots.
+    # Together the layers have too many attributes for CPython's key-sharing dicts, which would make each method call
+    # about 50% slower. So some layers use slots.
     __slots__ = ("clock_off_ns", "epochs", "fingerprints", "mechanism", "store", "trees")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
@@ -72,7 +72,7 @@ class Replica(RingView):
                 self.tell_held(key, self.index(key, record), record.clock)
 
     def restore(self, state: object) -> None:
-        """See `Actor.restore`; fingerprints, trees and rings are rebuilt."""
+        """Also rebuild the fingerprints, trees and rings."""
         super().restore(state)  # type: ignore[arg-type]
         held, self.store, self.fingerprints, self.trees = self.store, {}, {}, {}
         for key, record in held.items():
@@ -93,19 +93,19 @@ class Replica(RingView):
         return self.fingerprints.get(key, 0)
 
     def tree(self, partition: int) -> Merkle:
-        found = self.trees.get(partition)
-        if found is None:
-            found = self.trees[partition] = Merkle()
-        return found
+        tree = self.trees.get(partition)
+        if tree is None:
+            tree = self.trees[partition] = Merkle()
+        return tree
 
     def index(self, key: str, record: Record) -> Mark:
         """Store a record in memory."""
         encoded = encode(record.clock)
-        mark = Mark(fingerprint_of(encoded), len(encoded))
+        summary = Mark(fingerprint_of(encoded), len(encoded))
         self.store[key] = record
-        self.fingerprints[key] = mark.fingerprint
-        self.index_change(key, mark.fingerprint)
-        return mark
+        self.fingerprints[key] = summary.fingerprint
+        self.index_change(key, summary.fingerprint)
+        return summary
 
     def index_change(self, key: str, mark: int) -> None:
         """Bring the partition's tree up to date."""
@@ -113,10 +113,10 @@ class Replica(RingView):
 
     def keep(self, key: str, record: Record) -> None:
         """Store a record in memory and on disk."""
-        mark = self.index(key, record)
+        summary = self.index(key, record)
         if self.settings.storage == "disk":
             self.node.save(**{KEY + key: record})
-        self.tell_held(key, mark, record.clock)
+        self.tell_held(key, summary, record.clock)
 
     def tell_held(self, key: str, mark: Mark, clock: Clock) -> None:
         siblings = clock.siblings
@@ -144,7 +144,7 @@ class Replica(RingView):
         self.node.emit(Held(key, 0, 0, 0, 0))
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
-        """See `RingView.owners_changed`. Drops leftover data of a partition that this node gains.
+        """Drop leftover data of a partition that this node gains.
 
         That data has missed later writes, deletes and collected tombstones, so it is fetched anew from the owners.
         """
@@ -160,13 +160,13 @@ class Replica(RingView):
         return self.epochs.getrandbits(EPOCH_BITS) + 1
 
     def actor_id(self, epoch: int) -> int:
-        """The name of this node's events in clocks."""
+        """The actor id of this node's events in version vectors."""
         return epoch << NODE_BITS | self.node.id
 
     # messages
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
-        """Merge a copy and answer; or save it as a hint for the owner that is down."""
+        """Merge a copy, or save it as a hint for the owner that is down, and acknowledge it."""
         if write.stands_for is not None:
             self.keep_hint(write.stands_for, write.key, write.clock)
         elif write.repair:
@@ -177,11 +177,11 @@ class Replica(RingView):
             self.node.send(coordinator, ReplicaWrote(write.op, write.stands_for))
 
     def take_repair(self, key: str, clock: Clock) -> None:
-        """Merge the repair of a read that found this replica outdated."""
+        """Merge a read repair."""
         self.merge(key, clock)
 
     def keep_hint(self, owner: NodeId, key: str, clock: Clock, *, age_ns: int = 0) -> None:
-        """Save a copy for an owner that is down; see `splitbrain.actors.protocols.dynamo.hints`."""
+        """Save a copy for an owner that is down; `HintedHandoff` implements it."""
         raise NotImplementedError
 
     handlers: ClassVar = {**RingView.handlers, WriteReplica: on_write_replica}

@@ -1,10 +1,11 @@
-"""A node's view of the ring: its present, next and former owners.
+"""A node's view of the ring: the current, next and former owners of each partition.
 
-While members join or leave there are two rings, and for a while afterwards the former ones as well. Writes go to the
-owners of all rings and need a quorum of each; reads go to the owners of the present one. So every read quorum meets
-every write quorum, whichever ring its coordinator uses, as long as it hears of each change within that while.
+While members join or leave there are two rings, and for a settling time afterwards the former rings as well. Writes go
+to the owners of all rings and need a quorum of each; reads go to the owners of the current ring. So every read quorum
+intersects every write quorum, whichever ring its coordinator uses, provided that the coordinator learns of each change
+within the settling time.
 
-The members' places are on disk: a node that restarts goes on with the rings that it knew, not with the initial ones.
+The membership states are on disk: a node that restarts resumes with the rings that it knew, not the initial ones.
 """
 
 from functools import lru_cache
@@ -31,18 +32,18 @@ from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.state.consistency import Level, Requirements, requirements
 from splitbrain.actors.state.ring import Member, Ring, partition_of, ring_of
 
-SETTLE = 2  # times ring_delay: how long the former owners still get writes
+SETTLE = 2  # the settling time, in units of ring_delay: how long the former owners still get writes
 
 
 Move: TypeAlias = tuple[NodeId, int, int]
-"""(node, place, seat) of a node that has left its initial place."""
+"""(node, membership state, token ranges) of a node that is no longer in its initial state."""
 
 RINGS = "rings"
-"""The fact on disk: the records of the nodes that have moved, and the former rings."""
+"""The key on disk for the records of the nodes that have changed state, and the former rings."""
 
 
 class Former(NamedTuple):
-    """A former ring, as the moves that led to it, and the time until which its owners still get writes."""
+    """A former ring, as the state changes that led to it, and the time until which its owners still get writes."""
 
     moves: tuple[Move, ...]
     until_ns: int  # this node's monotonic clock
@@ -64,22 +65,22 @@ def members_of(
     moves: tuple[Move, ...],
     first: NodeId = 0,
 ) -> tuple[Member, ...]:
-    """The members in these places, given the moves. A seat has one: its member, or the node that joins in its place.
+    """The members whose state is in `places`, after `moves`. A joining node displaces the member that it replaces.
 
     Pure and cached: a thousand nodes that know the same moves compute it once.
     """
     moved = {node: (place, seat) for node, place, seat in moves}
-    found: dict[int, Member] = {}
+    by_tokens: dict[int, Member] = {}
     for node, region in enumerate(regions, first):
         place, seat = moved.get(node, (NORMAL if node - first < founders else OUT, -1))
-        mine = node if seat < 0 else seat
-        if place in places and (place == JOINING or mine not in found):
-            found[mine] = Member(node, mine, region, f"rack{(node - first) % racks}")
-    return tuple(sorted(found.values()))
+        tokens = node if seat < 0 else seat
+        if place in places and (place == JOINING or tokens not in by_tokens):
+            by_tokens[tokens] = Member(node, tokens, region, f"rack{(node - first) % racks}")
+    return tuple(sorted(by_tokens.values()))
 
 
 class RingView(PhiDetector):
-    """Computes rings from the members' records."""
+    """The layer that computes the rings from the membership records."""
 
     settings: DynamoSettings
     settings_type: ClassVar = DynamoSettings
@@ -93,14 +94,14 @@ class RingView(PhiDetector):
         self.here = regions[node.id]
         self._needs: dict[tuple[Level | str, tuple[NodeId, ...]], Requirements] = {}
         self.formers: list[Former] = []  # the oldest first
-        self.away = False  # was down or paused, and has not heard of the present ring since
+        self.away = False  # whether it was down, paused or cut off, and has not learned the current ring since
         self.rings_changed()
 
     def start(self) -> None:
-        """Load the rings from disk; owners by a former one still get writes for a while."""
-        known = self.node.load().facts.get(RINGS)
-        if known is not None:
-            remembered = msgspec.convert(known, Remembered)
+        """Load the rings from disk; the owners in former rings get writes for another settling time."""
+        saved = self.node.load().facts.get(RINGS)
+        if saved is not None:
+            remembered = msgspec.convert(saved, Remembered)
             self.records |= {record.node: record for record in remembered.moved}
             self.formers = [Former(moves, self.settled_ns()) for moves in remembered.formers]
         super().start()
@@ -109,12 +110,12 @@ class RingView(PhiDetector):
         if self.node.incarnation:
             self.ask_for_ring()
 
-    # whether this node may act by its ring
+    # catching up after an absence
 
     def ask_for_ring(self) -> None:
-        """Ask all peers for the present ring: this node was away, and may have been removed meanwhile.
+        """Request the current ring from all peers: this node was away, and may have been removed meanwhile.
 
-        Tombstones are forgotten without waiting for a removed node. Its old copies would bring deleted values back.
+        Tombstones are collected without waiting for a removed node, so its old copies would resurrect deleted values.
         """
         if self.settings.detector != "none":
             self.away, self.exchanged = True, False
@@ -123,7 +124,7 @@ class RingView(PhiDetector):
                 self.exchange_with(peer)
 
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
-        """See `Gossip.on_exchange`; a peer that asks is up, so ask it too."""
+        """End an absence once a peer has replied. Until then, query each peer that sends a request, since it is up."""
         self.hear_from_heir(peer, exchange.rumours)
         super().on_exchange(peer, exchange)
         self.ask_heirs(exchange.rumours)
@@ -134,52 +135,52 @@ class RingView(PhiDetector):
             self.exchange_with(peer)
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
-        """See `Gossip.hear`; a node that hears late of a change of the ring was cut off, and so away too."""
+        """A node that learns late of a ring change was cut off, and so counts as away too."""
         if rumours and not self.away and any(map(self.is_late_news, rumours)):
             self.ask_for_ring()
         super().hear(rumours)
 
     def is_late_news(self, rumour: Rumour) -> bool:
-        """Whether others have moved this node, or another has come or gone while this one did not hear from it."""
-        if not rumour.since or not rumour.moved_after(known := self.record_of(rumour.node)):
+        """Whether others have changed this node's state, or a node has joined or left without this node noticing."""
+        if not rumour.since or not rumour.moved_after(current := self.record_of(rumour.node)):
             return False
-        was_alive = rumour.health != DEAD or known.place == JOINING  # others end a dead node's leave, but no join
-        was_unheard = known.place not in (JOINING, LEAVING) or (known.health == DEAD and was_alive)
-        has_changed = (known.place in (NORMAL, LEAVING)) != (rumour.place in (NORMAL, LEAVING))
+        was_alive = rumour.health != DEAD or current.place == JOINING  # others finish a dead node's leave, not its join
+        was_unheard = current.place not in (JOINING, LEAVING) or (current.health == DEAD and was_alive)
+        has_changed = (current.place in (NORMAL, LEAVING)) != (rumour.place in (NORMAL, LEAVING))
         is_late = (was_unheard and has_changed) or self.may_have_missed_end(rumour)
         return (rumour.node == self.node.id or is_late) and self.may_move(rumour)
 
     def may_have_missed_end(self, rumour: Rumour) -> bool:
-        """Whether a live node has moved while this one took it for dead, and a change seems to be under way.
+        """Whether a live node changed state while this node considered it dead, and a change seems to be under way.
 
-        That change may have been taken back long ago. What this node got for it must not count for the next one.
+        That change may have been cancelled long ago. Keys fetched for it must not count for the next change.
         """
         was_unheard = self.record_of(rumour.node).health == DEAD and rumour.health != DEAD
         return was_unheard and self.next_ring is not self.ring
 
     def rumours_for(self, peer: NodeId) -> tuple[Rumour, ...]:
-        """See `Gossip.rumours_for`; a node that was cut off acts by its ring with the first heartbeat that it gets."""
+        """With phi-accrual, add all state changes: a node that was cut off resumes at the first heartbeat it gets."""
         rumours = super().rumours_for(peer)
         return (*rumours, *self.all_moved()) if self.settings.detector == "phi" else rumours
 
     def all_moved(self) -> list[Rumour]:
-        """The records of the nodes that have ever changed their places."""
+        """The records of the nodes that have ever changed their membership state."""
         return [self.records[node] for node in sorted(self.records) if self.records[node].since]
 
     def came_back(self) -> None:
-        """Called when this node knows the ring again; layers above override it."""
+        """Called when this node has learned the current ring after an absence; layers above override it."""
 
     def stood_still_ns(self) -> int:
-        """See `Swim.stood_still_ns`; after a pause in which the ring may have changed, ask for it."""
+        """After a pause in which the ring may have changed, also request the current ring."""
         late_ns = super().stood_still_ns()
         if late_ns > self.settings.ring_delay_ns:
             self.ask_for_ring()
         return late_ns
 
     def knows_ring(self) -> bool:
-        """Whether this node knows the present ring. If no peer is up to ask, it uses its own."""
+        """Whether this node may rely on its ring: it is current, or no peer is up to provide a newer one."""
         if self.due_ns and self.node.monotonic_ns() - self.due_ns > self.settings.ring_delay_ns:
-            return False  # it was paused until now, and asks when its next period begins
+            return False  # it has just resumed, and requests the ring when its next period begins
         return not self.away or not any(map(self.is_up, self.others))
 
     def initial(self, node: NodeId) -> Rumour:
@@ -189,59 +190,59 @@ class RingView(PhiDetector):
         return Rumour(node, place=OUT if spare else NORMAL)
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
-        """A change of place changes the rings."""
+        """Recompute the rings if the node's membership state or token ranges have changed."""
         super().record_changed(former, rumour)
         if (former.place, former.seat) == (rumour.place, rumour.seat):
             if former.since != rumour.since:
                 self.remember_rings()
             return
         self.vacate(seat_of(rumour))
-        before, moves, kept_by = self.ring, self.moves, self.write_rings()
+        before, moves, old_write_rings = self.ring, self.moves, self.write_rings()
         self.rings_changed()
         if self.ring.members != before.members:
             self.formers = [*self.formers, Former(moves, self.settled_ns())]
             self.rings_changed()
             self.await_settled()
         self.remember_rings()
-        self.owners_changed(kept_by)
+        self.owners_changed(old_write_rings)
 
     def vacate(self, seat: int) -> None:
-        """Keep only the last node that took a seat; the earlier ones have lost it for good.
+        """Leave these token ranges to the node that took them last, and mark their earlier holders as left.
 
-        Each node computes this itself, for a replaced node may be dead. It is no rumour: if it came before the news of
-        the successor, the seat would be empty for a while.
+        Each node derives this itself, since a replaced node may be dead. It is not gossiped: if such a rumour arrived
+        before that of the replacement, the ranges would have no owner for a while.
         """
-        stood = [
+        holders = [
             record
             for record in map(self.record_of, self.node.peers)
             if seat_of(record) == seat and record.place in (NORMAL, LEAVING, LEFT)
         ]
-        last = max(stood, key=lambda record: (record.since, record.place != LEFT, record.node), default=None)
-        for record in stood:
+        last = max(holders, key=lambda record: (record.since, record.place != LEFT, record.node), default=None)
+        for record in holders:
             if record is not last and record.place != LEFT and last is not None:
                 self.replaced(record, last.since)
 
     def replaced(self, record: Rumour, since: int) -> None:
-        """A node has lost its seat by this change of the ring."""
+        """Mark a node as left: ring change `since` gave its token ranges to another node."""
         if record.node == self.node.id:
             self.describe_self(place=LEFT, since=since)
         else:
             self.records[record.node] = msgspec.structs.replace(record, place=LEFT, since=since)
 
     def may_move(self, rumour: Rumour) -> bool:
-        """See `Gossip.may_move`: a replaced node stays until its successor has the seat, see `vacate`."""
+        """A replaced node stays a member until its replacement has taken over, see `vacate`."""
         return rumour.place != LEFT or not self.is_being_replaced(rumour)
 
     def ask_heirs(self, records: tuple[Rumour, ...]) -> None:
-        """If a peer says that a member has left while a node still joins at its seat, ask that node."""
+        """If a peer reports that a member has left while its replacement is still joining, query the replacement."""
         for record in records:
             if record.place == LEFT and record.moved_after(self.record_of(record.node)) and not self.may_move(record):
-                for heir in map(self.record_of, self.others):
-                    if heir.place == JOINING and seat_of(heir) == seat_of(record):
-                        self.exchange_with(heir.node)
+                for other in map(self.record_of, self.others):
+                    if other.place == JOINING and seat_of(other) == seat_of(record):
+                        self.exchange_with(other.node)
 
     def hear_from_heir(self, peer: NodeId, records: tuple[Rumour, ...]) -> None:
-        """Believe a peer that is still joining if it says that its seat is empty: this node has missed a leave.
+        """Believe a joining peer that reports that the holder of its token ranges has left: this node missed that.
 
         Otherwise the two would see different changes, and the peer would wait for this node's report for ever.
         """
@@ -249,36 +250,36 @@ class RingView(PhiDetector):
             return
         seats = [seat_of(record) for record in records if (record.node, record.place) == (peer, JOINING)]
         for record in records:
-            known = self.record_of(record.node)
-            if seat_of(record) in seats and record.moved_after(known) and not self.may_move(record):
+            current = self.record_of(record.node)
+            if seat_of(record) in seats and record.moved_after(current) and not self.may_move(record):
                 if not self.away:
                     self.ask_for_ring()
                 if record.node == self.node.id:
-                    self.hear_of_self(record, known, moved=True)
+                    self.hear_of_self(record, current, moved=True)
                 else:
-                    self.take_up(known.moved_as(record))
+                    self.take_up(current.moved_as(record))
 
     def is_being_replaced(self, record: Rumour) -> bool:
-        """Whether a third node is joining at a member's seat; not if the member was leaving by itself.
+        """Whether a third node is joining to take a member's token ranges; False if the member was leaving anyway.
 
-        The joining node itself knows that it has not taken the seat yet: the member has left for another reason.
+        A joining node itself knows that it has not taken over yet, so for it the member has left for another reason.
         """
         both = (record.node, self.node.id)
         joining = (other for other in self.records.values() if other.place == JOINING and other.node not in both)
         return self.record_of(record.node).place != LEAVING and seat_of(record) in map(seat_of, joining)
 
     def remember_rings(self) -> None:
-        """Save the rings, so that a restarted node does not take former owners for present ones."""
+        """Save the rings, so that a restarted node does not mistake former owners for current ones."""
         moved = (record for _, record in sorted(self.records.items()) if self.has_ever_moved(record))
         healthy = tuple(msgspec.structs.replace(record, health=ALIVE) for record in moved)
         formers = tuple(former.moves for former in self.formers)
         self.node.save(**{RINGS: Remembered(healthy, formers)})
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
-        """Called after the rings have changed, with the former ones; layers above override it."""
+        """Called after the rings have changed, with the write rings from before; layers above override it."""
 
     def rings_changed(self) -> None:
-        """Compute the present ring, the next one (after joins and leaves), and the former ones."""
+        """Compute the current ring, the next one (after joins and leaves), and the former ones."""
         moved = [record for record in self.records.values() if self.has_moved(record)]
         self.moves: tuple[Move, ...] = tuple(sorted((record.node, record.place, record.seat) for record in moved))
         self.ring = self.ring_with((NORMAL, LEAVING), self.moves)
@@ -289,29 +290,31 @@ class RingView(PhiDetector):
         self._write_rings = tuple({ring.members: ring for ring in rings}.values())
 
     def rings_between(self) -> list[Ring]:
-        """If several changes seem to be under way, the ring after each of them alone.
+        """If several changes seem to be under way, the ring that each of them alone would produce.
 
-        The news of a change may come before that of the end of the last. What was fetched for that one must stay.
+        A rumour of a change may overtake that of the end of the previous one, whose fetched keys must stay.
         """
         undone = {JOINING: OUT, LEAVING: NORMAL}
         changers = [node for node, place, _ in self.moves if place in undone]
         alone = (
-            tuple((node, place if node == one else undone.get(place, place), seat) for node, place, seat in self.moves)
-            for one in changers
+            tuple(
+                (node, place if node == changer else undone.get(place, place), seat) for node, place, seat in self.moves
+            )
+            for changer in changers
         )
         return [self.ring_with((NORMAL, JOINING), moves) for moves in alone] if len(changers) > 1 else []
 
     def has_moved(self, record: Rumour) -> bool:
-        """Whether a node has left its initial place."""
+        """Whether a node's membership state or token ranges differ from the initial ones."""
         initial = self.initial(record.node)
         return (record.place, record.seat) != (initial.place, initial.seat)
 
     def has_ever_moved(self, record: Rumour) -> bool:
-        """Whether a node has moved, or has moved and come back: then old rumours of its move must not count."""
+        """Whether a node has ever changed state. Even if it changed back, old rumours of the change must not count."""
         return record.since > 0 or self.has_moved(record)
 
     def ring_with(self, places: tuple[int, ...], moves: tuple[Move, ...]) -> Ring:
-        """The ring of all nodes in these places; of this node alone if there are none."""
+        """The ring of all nodes in these membership states; if there are none, this node alone as a placeholder."""
         settings, node = self.settings, self.node
         first, count = node.peers[0], len(node.peers)
         regions = tuple(node.regions[first : first + count])
@@ -319,7 +322,7 @@ class RingView(PhiDetector):
         return ring_of(members or (Member(node.id, node.id, self.here, ""),), self.layout)
 
     def settled_ns(self) -> int:
-        """The time by which all nodes have heard of a change that this node hears of now."""
+        """The time by which all nodes know of a change that this node learns of now."""
         return self.node.monotonic_ns() + SETTLE * self.settings.ring_delay_ns
 
     def await_settled(self) -> None:
@@ -327,7 +330,7 @@ class RingView(PhiDetector):
             self.node.set_timer("settled", max(0, self.formers[0].until_ns - self.node.monotonic_ns()) + 1)
 
     def on_settled(self) -> None:
-        """Drop the former rings with owners that need no more writes."""
+        """Drop the former rings whose settling time is over."""
         now, before = self.node.monotonic_ns(), self.write_rings()
         self.formers = [former for former in self.formers if former.until_ns > now]
         self.rings_changed()
@@ -336,25 +339,27 @@ class RingView(PhiDetector):
         self.await_settled()
 
     def needs(self, level: Level | str, owners: tuple[NodeId, ...]) -> Requirements:
-        """How many answers of these owners a consistency level needs, seen from this region; cached."""
-        found = self._needs.get((level, owners))
-        if found is None:
-            found = self._needs[level, owners] = requirements(level, owners, self.node.regions, self.here)
-        return found
+        """How many replies of these owners a consistency level needs, seen from this region; cached."""
+        needs = self._needs.get((level, owners))
+        if needs is None:
+            needs = self._needs[level, owners] = requirements(level, owners, self.node.regions, self.here)
+        return needs
 
     def partition(self, key: str) -> int:
         return partition_of(key, self.layout)
 
     def write_rings(self) -> tuple[Ring, ...]:
-        """All rings by which a write needs its quorum, the present one first."""
+        """All rings in which a write needs a quorum, the current one first."""
         return self._write_rings
 
     def keeps(self, partition: int) -> bool:
-        """Whether this node takes writes of a partition, by any of the rings."""
-        found = self._keeps.get(partition)
-        if found is None:
-            found = self._keeps[partition] = any(self.node.id in ring.owners(partition) for ring in self.write_rings())
-        return found
+        """Whether this node accepts writes of a partition: it is an owner in one of the write rings."""
+        is_owner = self._keeps.get(partition)
+        if is_owner is None:
+            is_owner = self._keeps[partition] = any(
+                self.node.id in ring.owners(partition) for ring in self.write_rings()
+            )
+        return is_owner
 
     def tell_owned(self) -> None:
         self.node.emit(Owned(len(self.ring.members), len(self.ring.owned_by(self.node.id))))
@@ -365,5 +370,5 @@ class RingView(PhiDetector):
 
 
 def seat_of(record: Rumour) -> int:
-    """The present or last seat of a node."""
+    """The id of the token ranges that a node holds, or held last."""
     return record.node if record.seat < 0 else record.seat

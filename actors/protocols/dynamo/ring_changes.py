@@ -1,16 +1,16 @@
-"""Nodes that join, leave or replace a lost node, while the store serves requests.
+"""Nodes join, leave or replace a lost node while the store serves requests.
 
-A node announces its change of place by gossip (joining, leaving). When all nodes must have heard of it, every node that
-gains partitions fetches them in batches: from the owner that loses the partition, which has seen whatever a quorum with
-it has seen, or from all owners if none loses it or the loser is down. If a region gets no new owner for a lost one,
-all next owners fetch from all. Meanwhile writes go to the old and the new owners (`ring`). Once all that fetch have
-reported that they are done, the changing node takes its new place, and after a while the losers forget the partitions
-that they no longer own.
+A node announces its new membership state (joining, leaving) by gossip. After `ring_delay`, when all nodes should know
+of it, every node that gains partitions fetches them in batches. The source is the owner that loses the partition, which
+has every write of the quorums that included it; or all owners, if none loses it or the losing owner is down. If a
+region loses an owner without gaining one, all next owners fetch from all. Meanwhile writes go to the old and the new
+owners (`ring`). Once all fetching nodes have reported that they are done, the changing node becomes normal or left, and
+after a while the old owners drop the partitions that they no longer own.
 
-Nodes change one after the other: a node waits while another changes, and of two that began at once the one with the
-lower number goes on. Else reads would use an intermediate ring, by which no write has asked for a quorum.
+Nodes change one at a time: a node waits while another changes, and of two that began at once the one with the lower id
+proceeds. Otherwise reads would use an intermediate ring, in which no write has needed a quorum.
 
-Source: Dynamo §4.8-4.9; Cassandra's pending ranges and consistent range movement, which also lets but one node move.
+Source: Dynamo §4.8-4.9; Cassandra's pending ranges and consistent range movement, which also moves one node at a time.
 """
 
 from collections import Counter
@@ -41,12 +41,12 @@ from splitbrain.actors.state.consistency import met
 from splitbrain.actors.state.fingerprint import fingerprint_of
 from splitbrain.actors.state.ring import Ring
 
-FETCH_AGAIN_NS = 500 * MS  # a batch that did not come
+FETCH_AGAIN_NS = 500 * MS  # the retry interval for a batch that did not arrive
 CLEAN_EVERY_NS = 20 * MS
 
 
 class RingChanges(Tombstones):
-    """Joins and leaves the ring, fetches partitions, forgets old ones."""
+    """The layer that joins and leaves the ring, fetches gained partitions, and drops lost ones."""
 
     volatile: ClassVar = {
         **Tombstones.volatile,
@@ -61,14 +61,14 @@ class RingChanges(Tombstones):
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.change = 0  # see `present_change`; 0: none is under way
-        self.pulls: list[tuple[int, NodeId]] = []  # (partition, source) still to fetch; the first one is in work
+        self.pulls: list[tuple[int, NodeId]] = []  # (partition, source) still to fetch, the current one first
         self.pulled_upto = ""  # the last key received of that partition
-        self.fetch = first_number(node)  # the number of the present request for a batch
+        self.fetch = first_number(node)  # the number of the current request for a batch
         self.cleans_soon = False
-        self.moved: list[NodeId] = []  # gainers that hold all their new partitions
+        self.moved: list[NodeId] = []  # the nodes that have reported holding all their new partitions
 
     def start(self) -> None:
-        """Set the times at which this node joins or leaves, as the settings say."""
+        """Schedule this node's join or leave from the settings, and resume a change that is under way."""
         super().start()
         settings, count = self.settings, len(self.node.peers)
         place = self.record_of(self.node.id).place
@@ -77,25 +77,25 @@ class RingChanges(Tombstones):
             self.node.set_timer("join", settings.join_after_ns + spare * settings.join_every_ns)
         if place == NORMAL and self.rank < settings.leavers and settings.leave_after_ns:
             self.node.set_timer("leave", settings.leave_after_ns)
-        self.clean_soon()  # a crash may have interrupted the last cleaning
+        self.clean_soon()  # a crash may have interrupted the last cleanup
         self.tell_owned()
         self.begin_change()
 
     def others_change(self) -> bool:
-        """Whether another node is about to change its place."""
+        """Whether another node is joining or leaving."""
         return any(
             record.place in (JOINING, LEAVING) for record in self.records.values() if record.node != self.node.id
         )
 
     def follows_settings(self, place: int) -> bool:
-        """Whether this node is still in this place, from which `join_after` or `leave_after` is to move it.
+        """Whether `join_after` or `leave_after` still applies: this node is in the state that it starts from.
 
-        Without a detector there is no gossip: no other node would hear of the move.
+        Without a detector there is no gossip, so no other node would learn of the change.
         """
         return self.record_of(self.node.id).place == place and self.settings.detector != "none"
 
     def on_join(self) -> None:
-        """Take a seat: this node's own, or that of the node it replaces. Wait while another node changes its place."""
+        """Begin to join, with new token ranges or those of the replaced node. Wait while another node changes."""
         if not self.follows_settings(OUT):
             return
         if self.others_change():
@@ -105,12 +105,12 @@ class RingChanges(Tombstones):
         self.describe_self(place=JOINING, seat=self.free_seat() if seat is None else seat)
 
     def seat_to_replace(self) -> NodeId | None:
-        """The seat that `replaces` gives to this node, if any."""
+        """The token ranges that the setting `replaces` assigns to this node, if any."""
         peers, replaces = self.node.peers, self.settings.replaces
         return peers[0] + replaces - 1 if replaces and self.rank == len(peers) - self.settings.spares else None
 
     def free_seat(self) -> int:
-        """This node's own number; if another node has that seat, the next number that only this node may choose."""
+        """An id of unused token ranges: this node's id or, if that is taken, the next that only it may choose."""
         me, count = self.node.id, len(self.node.peers)
         taken = {
             seat_of(record)
@@ -120,7 +120,7 @@ class RingChanges(Tombstones):
         return next(seat for seat in range(me, me + count * (count + 1), count) if seat not in taken)
 
     def on_leave(self) -> None:
-        """Begin to leave. Wait while another node changes its place, or no other is a member."""
+        """Begin to leave. Wait while another node joins or leaves, or while this node is the only member."""
         if not self.follows_settings(NORMAL):
             return
         if self.others_change() or len(self.ring.members) == 1:
@@ -129,19 +129,19 @@ class RingChanges(Tombstones):
         self.describe_self(place=LEAVING)
 
     def step_back(self) -> None:
-        """Return to the place before the change; no read uses the ring that was planned."""
-        joined = self.record_of(self.node.id).place == LEAVING
-        self.describe_self(place=NORMAL if joined else OUT, seat=None if joined else -1)
+        """Cancel this node's join or leave. That is safe, as no read uses the next ring."""
+        was_member = self.record_of(self.node.id).place == LEAVING
+        self.describe_self(place=NORMAL if was_member else OUT, seat=None if was_member else -1)
 
     def give_way(self) -> None:
-        """Another node began a change at the same time: let it change first."""
+        """Cancel this node's change in favour of another node's, and retry later if the settings scheduled it."""
         joins = self.record_of(self.node.id).place == JOINING
         self.step_back()
         if self.settings.join_after_ns if joins else self.settings.leave_after_ns:
             self.node.set_timer("join" if joins else "leave", self.settings.ring_delay_ns)
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
-        """A change of place begins or ends a change of the ring."""
+        """Begin or end a ring change when a node's membership state changes."""
         super().record_changed(former, rumour)
         changes = (JOINING, LEAVING)
         if former.place != rumour.place:
@@ -154,15 +154,15 @@ class RingChanges(Tombstones):
         elif former.since != rumour.since and rumour.place in changes:
             self.begin_anew()
         elif former.since != rumour.since:
-            self.begin_change()  # its change is over; what was fetched for another one must stay
+            self.begin_change()  # its change is over; keys fetched for another change must stay
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
-        """See `RingView.owners_changed`; partitions that this node lost are forgotten soon."""
+        """Schedule the cleanup of partitions that this node lost."""
         super().owners_changed(before)
         self.clean_soon()
 
     def keep(self, key: str, record: Record) -> None:
-        """See `Replica.keep`; a coordinator with another ring may send keys that this node doesn't own."""
+        """Schedule a cleanup if this node doesn't own the key: a coordinator with another ring may send such keys."""
         super().keep(key, record)
         if not self.keeps(self.partition(key)):
             self.clean_soon()
@@ -173,27 +173,27 @@ class RingChanges(Tombstones):
             self.node.set_timer("clean", CLEAN_EVERY_NS)
 
     def begin_change(self) -> None:
-        """If a change is under way, fetch once all nodes must have heard of it."""
+        """If a new change is under way, schedule the fetching for when all nodes should know of it."""
         if self.next_ring is self.ring:
             self.change, self.pulls = 0, []
             return
         change = self.present_change()
         if change != self.change:
             self.change, self.pulls, self.moved = change, [], []
-            self.node.cancel_timer("fetch_again")  # of an earlier change: it would take the empty list for the end
+            self.node.cancel_timer("fetch_again")  # a stale timer would report the empty list as complete
             self.node.set_timer("change", self.settings.ring_delay_ns)
 
     def present_change(self) -> int:
         """The fingerprint of the change that is under way; reports count only for the change that they name.
 
-        A later change may lead to the same members. And if one of two changes ends, the other leads to the same members
-        as before, but from another ring: its gainers and their sources are others.
+        The next members alone don't identify a change. A later change may lead to the same members. And if one of two
+        changes ends, the other still leads to the same members, but from another ring, so other nodes fetch and send.
         """
         since = [self.record_of(node).since for node in self.changers()]
         return fingerprint_of(encode((since, self.ring.members, self.next_ring.members)))
 
     def begin_anew(self) -> None:
-        """Another node cancelled its change and began it again; this node heard only of the second.
+        """Restart the fetching: another node cancelled its change and began again, and this node missed the cancel.
 
         In between this node got no writes and no deletes, so what it fetched for the first change is out of date.
         """
@@ -208,7 +208,7 @@ class RingChanges(Tombstones):
         return [p for p in after.owned_by(node) if node not in before.owners(p)]
 
     def must_fetch(self, node: NodeId, partition: int) -> bool:
-        """Whether a next owner gains a partition, or keeps it with other quorums than those that took its writes."""
+        """Whether a next owner must fetch a partition: it gains it, or a region's loss changes its quorums."""
         return node not in self.ring.owners(partition) or self.region_loses(partition)
 
     def region_loses(self, partition: int) -> bool:
@@ -230,36 +230,37 @@ class RingChanges(Tombstones):
         self.on_fetch_again()
 
     def sources(self, partition: int) -> list[NodeId]:
-        """The owner that loses a partition to this node; if it is down, the others, if they can answer a read.
+        """The nodes to fetch from: the losing owner or, if it is down, the others, if they form a read quorum.
 
-        Only then is no write of a quorum missed. If too few of them are up, the source is still the losing owner,
-        unless all that are down are given up: then those that remain will do, as in Cassandra's `removenode`.
+        Only these choices miss no write of a quorum. If too few of the others are up, the source is still the losing
+        owner, unless all owners that are down are dead and being removed: then the remaining ones suffice, as in
+        Cassandra's `removenode`.
         """
         before, after = self.ring.owners(partition), self.next_ring.owners(partition)
         losers = [node for node in before if node not in after]
         gainers = [node for node in after if node not in before]
-        place = gainers.index(self.node.id) if self.node.id in gainers else 0
-        if place < len(losers) and self.is_up(losers[place]) and not self.region_loses(partition):
-            return [losers[place]]
+        index = gainers.index(self.node.id) if self.node.id in gainers else 0
+        if index < len(losers) and self.is_up(losers[index]) and not self.region_loses(partition):
+            return [losers[index]]
         up = [node for node in before if self.is_up(node)]
         all_remain = bool(up) and all(node in up or self.is_given_up(node) for node in before)
         if all_remain or met(self.read_needs(before, None), up):
             return [node for node in up if node != self.node.id]
-        if self.region_loses(partition):  # no single owner will do; those that are down first, to wait for them
+        if self.region_loses(partition):  # no single owner suffices; those that are down come first, to wait for them
             return sorted((node for node in before if node != self.node.id), key=self.is_up)
-        return list(losers[place : place + 1] or before[:1])
+        return list(losers[index : index + 1] or before[:1])
 
     def is_given_up(self, node: NodeId) -> bool:
-        """Whether a member is dead, and the present change removes or replaces it."""
+        """Whether a member is dead, and the current change removes or replaces it."""
         return self.record_of(node).health == DEAD and all(member.node != node for member in self.next_ring.members)
 
     def on_fetch_again(self) -> None:
-        """Ask for the next batch, or report that all is here. Repeat it after a while: messages get lost."""
+        """Request the next batch, or report that fetching is done. Repeats on a timer, since messages get lost."""
         if not self.change:
             return
         self.node.set_timer("fetch_again", FETCH_AGAIN_NS)
         if not self.knows_ring():
-            return  # it may yet drop what it has of these partitions, see `lost_partitions`
+            return  # it may yet drop its keys of these partitions, see `lost_partitions`
         if self.pulls and not self.is_up(self.pulls[0][1]):
             self.ask_others()
         if self.pulls:
@@ -269,48 +270,48 @@ class RingChanges(Tombstones):
             for node in self.changers():
                 self.node.send(node if self.is_up(node) else self.deputy(), Moved(self.change))
         else:
-            self.complete_if_moved()  # if no node fetches anything, no report comes; and the leaving node may die
+            self.complete_if_moved()  # no report comes if no node fetches; and the leaving node may die
 
     def ask_behind(self, key: str) -> None:
-        """Ask for the keys that follow this one; answers to earlier requests no longer count."""
+        """Move the fetch cursor past this key; replies to earlier requests no longer count."""
         self.pulled_upto = key
         self.fetch += 1
 
     def changers(self) -> list[NodeId]:
-        """The nodes that change their place: at most one, except for a moment."""
+        """The nodes that are joining or leaving: at most one, except briefly."""
         return [node for node in self.node.peers if self.record_of(node).place in (JOINING, LEAVING)]
 
     def deputy(self) -> NodeId:
-        """The node that acts for a dead one: the first that this node takes for alive."""
+        """The node that acts for dead nodes: the first that this node considers alive."""
         return next(node for node in self.node.peers if node == self.node.id or self.is_up(node))
 
     def ask_others(self) -> None:
-        """The source of the present partition is down: begin the partition again with other sources."""
+        """Restart the current partition with other sources, because its source is down."""
         partition = self.pulls[0][0]
         rest = [pull for pull in self.pulls if pull[0] != partition]
         self.pulls = [*((partition, source) for source in self.sources(partition)), *rest]
         self.ask_behind("")
 
     def writes_to(self, node: NodeId, partition: int) -> bool:
-        """Whether this node knows that another takes the writes of a partition."""
+        """Whether a node gets the writes of a partition, in this node's view."""
         return any(node in ring.owners(partition) for ring in self.write_rings())
 
     def on_fetch(self, gainer: NodeId, fetch: Fetch) -> None:
-        """Send the next batch of a partition, in order of keys; only once this node sends the gainer its writes.
+        """Send the next batch of a partition in key order, but only once this node sends the requester its writes.
 
-        A former owner sends none: it may have forgotten the keys, and the gainer has missed a change.
+        A former owner sends nothing: it may have dropped the keys, and the requester has missed a change.
         """
         if self.node.id not in self.ring.owners(fetch.partition) or not self.writes_to(gainer, fetch.partition):
             return
-        behind = sorted(key for key in self.tree(fetch.partition) if key > fetch.after)
-        batch = behind[: self.settings.batch]
-        answer = Fetched(fetch.partition, self.copies(batch), len(batch) == len(behind), fetch.number)
+        remaining = sorted(key for key in self.tree(fetch.partition) if key > fetch.after)
+        batch = remaining[: self.settings.batch]
+        answer = Fetched(fetch.partition, self.copies(batch), len(batch) == len(remaining), fetch.number)
         self.node.send(gainer, answer)
         if batch:
             self.node.emit(Background("transfer", len(batch), len(encode(answer))))
 
     def on_fetched(self, source: NodeId, fetched: Fetched) -> None:
-        """Merge a batch and go on."""
+        """Merge a batch and request the next, within the limit `transfer_bytes_s`."""
         if not self.pulls or self.pulls[0] != (fetched.partition, source) or fetched.number != self.fetch:
             return
         for key, clock in fetched.copies:
@@ -331,13 +332,13 @@ class RingChanges(Tombstones):
             return
         if gainer not in self.moved:
             self.moved.append(gainer)
-        self.complete_if_moved()  # a known report counts too: a changing node may have died since
+        self.complete_if_moved()  # also on a duplicate report: a changing node may have died since
 
     def complete_if_moved(self) -> None:
-        """Take the new place once all gainers hold their new partitions.
+        """Finish the join or leave once all fetching nodes hold their new partitions.
 
-        For a dead node that is removed, any node that has the reports of all gainers announces it. No node that is up
-        ends its change beside another: the other node would own partitions that it has not fetched.
+        For a dead node that is removed, any node that has all the reports announces it. A live node never finishes its
+        change during another's: the other node would own partitions that it has not fetched.
         """
         me, changers = self.node.id, self.changers()
         dead = [node for node in changers if self.is_dead_leaver(node)]
@@ -360,28 +361,28 @@ class RingChanges(Tombstones):
         return {node for node, partition in owned if self.must_fetch(node, partition)} - set(self.moved)
 
     def move_dead(self, record: Rumour, place: int) -> None:
-        """Announce the new place of a dead node; it hears of it when it comes back."""
+        """Announce the new membership state of a dead node, which learns of it when it comes back."""
         seat = -1 if place == OUT else record.seat
         self.take_up(msgspec.structs.replace(record, place=place, seat=seat, since=self.next_change()))
 
     # cleaning up
 
     def on_clean(self) -> None:
-        """Forget a batch of keys that this node doesn't own. Repeat it later, for a late write may still come.
+        """Drop a batch of keys that this node doesn't own. Repeats on a timer, since a late write may still come.
 
-        Not before another node has sent the present ring since this node's start.
+        Drops nothing until a peer has sent the current ring since this node's start.
         """
         again_ns, self.cleans_soon = FETCH_AGAIN_NS, False
         if self.exchanged:
             again_ns = SETTLE * self.settings.ring_delay_ns
-            strange = self.strange_keys()
-            for key in strange[: self.settings.batch]:
+            unowned = self.strange_keys()
+            for key in unowned[: self.settings.batch]:
                 self.forget(key)
-            again_ns = CLEAN_EVERY_NS if len(strange) > self.settings.batch else again_ns
+            again_ns = CLEAN_EVERY_NS if len(unowned) > self.settings.batch else again_ns
         self.node.set_timer("clean", again_ns)
 
     def strange_keys(self) -> list[str]:
-        """The keys on this node of partitions that it owns by no ring."""
+        """The keys that this node holds but owns in no ring."""
         held = sorted(partition for partition, tree in self.trees.items() if len(tree))
         return [key for partition in held if not self.keeps(partition) for key in sorted(self.trees[partition])]
 

@@ -1,12 +1,13 @@
-"""Operators' commands on the ring: each ends as done or refused.
+"""Operators' commands to add, remove or replace members of the ring. Each ends as done or refused.
 
-All servers get each command, perhaps more than once, and keep it on disk until it has ended. A node that it names
-begins its part as soon as no other node changes its place. Of two commands for one node the later one counts. A dead
-node can't leave by itself: the first live server announces it, as `nodetool removenode` does in Cassandra. Dead members
-go first, and several of them at once: while they are members, other changes may wait for them to fetch their share.
+All servers get each command, perhaps more than once, and keep it on disk. A node that the command names begins its part
+as soon as no other node is joining or leaving. Of two commands for one node the later one counts. A dead node can't
+leave by itself: the first live server announces its leave, as `nodetool removenode` does in Cassandra. Dead members are
+removed first, several at once, because other changes may wait for them to fetch their share.
 
-A server may report a command as done before it hears that an earlier one has moved a node. Then it opens it again.
-A server that was away acts only once it knows the ring again, and with it the later commands (`command_gossip`).
+A server may report a command as done before it learns that an earlier command has changed a node's state. It then
+reopens the command. A server that was away acts only once it has the current ring, and with it the later commands
+(`command_gossip`).
 """
 
 from typing import ClassVar
@@ -25,7 +26,7 @@ from splitbrain.actors.settings import MS
 
 GO_ON_EVERY_NS = 500 * MS
 COMMANDS = "commands"
-"""The fact on disk: all commands received, and how those have ended that are over."""
+"""The key on disk for all commands received, and the outcomes of those that have ended."""
 
 # The reasons that depend on a server's view of the ring, see `refusals`.
 ONLY_MEMBER = "{} is the only member"
@@ -43,7 +44,7 @@ class Heard(msgspec.Struct, frozen=True):
 
 
 class RingCommands(LostPartitions):
-    """Carries out operators' commands on the ring."""
+    """The layer that carries out operators' commands on the ring."""
 
     volatile: ClassVar = {
         **LostPartitions.volatile,
@@ -63,24 +64,24 @@ class RingCommands(LostPartitions):
         self.repeats_soon = False
 
     def start(self) -> None:
-        """Go on with the commands from disk."""
+        """Resume the commands that are on disk."""
         super().start()
-        known = self.node.load().facts.get(COMMANDS)
-        if known is not None:
-            heard = msgspec.convert(known, Heard)
-            self.commands, self.ended = {change.command: change for change in heard.commands}, list(heard.ended)
-            self.refusals, self.done = list(heard.refusals), list(heard.done)
+        fact = self.node.load().facts.get(COMMANDS)
+        if fact is not None:
+            saved = msgspec.convert(fact, Heard)
+            self.commands, self.ended = {change.command: change for change in saved.commands}, list(saved.ended)
+            self.refusals, self.done = list(saved.refusals), list(saved.done)
             self.report_ends()
             self.go_on()
 
     def report_ends(self) -> None:
-        """Emit the ends again at a start: the node may have crashed after a save, before the event left."""
+        """Emit the outcomes again after a restart: the node may have crashed between the save and the event."""
         refusals = {refusal.command: refusal for refusal in self.refusals}
         for number in self.ended:
             self.node.emit(refusals.get(number) or CommandDone(number))
 
     def on_change_members(self, _: NodeId, change: ChangeMembers) -> None:
-        """Take an operator's command to add and remove nodes. Without a number it is carried out now or never."""
+        """Accept an operator's command. A command without a number is tried once, and not saved."""
         if change.command < 0:
             self.obey(change)
             return
@@ -90,11 +91,11 @@ class RingCommands(LostPartitions):
         self.go_on()
 
     def remember_commands(self) -> None:
-        heard = Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals), tuple(self.done))
-        self.node.save(**{COMMANDS: heard})
+        saved = Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals), tuple(self.done))
+        self.node.save(**{COMMANDS: saved})
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
-        """The last command for a node must still hold after a change of its place."""
+        """Reopen the last command for a node if a change of its state has undone it."""
         super().record_changed(former, rumour)
         if rumour.node != self.node.id:
             self.remind_if_undone(rumour.node)
@@ -106,16 +107,16 @@ class RingCommands(LostPartitions):
         return max((number for number, change in self.commands.items() if node in names_of(change)), default=-1)
 
     def follows_settings(self, place: int) -> bool:
-        """See `RingChanges.follows_settings`; a command for this node overrides them."""
+        """A command for this node overrides the settings."""
         return super().follows_settings(place) and self.last_command(self.node.id) < 0
 
     def seat_to_replace(self) -> NodeId | None:
-        """See `RingChanges.seat_to_replace`; a command for that server overrides the setting."""
+        """A command for the server to be replaced overrides the setting."""
         seat = super().seat_to_replace()
         return seat if seat is not None and self.last_command(seat) < 0 else None
 
     def undone_by(self, node: NodeId) -> int | None:
-        """The last command for a node, if it was done and the node has moved the other way since."""
+        """The last command for a node, if it was done and the node's state has since changed the other way."""
         number = self.last_command(node)
         if number not in self.ended or any(refusal.command == number for refusal in self.refusals):
             return None
@@ -127,7 +128,7 @@ class RingCommands(LostPartitions):
         self.reopen(self.undone_by(self.node.id))
 
     def remind_if_undone(self, node: NodeId) -> None:
-        """Send a node its last command until it holds again: the node may have missed it, or be dead."""
+        """Reopen a node's undone command, so that it is resent: the node may have missed it, or be dead."""
         self.reopen(self.undone_by(node))
 
     def reopen(self, number: int | None) -> None:
@@ -144,7 +145,7 @@ class RingCommands(LostPartitions):
                 if number not in self.ended and (outcome := self.end_of(number, change)) is not None:
                     self.end(outcome)
         if len(self.ended) < len(self.commands) and not self.repeats_soon:
-            self.repeats_soon = True  # or copies that keep coming would put the timer off for ever
+            self.repeats_soon = True  # or a stream of duplicates would postpone the timer for ever
             self.node.set_timer("commands", GO_ON_EVERY_NS)
 
     def end(self, outcome: CommandDone | CommandRefused) -> None:
@@ -158,7 +159,7 @@ class RingCommands(LostPartitions):
         self.node.emit(outcome)
 
     def on_commands_due(self) -> None:
-        """Go on, and send open commands to those who must act: they may have been down when the operator sent them."""
+        """Advance the open commands, and resend them to their executors, which may have been down at first."""
         self.repeats_soon = False
         self.go_on()
         for number, change in sorted(self.commands.items()):
@@ -173,29 +174,29 @@ class RingCommands(LostPartitions):
         """The outcome of a command, if it ends now."""
         if self.is_called_off(number):
             return CommandRefused(number, "a later command says otherwise")
-        comes = all(self.record_of(node).place == NORMAL and not self.heirs(node) for node in change.coming)
-        if comes and not any(map(self.is_member, change.leaving)):
+        have_joined = all(self.record_of(node).place == NORMAL and not self.heirs(node) for node in change.coming)
+        if have_joined and not any(map(self.is_member, change.leaving)):
             return CommandDone(number)
         reason = self.obey(change)
         return None if reason is None else CommandRefused(number, reason)
 
     def is_called_off(self, number: int) -> bool:
-        """Whether a later command names a node of this one: copies of this one may still arrive."""
+        """Whether a later command for one of its nodes supersedes this one, of which duplicates may still arrive."""
         named = names_of(self.commands[number])
-        return any(named & names_of(other) for after, other in self.commands.items() if after > number)
+        return any(named & names_of(other) for other_number, other in self.commands.items() if other_number > number)
 
     def is_member(self, node: NodeId) -> bool:
-        """Whether a node is a member of the ring, or joins it."""
+        """Whether a node is a member of the ring, or is joining it."""
         return self.record_of(node).place in (JOINING, NORMAL, LEAVING)
 
     def heirs(self, node: NodeId) -> list[NodeId]:
-        """The nodes that are joining to take this member's seat."""
+        """The nodes that are joining to replace this member."""
         member = self.record_of(node)
         joining = (record for record in map(self.record_of, self.changers()) if record.place == JOINING)
         return [record.node for record in joining if member.place == NORMAL and seat_of(record) == seat_of(member)]
 
     def successors(self, change: ChangeMembers) -> dict[NodeId, NodeId]:
-        """See `successors_in`. If a done replacement holds only in part, one node joins or the other leaves."""
+        """Each replaced node's replacement. Omits a pair of a done command if only a join or a leave must be redone."""
         pairs = successors_in(change)
         if change.command not in self.done:
             return pairs
@@ -203,7 +204,7 @@ class RingCommands(LostPartitions):
         return {old: new for old, new in pairs.items() if self.is_member(old) and self.record_of(new).place in free}
 
     def let_dead_go_first(self) -> None:
-        """Put off a change that waits for a dead member to fetch its share, if that member is to go."""
+        """Cancel a change that waits for a dead member to fetch its share, if that member is to be removed."""
         dead = self.dead_to_go()
         if not dead or not dead.keys() & self.awaited():
             return
@@ -214,18 +215,18 @@ class RingCommands(LostPartitions):
                 self.move_dead(self.record_of(node), NORMAL)
 
     def dead_to_go(self) -> dict[NodeId, NodeId | None]:
-        """The dead members that open commands remove, or replace; with their successors, as far as those are up."""
-        found: dict[NodeId, NodeId | None] = {}
+        """The dead members that open commands remove or replace, each with None or its replacement, if that is up."""
+        dead: dict[NodeId, NodeId | None] = {}
         for number, change in self.commands.items():
             successors = self.successors(change)
             for node in change.leaving if number not in self.ended else ():
                 successor = successors.get(node)
                 if self.is_dead_member(node) and (successor is None or self.is_up(successor)):
-                    found[node] = successor
-        return found
+                    dead[node] = successor
+        return dead
 
     def is_given_up(self, node: NodeId) -> bool:
-        """See `RingChanges.is_given_up`; so is a dead member whose removal waits for the present change."""
+        """Also true of a dead member whose removal waits for the current change."""
         return super().is_given_up(node) or node in self.dead_to_go()
 
     def is_dead_member(self, node: NodeId) -> bool:
@@ -233,11 +234,11 @@ class RingCommands(LostPartitions):
         return (record.health, record.place) == (DEAD, NORMAL)
 
     def must_wait(self) -> bool:
-        """Whether another change goes before this node's."""
+        """Whether another change must finish before this node's."""
         return self.others_change() or bool(self.dead_to_go())
 
     def obey(self, change: ChangeMembers) -> str | None:
-        """Begin this node's part, or that of a dead node, if possible now. Returns the reason if it never is."""
+        """Begin this node's part of a command, or a dead node's, if possible now. Returns any reason to refuse."""
         if self.settings.detector == "none":
             return "with detector: none no server hears of a change of the ring"
         if (last := next((node for node in change.leaving if self.is_last_owner(node, change)), None)) is not None:
@@ -248,19 +249,19 @@ class RingCommands(LostPartitions):
         elif me in change.leaving:
             reason = self.go(replaced=me in successors)
         elif any(me in self.heirs(node) for node in change.coming):
-            self.step_back()  # the node that this one was to replace is to stay
+            self.step_back()  # the node that this node was replacing is to stay
         if self.deputy() == me:
             self.let_dead_go(change)
         return reason
 
     def let_dead_go(self, change: ChangeMembers) -> None:
-        """Act for the dead nodes that are to leave; not for a last owner, whose heir may have stepped back just now."""
+        """Act for the dead nodes that are to leave, except a last owner, whose replacement may have just cancelled."""
         for node in change.leaving:
             if not self.is_last_owner(node, change):
                 self.let_go(node, replaced=node in self.successors(change))
 
     def is_last_owner(self, node: NodeId, change: ChangeMembers) -> bool:
-        """Whether a dead member has a partition whose owners are all dead and to go, so that none could send it."""
+        """Whether a dead member has a partition whose owners are all dead and being removed: none can send it."""
         if not self.is_dead_member(node) or self.heirs(node):
             return False
         gone = {*filter(self.is_dead_member, change.leaving), *filter(self.is_dead_leaver, self.changers())}
@@ -277,12 +278,12 @@ class RingCommands(LostPartitions):
             self.move_dead(record, LEAVING)
 
     def dead_may_leave(self) -> bool:
-        """Whether a dead node may leave now: several may at once, but after those that are replaced."""
+        """Whether a dead node may leave now: several may at once, but replacements of dead nodes come first."""
         are_replaced = any(successor is not None for successor in self.dead_to_go().values())
         return not are_replaced and all(map(self.is_dead_leaver, self.changers()))
 
     def come(self, predecessor: NodeId | None) -> str | None:
-        """Join, at this node's own seat, or at that of the member that it replaces."""
+        """Begin to join, with new token ranges or the predecessor's. Returns any reason to refuse."""
         place, me = self.record_of(self.node.id).place, self.name(self.node.id)
         if place == LEAVING:
             self.step_back()
@@ -295,7 +296,7 @@ class RingCommands(LostPartitions):
         return None
 
     def succeed(self, predecessor: NodeId) -> str | None:
-        """Join at the seat of a member, which may be dead."""
+        """Begin to replace a member, which may be dead. Returns any reason to refuse."""
         if self.others_change() if self.is_dead_member(predecessor) else self.must_wait():
             return None
         if not self.is_member(predecessor):
@@ -304,7 +305,7 @@ class RingCommands(LostPartitions):
         return None
 
     def go(self, *, replaced: bool) -> str | None:
-        """Leave the ring. A replaced node does nothing: the new node takes its seat when it is ready."""
+        """Begin to leave; a replaced node just waits for its replacement. Returns any reason to refuse."""
         place = self.record_of(self.node.id).place
         if place == JOINING:
             self.step_back()
@@ -325,7 +326,7 @@ class RingCommands(LostPartitions):
 
 
 def successors_in(change: ChangeMembers) -> dict[NodeId, NodeId]:
-    """By replaced node, the one that takes its place; empty for a command that only adds or removes."""
+    """Each replaced node's replacement; empty for a command that only adds or removes."""
     if len(change.coming) != len(change.leaving):
         return {}
     return dict(zip(change.leaving, change.coming, strict=True))
@@ -337,5 +338,5 @@ def names_of(change: ChangeMembers) -> set[NodeId]:
 
 
 def name(node: NodeId, service: str = "n") -> str:
-    """The name of a server in files, by its number in its service."""
+    """A server's name in experiment files, from its index in its service."""
     return f"{service}{node + 1}"

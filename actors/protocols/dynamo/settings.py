@@ -11,21 +11,21 @@ HOUR = 3600 * SECOND
 
 
 class DynamoSettings(SwimSettings, frozen=True):
-    """A store with N replicas of each key. A request may name its own level in place of `r` and `w`."""
+    """A store with N replicas of each key. A request may name its own level instead of `r` and `w`."""
 
     n: Annotated[int, Most(300_000_000)] = 3  # replicas of each key
-    r: int | Named = "quorum"  # the answers that a read needs
+    r: int | Named = "quorum"  # the replies that a read needs
     w: int | Named = "quorum"
     conflicts: Literal["lww", "hybrid", "vv-client", "vv-pruned", "vv-server", "dvv", "dvvset"] = "dvv"
-    quorum: Literal["strict", "sloppy"] = "sloppy"  # sloppy: a stand-in's answer counts for the owner that is down
+    quorum: Literal["strict", "sloppy"] = "sloppy"  # sloppy: a fallback node counts for an owner that is down
     timeout_ns: DurationNs = SECOND  # how long a coordinator waits for its replicas
     storage: Literal["disk", "memory"] = "disk"  # memory: a crash loses the replica, as a lost disk does
 
-    relay: bool = False  # each other region gets a write once, and a replica there passes it on to the others
+    relay: bool = False  # each other region gets a write once, and a replica there forwards it to the others
 
-    ask: Literal["all", "needed"] = "all"  # replicas that a read asks; needed: only the nearest ones that suffice
+    ask: Literal["all", "needed"] = "all"  # replicas that a read queries; needed: only the nearest that suffice
     digest_reads: bool = False  # one replica sends its data, the others a fingerprint
-    speculative_retry_ns: DurationNs = 0  # ask one more replica after this time; 0: never. Only with `ask: needed`
+    speculative_retry_ns: DurationNs = 0  # query one more replica after this time; 0: never. Only with `ask: needed`
     read_repair: Literal["none", "background", "blocking"] = "background"
 
     hinted_handoff: bool = True
@@ -33,7 +33,7 @@ class DynamoSettings(SwimSettings, frozen=True):
     hint_lifetime_ns: DurationNs = 3 * HOUR
     anti_entropy: Literal["none", "merkle", "full"] = "merkle"
     anti_entropy_every_ns: DurationNs = SECOND
-    batch: int = 64  # keys in a message of background work; the next batch follows the answer to the last
+    batch: int = 64  # keys in a message of background work; the next batch follows the reply to the last
 
     # "grace" waits for `tombstone_grace_ns`; "confirmed" also until all replicas hold the tombstone
     tombstones: Literal["keep", "grace", "confirmed"] = "confirmed"  # when a deleted key is forgotten
@@ -52,10 +52,10 @@ class DynamoSettings(SwimSettings, frozen=True):
     spares: int = 0  # number of servers outside the ring at the start: the last ones
     join_after_ns: DurationNs = 0  # when the spares join; 0: never
     join_every_ns: DurationNs = 0  # time from one spare's join to the next
-    replaces: int = 0  # the first spare takes the seat of this server (1 is n1) instead of its own; 0: none
+    replaces: int = 0  # the first spare takes over the token ranges of this server (1 is n1); 0: none
     leavers: int = 0  # number of servers that leave the ring: the first ones
     leave_after_ns: DurationNs = 0
-    ring_delay_ns: DurationNs = 2 * SECOND  # how long news of a change gets to spread before keys move
+    ring_delay_ns: DurationNs = 2 * SECOND  # how long a ring change may take to spread before keys move
     transfer_bytes_s: int = 0  # limit for a node that fetches the keys it gains; 0: none
 
     clock_error_ns: DurationNs = 0  # largest error of servers' wall clocks, drawn for each
@@ -67,37 +67,41 @@ class DynamoSettings(SwimSettings, frozen=True):
         return Layout(self.n, self.partitions, self.tokens, self.spread, self.partitioner)
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [one for one in super().problems() if one[0] != "probe_timeout_ns" or self.detector == "swim"]
-        least_one = ("n", "batch", "partitions", "tokens", "racks", "siblings_warn", "siblings_most")
-        found += [(field, "at least 1 is needed") for field in least_one if getattr(self, field) < 1]
+        problems = [
+            problem for problem in super().problems() if problem[0] != "probe_timeout_ns" or self.detector == "swim"
+        ]
+        counts = ("n", "batch", "partitions", "tokens", "racks", "siblings_warn", "siblings_most")
+        problems += [(field, "at least 1 is needed") for field in counts if getattr(self, field) < 1]
         for field in ("r", "w"):
             level = getattr(self, field)
             if isinstance(level, int) and not 1 <= level <= self.n:
-                found.append((field, f"from 1 to n, which is {self.n}; or a level such as quorum"))
+                problems.append((field, f"from 1 to n, which is {self.n}; or a level such as quorum"))
         for field in ("timeout_ns", "handoff_every_ns", "anti_entropy_every_ns", "ring_delay_ns", "hint_lifetime_ns"):
             if getattr(self, field) <= 0:
-                found.append((field, "it must be above 0"))
+                problems.append((field, "it must be above 0"))
         if self.partitioner == "range" and self.partitions > 26:
-            found.append(("partitions", "by first letter there are at most 26"))
+            problems.append(("partitions", "by first letter there are at most 26"))
         if self.r == "any":
-            found.append(("r", "any is for writes; a read needs at least one replica"))
+            problems.append(("r", "any is for writes; a read needs at least one replica"))
         if self.transfer_bytes_s < 0:
-            found.append(("transfer_bytes_s", "bytes a second, or 0 for no limit"))
+            problems.append(("transfer_bytes_s", "bytes a second, or 0 for no limit"))
         if self.spares < 0 or self.leavers < 0:
-            found.append(("spares" if self.spares < 0 else "leavers", "it can't be below 0"))
-        return found
+            problems.append(("spares" if self.spares < 0 else "leavers", "it can't be below 0"))
+        return problems
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         members = max(0, servers - self.spares)
-        found = []
+        misfits = []
         if self.n > members:
-            found.append(("n", f"{self.n} replicas, and there are {members} servers on the ring: each key has so many"))
+            misfits.append(
+                ("n", f"{self.n} replicas, and there are {members} servers on the ring: lower n, or add servers")
+            )
         if self.leavers >= servers:
-            found.append(("leavers", "nobody stays"))
+            misfits.append(("leavers", "all servers would leave; at least one must stay"))
         if self.tombstones != "keep" and self.hinted_handoff and self.tombstone_grace_ns <= self.hint_lifetime_ns:
-            found.append(
+            misfits.append(
                 ("tombstone_grace_ns", "not longer than hint_lifetime: a hint may bring back what was deleted")
             )
         if self.replaces > members:
-            found.append(("replaces", f"there is no n{self.replaces} on the ring"))
-        return found
+            misfits.append(("replaces", f"there is no n{self.replaces} on the ring"))
+        return misfits

@@ -2,7 +2,7 @@
 
 Source: Das, Gupta, Motivala, "SWIM", 2002: probing §3.1, suspicion §4.2, round-robin targets §4.3. Added, as in
 memberlist: dead nodes are probed now and then, so that the sides of a healed partition find each other again, and a
-probe carries the suspicion to the suspect, which can deny it.
+probe carries the suspicion to the suspect, which can refute it.
 """
 
 from typing import ClassVar
@@ -21,7 +21,7 @@ EXCHANGE_EVERY = 8  # periods, and in the first one after a start
 
 
 class Ping(Message, frozen=True):
-    """Asks a node for an `Ack`."""
+    """A request for an `Ack`."""
 
     number: int
     rumours: tuple[Rumour, ...]
@@ -35,7 +35,7 @@ class Ack(Message, frozen=True):
 
 
 class PingRequest(Message, frozen=True):
-    """Asks a helper to ping `target` and to pass its answer on (§3.1)."""
+    """A request that a helper ping `target` and forward its `Ack` (§3.1)."""
 
     number: int
     target: NodeId
@@ -46,33 +46,33 @@ class SwimSettings(Settings, frozen=True):
     """The failure detector's periods and limits."""
 
     probe_every_ns: DurationNs = SECOND  # how often each server probes another: SWIM's protocol period
-    probe_timeout_ns: DurationNs = 300 * MS  # how long a probe waits before other servers are asked to probe
-    indirect: int = 3  # how many other servers are asked to probe one that does not answer
+    probe_timeout_ns: DurationNs = 300 * MS  # how long a probe waits before indirect probes start
+    indirect: int = 3  # how many other servers probe a server that does not answer
     suspicion_periods: int = 3  # a suspect is declared dead after this many periods times log2(servers)
 
     def problems(self) -> list[tuple[str, str]]:
-        found = []
+        problems = []
         if self.probe_every_ns <= 0:
-            found.append(("probe_every_ns", "the time between two probes must be above 0"))
+            problems.append(("probe_every_ns", "the time between two probes must be above 0"))
         if not 0 < self.probe_timeout_ns < self.probe_every_ns:
-            found.append(("probe_timeout_ns", "it must be above 0 and shorter than probe_every"))
+            problems.append(("probe_timeout_ns", "it must be above 0 and shorter than probe_every"))
         if self.indirect < 0:
-            found.append(("indirect", "it can't be below 0"))
+            problems.append(("indirect", "it can't be below 0"))
         if self.suspicion_periods < 1:
-            found.append(("suspicion_periods", "it must be at least 1, or no suspect could deny"))
-        return found
+            problems.append(("suspicion_periods", "it must be at least 1, or a suspect has no time to refute"))
+        return problems
 
 
 class Relay(msgspec.Struct, frozen=True):
-    """A ping that this node sent for another."""
+    """A ping that this node sent on behalf of another node."""
 
     asker: NodeId
-    number: int  # the asker's
+    number: int  # the requester's ping number
     since_ns: int = 0  # by this node's clock
 
 
 class Swim(Gossip):
-    """The failure detector. A node's own probe of the period is `target`, until it answers."""
+    """The layer that detects failures. `target` is the node probed in this period, until it answers."""
 
     settings_type: ClassVar[type[Settings]] = SwimSettings
     volatile: ClassVar = {
@@ -104,7 +104,7 @@ class Swim(Gossip):
         self.due_ns = 0  # when the next period was to begin; 0: there are no periods
 
     def start(self) -> None:
-        """Begin somewhere within a period, so that not all nodes probe at once."""
+        """Start at a random offset within a period, so that not all nodes probe at once."""
         super().start()
         self.choices = self.node.random("swim")
         self.start_detector()
@@ -114,7 +114,7 @@ class Swim(Gossip):
             self.begin_periods("probe")
 
     def begin_periods(self, timer: str) -> None:
-        """Set the timer of the first period. It is due like any other: a pause may begin before it."""
+        """Set the timer of the first period, and its due time, so that a pause before it is detected too."""
         after_ns = self.choices.randrange(self.settings.probe_every_ns)
         self.due_ns = self.node.monotonic_ns() + after_ns
         self.node.set_timer(timer, after_ns)
@@ -122,11 +122,11 @@ class Swim(Gossip):
     # probing (§3.1)
 
     def on_probe(self) -> None:
-        """A period ends and the next begins."""
+        """End the period, suspecting its target if it has not answered, and probe the next target."""
         self.node.set_timer("probe", self.settings.probe_every_ns)
-        stood_ns = self.stood_still_ns()
-        if stood_ns:
-            self.suspected_ns = {node: since_ns + stood_ns for node, since_ns in self.suspected_ns.items()}
+        paused_ns = self.stood_still_ns()
+        if paused_ns:
+            self.suspected_ns = {node: since_ns + paused_ns for node, since_ns in self.suspected_ns.items()}
         elif self.target is not None:
             self.suspect(self.target)
         self.expire_suspects()
@@ -151,7 +151,7 @@ class Swim(Gossip):
         return late_ns if late_ns >= every_ns else 0
 
     def forget_relays(self) -> None:
-        """Forget the relayed pings that are older than a period: their askers no longer wait for answers."""
+        """Forget the relayed pings that are older than a period: their requesters no longer wait for answers."""
         since_ns = self.node.monotonic_ns() - self.settings.probe_every_ns
         self.relays = {number: relay for number, relay in self.relays.items() if relay.since_ns > since_ns}
 
@@ -184,22 +184,22 @@ class Swim(Gossip):
         self.node.send(peer, Ack(ping.number, self.rumours_for(peer)))
 
     def on_probe_timeout(self) -> None:
-        """No direct answer came: ask helpers, since only the direct path may be broken."""
+        """Probe indirectly through helpers, since only the direct path may be broken."""
         if self.target is None:
             return
-        able = [node for node in self.others if node != self.target and self.record_of(node).health == ALIVE]
-        for helper in self.choices.sample(able, min(self.settings.indirect, len(able))):
+        alive = [node for node in self.others if node != self.target and self.record_of(node).health == ALIVE]
+        for helper in self.choices.sample(alive, min(self.settings.indirect, len(alive))):
             self.node.send(helper, PingRequest(self.probed, self.target, self.rumours_for(helper)))
 
     def on_ping_request(self, asker: NodeId, request: PingRequest) -> None:
-        """Ping for another, under a number of this node's own."""
+        """Ping on behalf of another node, under a new ping number."""
         self.hear(request.rumours)
         self.number += 1
         self.relays[self.number] = Relay(asker, request.number, self.node.monotonic_ns())
         self.ping(request.target, self.number)
 
     def on_ack(self, peer: NodeId, ack: Ack) -> None:
-        """The probed node is alive, or one that this node pinged for another."""
+        """End this period's probe, or forward the ack to the node that requested the ping."""
         self.hear(ack.rumours)
         relay = self.relays.pop(ack.number, None)
         if relay is not None:
@@ -210,13 +210,13 @@ class Swim(Gossip):
     # suspicion (§4.2)
 
     def suspect(self, node: NodeId) -> None:
-        """Spread the suspicion that a node is dead; it has some periods to deny."""
+        """Spread the suspicion that a node is dead; it has some periods to refute it."""
         record = self.record_of(node)
         if record.health == ALIVE:
             self.take_up(msgspec.structs.replace(record, health=SUSPECT))
 
     def expire_suspects(self) -> None:
-        """Mark suspects as dead that did not deny in time."""
+        """Mark suspects as dead that did not refute the suspicion in time."""
         limit_ns = self.settings.suspicion_periods * len(self.node.peers).bit_length() * self.settings.probe_every_ns
         now = self.node.monotonic_ns()
         for node, since_ns in list(self.suspected_ns.items()):

@@ -4,7 +4,7 @@ A tombstone must outlive every copy of the deleted value, or such a copy comes b
 it after a time, and assumes that every replica was repaired by then (Cassandra's gc_grace). `confirmed` forgets it
 after that time, but only once *all* owners have confirmed that they hold exactly this tombstone; hints must have
 expired by then, or one brings a deleted value back. An owner that forgot it alone gets it back by anti-entropy, and
-asks again later.
+tries again later.
 """
 
 from typing import Any, ClassVar
@@ -23,7 +23,7 @@ LOOKS = 4  # checks in a grace period
 
 
 class Tombstones(AntiEntropy):
-    """Forgets deleted keys."""
+    """The layer that collects tombstones."""
 
     volatile: ClassVar = {
         **AntiEntropy.volatile,
@@ -36,19 +36,19 @@ class Tombstones(AntiEntropy):
         super().__init__(node, settings)
         self.deleted_ns: dict[str, int] = {}  # the time since when a key has only tombstones here
         self.confirmed: dict[str, tuple[int, tuple[NodeId, ...]]] = {}  # fingerprint, and the owners that have the same
-        self.rounds: dict[str, int] = {}  # the number of the last question to the others
+        self.rounds: dict[str, int] = {}  # the number of the latest round of confirmations
 
     def start(self) -> None:
         super().start()
         self.look_later()
 
     def restore(self, state: Any) -> None:
-        """See `Actor.restore`; keys keep their times of deletion."""
+        """Keys keep their times of deletion."""
         super().restore(state)
         self.deleted_ns = msgspec.convert(state["deleted_ns"], dict[str, int])
 
     def look_later(self) -> None:
-        """Check deleted keys again later, if there are any."""
+        """Schedule the next check of deleted keys, if there are any."""
         if self.deleted_ns and self.settings.tombstones != "keep":
             every_ns = self.settings.tombstone_grace_ns // LOOKS
             has_replicas = min(self.settings.n, len(self.node.peers)) > 1
@@ -57,7 +57,7 @@ class Tombstones(AntiEntropy):
             self.node.set_timer("collect", every_ns + 1)
 
     def index(self, key: str, record: Record) -> Mark:
-        """See `Replica.index`; notes since when the key is deleted."""
+        """Also record since when the key has only tombstones."""
         if live(record.clock):
             self.deleted_ns.pop(key, None)
         else:
@@ -65,7 +65,7 @@ class Tombstones(AntiEntropy):
         return super().index(key, record)
 
     def keep(self, key: str, record: Record) -> None:
-        """See `Replica.keep`; the first deleted key starts the collection timer."""
+        """The first deleted key starts the collection timer."""
         were_none = not self.deleted_ns
         super().keep(key, record)
         if were_none:
@@ -80,8 +80,8 @@ class Tombstones(AntiEntropy):
     def on_collect(self) -> None:
         """Check the keys that have been deleted for long enough."""
         before_ns = self.node.monotonic_ns() - self.settings.tombstone_grace_ns
-        ripe = sorted(key for key, since_ns in self.deleted_ns.items() if since_ns <= before_ns)
-        for key in ripe[: self.settings.batch]:
+        expired = sorted(key for key, since_ns in self.deleted_ns.items() if since_ns <= before_ns)
+        for key in expired[: self.settings.batch]:
             if self.settings.tombstones == "grace":
                 self.collect(key)
             else:
@@ -99,14 +99,14 @@ class Tombstones(AntiEntropy):
         return tuple(owner for owner in dict.fromkeys(owners) if owner != self.node.id)
 
     def ask_to_forget(self, key: str) -> None:
-        """As the first owner, ask all others whether they hold the same."""
+        """If this node is the key's first owner, request confirmation that all others hold the same tombstones."""
         if self.ring.owners(self.partition(key))[0] != self.node.id:
             return
-        mark = self.fingerprint_of(key)
+        fingerprint = self.fingerprint_of(key)
         self.ops += 1
-        self.confirmed[key], self.rounds[key] = (mark, ()), self.ops
+        self.confirmed[key], self.rounds[key] = (fingerprint, ()), self.ops
         for owner in self.fellow_owners(key):
-            self.node.send(owner, AskForgotten(key, mark, self.ops))
+            self.node.send(owner, AskForgotten(key, fingerprint, self.ops))
         self.forget_if_confirmed(key)
 
     def on_ask_forgotten(self, peer: NodeId, ask: AskForgotten) -> None:
@@ -114,19 +114,19 @@ class Tombstones(AntiEntropy):
             self.node.send(peer, SameHeld(ask.key, ask.fingerprint, ask.op))
 
     def on_same_held(self, peer: NodeId, answer: SameHeld) -> None:
-        """Note an owner that holds the same *now*: after an answer of an earlier round it may have lost its data."""
-        mark, holders = self.confirmed.get(answer.key, (0, ()))
-        if answer.op == self.rounds.get(answer.key) and mark == answer.fingerprint and peer not in holders:
-            self.confirmed[answer.key] = (mark, (*holders, peer))
+        """Count a confirmation of the current round only: since an earlier round, the owner may have lost its data."""
+        fingerprint, holders = self.confirmed.get(answer.key, (0, ()))
+        if answer.op == self.rounds.get(answer.key) and fingerprint == answer.fingerprint and peer not in holders:
+            self.confirmed[answer.key] = (fingerprint, (*holders, peer))
             self.forget_if_confirmed(answer.key)
 
     def forget_if_confirmed(self, key: str) -> None:
         """Forget a key once all owners hold the same tombstone."""
-        mark, holders = self.confirmed[key]
-        fellows = self.fellow_owners(key)
-        if self.fingerprint_of(key) == mark and self.is_confirmed(fellows, holders):
-            for owner in fellows:
-                self.node.send(owner, Forget(key, mark))
+        fingerprint, holders = self.confirmed[key]
+        other_owners = self.fellow_owners(key)
+        if self.fingerprint_of(key) == fingerprint and self.is_confirmed(other_owners, holders):
+            for owner in other_owners:
+                self.node.send(owner, Forget(key, fingerprint))
             self.collect(key)
 
     def is_confirmed(self, fellows: tuple[NodeId, ...], holders: tuple[NodeId, ...]) -> bool:

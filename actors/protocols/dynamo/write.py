@@ -1,6 +1,6 @@
 """Writes: a coordinator makes the event, sends the new clock to the owners, and answers after w of them.
 
-Source: Dynamo §4.3-4.6. A put that reaches a server that doesn't own the key is forwarded to an owner, for only a
+Source: Dynamo §4.3-4.6. A put that reaches a server that doesn't own the key is forwarded to an owner, because only a
 replica can make a unique event. A write that fails is not rolled back: it may be seen later.
 """
 
@@ -23,14 +23,14 @@ from splitbrain.actors.versions.vector import Context, UnreadableContext, from_t
 
 
 class Target(msgspec.Struct, frozen=True):
-    """The receiver of a copy: an owner, or a node that stands in for one."""
+    """The receiver of a copy: an owner, or a fallback node for that owner."""
 
     owner: NodeId
     node: NodeId
 
     @property
     def stands_for(self) -> NodeId | None:
-        """The owner that is down, if the node stands in for one."""
+        """The owner that is down, if the receiver is a fallback node."""
         return self.owner if self.owner != self.node else None
 
 
@@ -49,10 +49,10 @@ class Writing(msgspec.Struct):
     acked: list[NodeId]  # owners
     answered: bool = False
     trips_ns: list[tuple[NodeId, int]] = []
-    seat: int = -1  # the client's
+    seat: int = -1  # the client slot, see `taken_puts`
 
 
-SMOOTHING = 8  # the weight of the latest answer in a replica's pace is 1 / SMOOTHING
+SMOOTHING = 8  # the weight of the latest sample in a replica's average latency is 1 / SMOOTHING
 
 
 class Writes(TakenPuts):
@@ -71,7 +71,7 @@ class Writes(TakenPuts):
         self.ops = self.first_op()
         self.writing: dict[int, Writing] = {}
         self.deadlines: list[tuple[int, int]] = []  # (time, op) in order
-        self.pace_ns: dict[NodeId, int] = {}  # recent time of each replica to acknowledge a write
+        self.pace_ns: dict[NodeId, int] = {}  # each replica's moving average time to acknowledge a write
 
     def first_op(self) -> int:
         """The first number of this incarnation's operations: late answers to earlier ones match none of them."""
@@ -89,22 +89,22 @@ class Writes(TakenPuts):
             self.node.send(coordinator, Forwarded(client, put))
 
     def coordinator_of(self, client: NodeId, put: Put) -> NodeId:
-        """The node that makes a put's event; for a second copy that of the first, or there would be two events."""
-        known = self.taken.get(seat_of(client, put))
-        if known is not None and known.is_later_than(put):
+        """The node that makes a put's event. A duplicate gets the same node, or there would be two events."""
+        last = self.taken.get(seat_of(client, put))
+        if last is not None and last.is_later_than(put):
             return self.node.id
-        if known is not None and known.is_of(put):
-            return self.node.id if known.passed_to is None else known.passed_to
+        if last is not None and last.is_of(put):
+            return self.node.id if last.passed_to is None else last.passed_to
         coordinators = self.coordinators(self.partition(put.key))
         near = [node for node in coordinators if self.node.regions[node] == self.here]
         return self.node.id if self.node.id in coordinators else (near or coordinators)[0]
 
     def on_forwarded(self, _: NodeId, forwarded: Forwarded) -> None:
-        """Coordinate a forwarded put. If this node is no owner, it stands in, so that no put goes in circles."""
+        """Coordinate a forwarded put, as a fallback node if need be: forwarding it again could loop."""
         self.coordinate_put(forwarded.client, forwarded.put)
 
     def coordinators(self, partition: int) -> list[NodeId]:
-        """The healthy owners; without any, the healthy nodes that follow them if stand-ins count, else all owners."""
+        """The healthy owners; without any, the healthy fallback nodes of a sloppy quorum; else all owners."""
         owners = self.ring.owners(partition)
         healthy = [node for node in owners if self.is_up(node)]
         if not healthy and self.settings.quorum == "sloppy":
@@ -154,13 +154,13 @@ class Writes(TakenPuts):
 
     def answer_put(self, op: Writing, answer: Answer) -> None:
         """Send the client the outcome of its write."""
-        known = self.taken.get((op.client, op.seat))
-        if known is not None and (known.process, known.serial) == (op.process, op.serial):
-            known.answer = answer
+        last = self.taken.get((op.client, op.seat))
+        if last is not None and (last.process, last.serial) == (op.process, op.serial):
+            last.answer = answer
         self.node.send(op.client, answer)
 
     def refuse(self, client: NodeId, put: Put, error: str) -> None:
-        """Refuse a put for good: neither it nor a later copy has any effect, so the answer is definite."""
+        """Refuse a put definitely: neither it nor a later duplicate has any effect."""
         answer = Answer(put.process, put.serial, error)
         self.taken[seat_of(client, put)] = Taken(put.serial, answer, put.process)
         self.node.send(client, answer)
@@ -175,7 +175,7 @@ class Writes(TakenPuts):
         return Record(clock, epoch), seen
 
     def context_for(self, context: Context) -> Context:
-        """The client's view before the write: its own context."""
+        """The context that the write supersedes: the client's, unchanged. A hook for mutants."""
         return context
 
     def context_after(self, clock: Clock, seen: Context) -> Context:
@@ -183,7 +183,7 @@ class Writes(TakenPuts):
         return seen
 
     def base_of(self, key: str) -> Record:
-        """The clock on which the event is based; see `splitbrain.actors.protocols.dynamo.hints` for a stand-in's."""
+        """The record on which a new event builds; `HintedHandoff` adds a fallback node's hints."""
         return self.store.get(key) or Record(self.mechanism.empty)
 
     def too_many(self, key: str, clock: Clock) -> bool:
@@ -196,36 +196,36 @@ class Writes(TakenPuts):
         return refused
 
     def write_needs(self, partition: int, level: Level | str | None) -> Requirements:
-        """The answers that a write needs, by each ring in force; `any` needs none."""
+        """The acknowledgements that a write needs, in each write ring; `any` needs none."""
         level = self.settings.w if level is None else level
         if level == "any":
             return ()
         rings = self.write_rings()
-        sides = (self.needs(level, ring.owners(partition)) for ring in rings)
-        return tuple(need for side in sides for need in side)
+        by_ring = (self.needs(level, ring.owners(partition)) for ring in rings)
+        return tuple(need for ring_needs in by_ring for need in ring_needs)
 
     def write_targets(self, partition: int) -> list[Target]:
-        """All owners by all rings; if stand-ins count, a healthy node for each owner that is down."""
+        """The owners in all write rings; with a sloppy quorum, a healthy fallback node for each that is down."""
         owners = dict.fromkeys(owner for ring in self.write_rings() for owner in ring.owners(partition))
         if self.settings.quorum == "strict":
             return [Target(owner, owner) for owner in owners]
         return self.with_stand_ins(partition, list(owners))
 
     def with_stand_ins(self, partition: int, owners: list[NodeId]) -> list[Target]:
-        """The healthy owners; for each other one, one of the healthy nodes that come next (§4.6)."""
-        able = (node for node in self.ring.stand_ins(partition) if node not in owners and self.is_up(node))
-        return [Target(owner, owner if self.is_up(owner) else next(able, owner)) for owner in owners]
+        """The healthy owners, and for each other owner the next healthy node on the ring (§4.6)."""
+        fallbacks = (node for node in self.ring.stand_ins(partition) if node not in owners and self.is_up(node))
+        return [Target(owner, owner if self.is_up(owner) else next(fallbacks, owner)) for owner in owners]
 
     def enough(self, needs: Requirements, targets: list[Target]) -> bool:
         """Whether enough replicas are healthy for the request to succeed, as far as this node knows."""
         return self.knows_ring() and met(needs, [target.owner for target in targets if self.is_up(target.node)])
 
     def send_copies(self, number: int, op: Writing, targets: list[Target], record: Record) -> None:
-        """Save this node's copy, send the others; save a hint for an owner without a stand-in."""
+        """Save this node's copy and send the others; save a hint for an owner that is down and has no fallback."""
         me = self.node.id
         if all(target.node != me for target in targets):
             self.keep_apart(op, record)
-        away = []
+        remote = []
         for target in targets:
             if target.node == me and target.owner == me:
                 self.keep(op.key, record)
@@ -237,12 +237,12 @@ class Writes(TakenPuts):
                 self.keep_hint(target.owner, op.key, op.clock)
                 self.hint_kept(op, target.owner)
             else:
-                away.append(target)
-        op.silent = away
-        self.send_out(number, op, away)
+                remote.append(target)
+        op.silent = remote
+        self.send_out(number, op, remote)
 
     def send_out(self, number: int, op: Writing, targets: list[Target]) -> None:
-        """Send a copy to each target; `splitbrain.actors.protocols.dynamo.region_relay` overrides it."""
+        """Send a copy to each target; `RegionRelay` overrides it."""
         for target in targets:
             self.node.send(target.node, self.copy_for(number, op, target))
 
@@ -254,17 +254,17 @@ class Writes(TakenPuts):
         self.keep_hint(self.ring.owners(self.partition(op.key))[0], op.key, op.clock)
 
     def hint_kept(self, op: Writing, owner: NodeId) -> None:
-        """Called after a hint was saved; it is no copy and counts for no quorum."""
+        """Called after a hint was saved. Does nothing, since such a hint counts towards no quorum."""
 
     def on_replica_wrote(self, node: NodeId, answer: ReplicaWrote) -> None:
-        """Count a copy that is durable."""
+        """Count a replica's acknowledgement of a write or a read repair."""
         op = self.writing.get(answer.op)
         if op is None:
             self.read_repaired(answer.op, node, answer)
             return
         target = Target(node if answer.stands_for is None else answer.stands_for, node)
         if target not in op.silent:
-            return  # the network brought it twice
+            return  # a duplicate
         op.silent.remove(target)
         op.acked.append(target.owner)
         trip_ns = self.node.monotonic_ns() - op.began_ns
@@ -274,7 +274,7 @@ class Writes(TakenPuts):
         self.advance_write(answer.op, op)
 
     def read_repaired(self, number: int, node: NodeId, answer: ReplicaWrote) -> None:
-        """Note a repair that a read waits for; see `splitbrain.actors.protocols.dynamo.read`."""
+        """Called when a replica acknowledges a blocking read repair; `Reads` overrides it."""
 
     def advance_write(self, number: int, op: Writing) -> None:
         """Answer the client once enough copies are durable; forget the write once all are."""
@@ -291,7 +291,7 @@ class Writes(TakenPuts):
     # time-outs
 
     def await_until(self, number: int) -> None:
-        """Check an operation again at its replicas' time-out."""
+        """Schedule the timeout of an operation."""
         self.deadlines.append((self.node.monotonic_ns() + self.settings.timeout_ns, number))
         if len(self.deadlines) == 1:
             self.node.set_timer("deadline", self.settings.timeout_ns)
@@ -302,7 +302,7 @@ class Writes(TakenPuts):
         while past < len(self.deadlines):
             due_ns, number = self.deadlines[past]
             if due_ns > now and self.is_open(number):
-                break  # earlier ones are over: a timer for each would take a fifth of a server's time
+                break  # skip finished operations: a timer for each would take a fifth of a server's time
             self.expire(number)
             past += 1
         del self.deadlines[:past]

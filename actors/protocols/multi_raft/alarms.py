@@ -1,4 +1,4 @@
-"""The timers of many replicas, on one timer of their server."""
+"""The timers of many replicas, multiplexed onto one timer of their server."""
 
 from collections.abc import Callable
 from heapq import heappop, heappush
@@ -25,7 +25,7 @@ class Alarms:
     def set(self, timer: Timer, after_ns: int) -> None:
         due_ns = self.due_ns[timer] = self.node.monotonic_ns() + after_ns
         if self.looks.get(timer, due_ns + 1) > due_ns:  # else an earlier check comes, and requeues it
-            self._look_at(due_ns, timer)
+            self._enqueue(due_ns, timer)
             if self.next_ns is None or due_ns < self.next_ns:
                 self.next_ns = due_ns
                 self.node.set_timer(TIMER, after_ns)
@@ -34,18 +34,18 @@ class Alarms:
         self.due_ns.pop(timer, None)
 
     def run(self, fire: Callable[[Timer], None]) -> None:
-        """Fire what is due, and set the server's timer for the next."""
+        """Fire the timers that are due, and set the server's timer for the next one."""
         now_ns, self.next_ns = self.node.monotonic_ns(), None
-        over = []
+        expired = []
         while self.queue and self.queue[0][0] <= now_ns:
-            over.append(heappop(self.queue))
-        for look_ns, timer in over:
-            if self.looks.get(timer) != look_ns:
+            expired.append(heappop(self.queue))
+        for queued_ns, timer in expired:
+            if self.looks.get(timer) != queued_ns:
                 continue  # an earlier entry has replaced this one
             del self.looks[timer]
             due_ns = self.due_ns.get(timer)
             if due_ns is not None and due_ns > now_ns:
-                self._look_at(due_ns, timer)
+                self._enqueue(due_ns, timer)
             elif due_ns is not None:
                 del self.due_ns[timer]
                 fire(timer)
@@ -53,6 +53,6 @@ class Alarms:
             self.next_ns = self.queue[0][0]
             self.node.set_timer(TIMER, max(0, self.next_ns - now_ns))
 
-    def _look_at(self, due_ns: int, timer: Timer) -> None:
+    def _enqueue(self, due_ns: int, timer: Timer) -> None:
         self.looks[timer] = due_ns
         heappush(self.queue, (due_ns, timer))

@@ -1,13 +1,13 @@
-"""A group's state machine: a key-value store that holds a range of the keys, and may pass on a part of it.
+"""A group's state machine: a key-value store that holds a range of key hashes, and can split and merge.
 
-A range is changed by entries of the log alone, so that all replicas agree on what came before and after:
+Only log entries change a range, so that all replicas agree on which commands came before and after the change:
 
-- *split*: the places from one on, with their values, become the first entry of a new group's log.
-- *close*: the group takes no further commands; its left neighbour is to take it over.
-- *absorb*: that neighbour's log gets the closed range with its values. A copy of this entry changes nothing.
-- *end*: it is taken over, and this group holds nothing any more.
+- *split*: the keys from a given hash on, with their values, become the first entry of a new group's log.
+- *close*: the group accepts no further commands, so that its left neighbour can take it over.
+- *absorb*: that neighbour's log gets the closed range with its values. A duplicate of this entry changes nothing.
+- *end*: the range was taken over, and this group holds nothing any more.
 
-Each client process's last answer moves with the range, because a copy of its command may reach the new group.
+Client sessions move with the range, because a duplicate of a command may reach the new group.
 """
 
 from collections.abc import Iterable
@@ -22,10 +22,10 @@ from splitbrain.actors.state.machine import Answer
 from splitbrain.actors.state.snapshot import Item, KeptExpired, KeptSession, KeptValue
 
 ELSEWHERE = "elsewhere"
-"""In place of an error: the group does not hold this key, and has done nothing."""
+"""The error of a command whose key the group does not hold; the command had no effect."""
 
 OWN = -3
-"""In place of a client's process, in the commands of groups themselves."""
+"""The process number in commands that a group issues itself."""
 
 HELD = "\0held"
 """The key of the snapshot item that describes the range."""
@@ -40,7 +40,7 @@ class Part(msgspec.Struct, frozen=True):
 
 
 class Held(msgspec.Struct, frozen=True):
-    """The content of a group, by its snapshot."""
+    """A group's range and merge state, as stored in its snapshot."""
 
     first: int
     end: int
@@ -58,10 +58,10 @@ class RangeMachine(KeyValue):
     version: int = 0
     is_closed: bool = False
     absorbed: tuple[int, ...] = ()  # groups that it has taken over, or inherited from one that had
-    born: list[tuple[int, Part]] = []  # groups that the replica has yet to begin, each with the index of its split
+    born: list[tuple[int, Part]] = []  # new groups that the replica has yet to start, with the index of each split
 
     def holds(self, key: str) -> bool:
-        """Whether this group answers for a key."""
+        """Whether this group serves a key."""
         return not self.is_closed and self.first <= place_of(key) < self.end
 
     @property
@@ -87,14 +87,14 @@ class RangeMachine(KeyValue):
         return None, None
 
     def begin(self, text: str) -> None:
-        """A new group starts with a part of another one."""
+        """Initialise a new group with the part that another group split off."""
         part = msgspec.json.decode(text, type=Part)
         super().load(part.items)
         self.first, self.end, self.version = part.range.first, part.range.end, part.range.version
         self.absorbed = part.absorbed
 
     def split(self, text: str, at: int) -> None:
-        """Keep the places before the new group's first one."""
+        """Split off the keys from the new group's first hash on."""
         new = msgspec.json.decode(text, type=Range)
         if self.is_closed or not self.first < new.first < self.end:
             return
@@ -105,17 +105,17 @@ class RangeMachine(KeyValue):
         self.values = {key: value for key, value in self.values.items() if place_of(key) < self.end}
 
     def part_from(self, first: int) -> tuple[Item, ...]:
-        """The values from a place on, and the answers to all clients."""
+        """The values whose key hashes are `first` or above, and all client sessions."""
         values = (KeptValue(key, self.values[key]) for key in sorted(self.values) if place_of(key) >= first)
         return (*values, *self.sessions_from_now())
 
     def sessions_from_now(self) -> tuple[Item, ...]:
-        """The answers to clients, as if the first entry of a log had given them."""
+        """The client sessions, marked as last used at index 1 of a new log."""
         kept = (item for item in super().items() if not isinstance(item, KeptValue))
         return tuple(msgspec.structs.replace(item, used=1) if isinstance(item, KeptSession) else item for item in kept)
 
     def close(self) -> None:
-        """Take no further commands."""
+        """Accept no further commands."""
         if self.first and not self.is_closed:
             self.is_closed = True
             self.version += 1
@@ -136,8 +136,8 @@ class RangeMachine(KeyValue):
                 case KeptValue():
                     self.values[item.key] = item.value
                 case KeptSession():
-                    known = self.sessions.get(item.process)
-                    if known is None or known[0] < item.serial:
+                    session = self.sessions.get(item.process)
+                    if session is None or session[0] < item.serial:
                         self.sessions[item.process] = item.serial, (item.error, item.value), at
                 case KeptExpired():
                     self.expired.update(dict.fromkeys(range(item.process, max(item.process, item.last) + 1)))
@@ -151,13 +151,13 @@ class RangeMachine(KeyValue):
         self.values, self.sessions, self.expired = {}, {}, {}
 
     def items(self) -> tuple[Item, ...]:
-        held = Held(self.first, self.end, self.version, self.is_closed, self.absorbed)
-        return (KeptValue(HELD, msgspec.json.encode(held).decode()), *super().items())
+        state = Held(self.first, self.end, self.version, self.is_closed, self.absorbed)
+        return (KeptValue(HELD, msgspec.json.encode(state).decode()), *super().items())
 
     def load(self, items: Iterable[Item]) -> None:
-        known = tuple(items)
-        super().load(known)
+        all_items = tuple(items)
+        super().load(all_items)
         text = self.values.pop(HELD, None)
-        held = msgspec.json.decode(str(text), type=Held) if text is not None else Held(0, 0, 0, False, ())
-        self.first, self.end, self.version = held.first, held.end, held.version
-        self.is_closed, self.absorbed = held.is_closed, held.absorbed
+        state = msgspec.json.decode(str(text), type=Held) if text is not None else Held(0, 0, 0, False, ())
+        self.first, self.end, self.version = state.first, state.end, state.version
+        self.is_closed, self.absorbed = state.is_closed, state.absorbed

@@ -26,14 +26,14 @@ from splitbrain.actors.state.log import LogId
 
 
 class Rest(Message, frozen=True):
-    """In place of a heartbeat: a leader asks a follower to sleep, if its log ends here and is all committed."""
+    """Sent instead of a heartbeat: a request to sleep, if the follower's log ends at `index` and is all committed."""
 
     term: int
     index: int
 
 
 class Resting(Message, frozen=True):
-    """The answer to Rest: the follower sleeps, or it can't and needs a heartbeat."""
+    """The reply to Rest: the follower sleeps, or it can't and needs a heartbeat."""
 
     term: int
     index: int
@@ -41,40 +41,40 @@ class Resting(Message, frozen=True):
 
 
 class Room(Message, frozen=True):
-    """The leader of a small range asks the leader of the range before it whether they may merge."""
+    """A merge request from the leader of a small range to the leader of the range before it."""
 
     group: int
     asker: NodeId
-    first: int  # of its places
+    first: int  # the first hash of the sender's range
     keys: int
 
 
 class HasRoom(Message, frozen=True):
-    """The answer to Room: the ranges may merge."""
+    """The reply to Room: the ranges may merge."""
 
 
 class Absorb(Message, frozen=True):
     """The leader of a closed group offers its data: a `Part` as JSON."""
 
     asker: NodeId
-    first: int  # of its places
+    first: int  # the first hash of the sender's range
     part: str
 
 
 class Absorbed(Message, frozen=True):
-    """The answer to Absorb: the data is taken over, by the group that has this range now."""
+    """The reply to Absorb: the group that now holds this range has taken over the data."""
 
     range: Range
 
 
 class Removed(Message, frozen=True):
-    """The receiver missed its removal: it is no member by the sender's committed log, which ends at `last`."""
+    """The receiver missed its removal: it is no member in the sender's committed log, which ends at `last`."""
 
     last: LogId
 
 
 class Move(Message, frozen=True):
-    """A server asks for another one to take its place in a group."""
+    """A request to move a group's replica from one server to another."""
 
     leaving: NodeId
     coming: NodeId
@@ -109,7 +109,7 @@ BetweenReplicas: TypeAlias = (
 
 
 class ToGroups(Message, frozen=True):
-    """All of one server's messages to another at a time, by group. An empty one is a life sign."""
+    """A batch of one server's messages to another, by group. An empty batch is a server-level heartbeat."""
 
     incarnation: int  # the sender's; after a crash it leads none of its former groups
     load: Load

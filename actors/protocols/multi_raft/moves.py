@@ -1,6 +1,6 @@
-"""Replicas move: away from a server that is gone, and from the one that holds most to the one that holds fewest.
+"""Rebalancing: replicas move away from a dead server, and from the most loaded server to the least loaded one.
 
-Each leader decides for its own group, by the loads that all servers report in their life signs. There is no
+Each leader decides for its own group, from the loads that all servers report in their heartbeats. There is no
 coordination, so two may choose the same server at once; the server with most replicas then gives some away again, one
 at a time.
 """
@@ -18,7 +18,7 @@ class Moves(ReplicaBase):
     """How a leader moves its group's replicas, and how a replica learns that it was removed."""
 
     def on_election(self) -> None:
-        """See `Elections.on_election`: a learner that hears no leader was dropped, and may never be notified."""
+        """A learner that hears from no leader was dropped, and may never be notified: it leaves the group."""
         super().on_election()
         if not self.is_needed():
             self.leave()
@@ -32,7 +32,7 @@ class Moves(ReplicaBase):
         self.dismiss(candidate)
 
     def dismiss(self, candidate: NodeId) -> None:
-        """Notify a server that was removed while it was away; else it would ask for votes for ever."""
+        """Notify a server that was removed while it was away; else it would request votes for ever."""
         if candidate not in self.configuration_at(self.commit).members:
             self.node.send(candidate, Removed(self.log.id_at(self.commit)))
 
@@ -59,7 +59,7 @@ class Moves(ReplicaBase):
         super().follow(leader, term)
 
     def hand_over(self, to: NodeId) -> None:
-        """Let another server lead, if it holds nearly all of the log."""
+        """Transfer leadership to another server, if it holds nearly all of the log."""
         follower = self.progress.get(to)
         if follower is None or self.transferee is not None or self.goal is not None:
             return
@@ -71,24 +71,33 @@ class Moves(ReplicaBase):
         self.go_on_with_transfer(to, follower)
 
     def replace_missing(self) -> None:
-        """Give the place of a server that has been silent for too long to another."""
-        neighbours, now = self.server.neighbours, self.configuration
-        gone = [one for one in now.members if neighbours.missed_for_ns(one) > self.settings.replace_after_ns]
-        if self.goal is not None and not set(gone) & set(now.learners):
+        """Replace a member that has been silent for too long."""
+        neighbours, configuration = self.server.neighbours, self.configuration
+        gone = [
+            member
+            for member in configuration.members
+            if neighbours.missed_for_ns(member) > self.settings.replace_after_ns
+        ]
+        if self.goal is not None and not set(gone) & set(configuration.learners):
             return
-        if now.learners:  # an earlier leader did not finish a move, or the new server is gone too
-            self.aim_at(Reconfigure(now.voters))
+        if configuration.learners:  # an earlier leader did not finish a move, or the new server is gone too
+            self.aim_at(Reconfigure(configuration.voters))
             return
-        coming = least_loaded(neighbours.steady(), now.members)
+        coming = least_loaded(neighbours.steady(), configuration.members)
         if gone and coming is not None:
             self.move(gone[0], coming)
 
     def move(self, leaving: NodeId, coming: NodeId) -> None:
         """Replace a member by another server, which gets all of the log first."""
-        now = self.configuration
+        configuration = self.configuration
         self.wake()
-        if self.goal is None and leaving in now.voters and coming not in now.members and not now.is_joint:
-            self.aim_at(Reconfigure(tuple(sorted({*now.voters, coming} - {leaving})), now.learners))
+        if (
+            self.goal is None
+            and leaving in configuration.voters
+            and coming not in configuration.members
+            and not configuration.is_joint
+        ):
+            self.aim_at(Reconfigure(tuple(sorted({*configuration.voters, coming} - {leaving})), configuration.learners))
 
 
 def least_loaded(loads: Mapping[NodeId, Load], but: Collection[NodeId] = ()) -> NodeId | None:
@@ -98,17 +107,19 @@ def least_loaded(loads: Mapping[NodeId, Load], but: Collection[NodeId] = ()) -> 
 
 
 def next_leader(own: Load, loads: Mapping[NodeId, Load], members: Collection[NodeId]) -> NodeId | None:
-    """The server to take over one of this one's leaderships; None unless this one leads most, and two more than it."""
+    """The member to transfer a leadership to: None unless this server leads most groups, and two more than it."""
     if any(load.leads > own.leads for load in loads.values()):
         return None
     fewest = min(
-        (one for one in members if one in loads), key=lambda server: (loads[server].leads, server), default=None
+        (member for member in members if member in loads),
+        key=lambda server: (loads[server].leads, server),
+        default=None,
     )
     return fewest if fewest is not None and own.leads - loads[fewest].leads >= 2 else None
 
 
 def next_holder(own: Load, loads: Mapping[NodeId, Load]) -> NodeId | None:
-    """The server to take over one of this one's replicas; None unless this one holds most, and two more than it."""
+    """The server to move a replica to: None unless this server holds most replicas, and two more than it."""
     if any(load.votes > own.votes for load in loads.values()):
         return None
     fewest = least_loaded(loads)

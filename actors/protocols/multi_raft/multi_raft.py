@@ -1,13 +1,13 @@
 """Many Raft groups over the same servers: each holds a range of the keys, with a leader, a term and a log of its own.
 
-One group commits no faster than its leader's machine; the leaders of many groups are spread over all machines. The
-groups on a server share its disk, whose syncs serve them all, and its messages: all that one server has for another at
-a time, such as the heartbeats of all groups that it leads, goes into a single message. Ranges are split and merged, and
-replicas move, as the settings say.
+One group commits no faster than its leader's machine allows; the leaders of many groups are spread over all machines.
+The groups on a server share its disk, so one sync serves them all. They also share its messages: everything that one
+server has for another at a time, such as the heartbeats of all groups that it leads, is batched into one message.
+Ranges are split and merged, and replicas move, as the settings specify.
 
-Clients ask any server. It passes a command on to the leader of the key's group, which answers the client itself.
+Clients contact any server. It forwards a command to the leader of the key's group, which replies to the client.
 
-Sources: CockroachDB's and TiKV's designs; Raft's own are named in `splitbrain.actors.protocols.raft.raft`.
+Sources: CockroachDB's and TiKV's designs; those of Raft itself are in `splitbrain.actors.protocols.raft.raft`.
 """
 
 from collections import defaultdict
@@ -48,7 +48,7 @@ from splitbrain.actors.state.log import Entry
 from splitbrain.actors.state.snapshot import Snapshot
 
 TO_MEMBERS = (RequestVote, PreVote, AppendEntries, InstallSnapshot)
-"""Messages that only members of a group get. A server that gets one for a group it lacks begins an empty replica."""
+"""Messages that only members of a group get. A server that gets one for an unknown group starts an empty replica."""
 
 TO_SLEEPERS = (Rest, Resting, Appended)
 """Messages that wake no sleeping replica."""
@@ -77,15 +77,15 @@ class MultiRaft(Router):
     def __init__(self, node: Node, settings: MultiRaftSettings) -> None:
         first = first_ranges(settings.groups, settings.replicas, node.peers, node.regions)
         super().__init__(node, settings, first)
-        self.first = {one.group: one for one in first}
+        self.first = {key_range.group: key_range for key_range in first}
         self.neighbours = Neighbours(node, settings)
         self.alarms = Alarms(node)
         self.snapshots: dict[int, Snapshot] = {}
         self.letters: dict[tuple[NodeId, bool], list[tuple[int, BetweenReplicas]]] = defaultdict(list)
-        self.beating: set[int] = set()  # groups whose heartbeat is due with the next
+        self.beating: set[int] = set()  # groups whose heartbeat goes out with the server's next one
         self.own_load, self.load_changed = Load(), True  # as of the last heartbeat; whether it has changed since
         self.touched: set[int] = set()  # groups whose replicas may have changed since the last check
-        self.made = 0  # groups that this server has named since its start
+        self.made = 0  # groups that this server has numbered since its start
         self.tended_ns = 0  # when `tend` last ran
 
     def start(self) -> None:
@@ -93,7 +93,7 @@ class MultiRaft(Router):
         if stored.snapshot is not None:
             self.snapshots = dict(stored.snapshot.latest)
         parts = self.parted(stored)
-        held = [one.group for one in self.first.values() if self.node.id in one.members]
+        held = [key_range.group for key_range in self.first.values() if self.node.id in key_range.members]
         for group in sorted({*held, *parts}):
             self.open(group, parts.get(group) or Stored())
         self.tended_ns = self.node.monotonic_ns()
@@ -101,12 +101,12 @@ class MultiRaft(Router):
         self.deliver()
 
     def parted(self, stored: Stored) -> dict[int, Stored]:
-        """What the disk holds of each group."""
+        """Split the disk's content by group."""
         parts: dict[int, Stored] = defaultdict(Stored)
         for kind in ("facts", "logs", "rotten"):
             for name, value in getattr(stored, kind).items():
-                what, group = parted(name)
-                getattr(parts[group], kind)[what] = value
+                local_name, group = parted(name)
+                getattr(parts[group], kind)[local_name] = value
         for group, snapshot in self.snapshots.items():
             parts[group].snapshot = snapshot
         return dict(parts)
@@ -114,29 +114,29 @@ class MultiRaft(Router):
     # groups
 
     def open(self, group: int, stored: Stored) -> Replica:
-        """Begin a replica with what the disk holds of it."""
+        """Start a replica from its state on disk."""
         replica = self.replica_type(ReplicaNode(self, group, stored), self.settings, self, self.first.get(group))
         self.replicas[group] = replica
         replica.start()
         return replica
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        """See `Server.begin_group`: its log begins with its data, and its members.
+        """Start the group that a split has made; its log begins with its data and its configuration.
 
         If others were faster, this server may have voted already, or even have entries of the new group. After a
         restart the old group's log replays the split; the new group then exists, though bit rot may have cut its log.
         """
-        group, known = part.range.group, self.replicas.get(part.range.group)
+        group, existing = part.range.group, self.replicas.get(part.range.group)
         self.learn(msgspec.structs.replace(part.range, members=configuration.voters, serial=configuration.serial))
-        is_begun = known is not None and (known.log.last_index > 0 or known.lacks_promises())
+        is_begun = existing is not None and (existing.log.last_index > 0 or existing.lacks_promises())
         if is_begun or self.node.id not in configuration.members:
             return
         text = msgspec.json.encode(part)
-        number = fingerprint_of(text)  # each replica makes this entry; the hash shows observers whether all begin alike
+        number = fingerprint_of(text)  # each replica makes this entry; the hash lets checkers compare them
         entries = [Entry(1, Command(OWN, number, "begin", "", text.decode())), Entry(1, configuration)]
         facts = {"term": 1, "voted_for": None}
-        if known is not None and known.term > 1:
-            facts = {"term": known.term, "voted_for": known.voted_for}
+        if existing is not None and existing.term > 1:
+            facts = {"term": existing.term, "voted_for": existing.voted_for}
         self.node.save(**{own(name, group): value for name, value in facts.items()})
         self.node.append(own("log", group), entries)
         replica = self.open(group, Stored(facts, {"log": entries}))
@@ -144,14 +144,14 @@ class MultiRaft(Router):
             replica.become_candidate()
 
     def new_group(self) -> int:
-        """See `Server.new_group`: the number is made from this server's rank, its incarnation and a counter.
+        """A unique group number, made from this server's rank, its incarnation and a counter.
 
         A counter on disk would not do: with `parallel_write` others may know a group before it is saved.
         """
-        place, step = self.node.peers.index(self.node.id), self.node.incarnation + self.made
+        rank, step = self.node.peers.index(self.node.id), self.node.incarnation + self.made
         count = step * (step + 1) // 2 + self.made  # Cantor's pairing: unique for each pair
         self.made += 1
-        return self.settings.groups + count * len(self.node.peers) + place + 1
+        return self.settings.groups + count * len(self.node.peers) + rank + 1
 
     # messages between servers
 
@@ -168,12 +168,12 @@ class MultiRaft(Router):
         self.letters.clear()
 
     def load(self) -> Load:
-        """This server's load."""
-        held = [one for one in self.replicas.values() if one.machine.first < one.machine.end]
-        return Load(sum(one.is_member for one in held), sum(one.role == "leader" for one in held))
+        """The number of non-empty groups in which this server is a member, and the number that it leads."""
+        held = [replica for replica in self.replicas.values() if replica.machine.first < replica.machine.end]
+        return Load(sum(replica.is_member for replica in held), sum(replica.role == "leader" for replica in held))
 
     def on_groups(self, server: NodeId, sent: ToGroups) -> None:
-        """Hand each replica its message."""
+        """Unpack a batch, and give each replica its messages."""
         if self.neighbours.hear(server, sent.incarnation, sent.load):
             self.wake_followers_of(server)  # it leads nothing that it led before
         for news in sent.news:
@@ -199,7 +199,7 @@ class MultiRaft(Router):
             replica.wake()
         replica.handlers[type(message)](replica, server, message)
 
-    # what all groups have in common
+    # work that is done once for all groups
 
     def wake_followers_of(self, server: NodeId) -> None:
         """Wake the sleeping followers of this server: they wait for its heartbeats again."""
@@ -208,7 +208,7 @@ class MultiRaft(Router):
                 replica.wake(is_led=False)
 
     def on_beat(self) -> None:
-        """Send the heartbeats of all groups that this server leads, and a life sign to servers that get none."""
+        """Send the heartbeats of all groups that this server leads, and an empty batch to servers that get none."""
         self.node.set_timer("beat", self.settings.heartbeat_every_ns)
         for server in self.neighbours.fallen_silent():
             self.wake_followers_of(server)
@@ -250,9 +250,9 @@ class MultiRaft(Router):
         if to is None:
             return
         for group, replica in self.replicas.items():
-            now = replica.configuration
-            mine = replica.is_member and replica.leader not in (None, self.node.id)
-            if mine and to not in now.members and replica.machine.first < replica.machine.end:
+            configuration = replica.configuration
+            is_follower = replica.is_member and replica.leader not in (None, self.node.id)
+            if is_follower and to not in configuration.members and replica.machine.first < replica.machine.end:
                 self.post(group, replica.leader or 0, Move(self.node.id, to))
                 return
 

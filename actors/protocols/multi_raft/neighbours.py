@@ -21,7 +21,7 @@ class Heard(msgspec.Struct):
     """A server that is alive. Times are by this server's monotonic clock."""
 
     incarnation: int
-    since_ns: int  # since when it has had no long silence
+    since_ns: int  # the start of its current period without a long silence
     last_ns: int
     load: Load
 
@@ -35,24 +35,24 @@ class Neighbours:
         self.steady_ns = STEADY * settings.election_timeout_ns[1]
         self.heard: dict[NodeId, Heard] = {}
         now_ns = node.monotonic_ns()
-        self.missing = {server: now_ns for server in node.peers if server != node.id}  # since when
+        self.missing = {server: now_ns for server in node.peers if server != node.id}  # silent since when
 
     def hear(self, server: NodeId, incarnation: int, load: Load) -> bool:
-        """Note a life sign. Returns whether that server has restarted: then it leads none of its former groups."""
+        """Record a message from a server. Returns whether it has restarted, and so leads none of its former groups."""
         if server == self.node.id:  # else it would count itself as silent once it sends itself nothing
             return False
-        before, now_ns = self.heard.get(server), self.node.monotonic_ns()
+        peer, now_ns = self.heard.get(server), self.node.monotonic_ns()
         self.missing.pop(server, None)
-        if before is not None and before.incarnation == incarnation:
-            before.last_ns, before.load = now_ns, load
+        if peer is not None and peer.incarnation == incarnation:
+            peer.last_ns, peer.load = now_ns, load
             return False
         self.heard[server] = Heard(incarnation, now_ns, now_ns, load)
-        return before is not None
+        return peer is not None
 
     def fallen_silent(self) -> list[NodeId]:
         """The servers that have fallen silent since the last call."""
         now_ns = self.node.monotonic_ns()
-        silent = [server for server, heard in self.heard.items() if now_ns - heard.last_ns >= self.notice_ns]
+        silent = [server for server, peer in self.heard.items() if now_ns - peer.last_ns >= self.notice_ns]
         for server in silent:
             del self.heard[server]
             self.missing[server] = now_ns
@@ -60,15 +60,13 @@ class Neighbours:
 
     def hears(self, server: NodeId) -> bool:
         """Whether a server is alive, as far as this one knows."""
-        heard = self.heard.get(server)
-        return heard is not None and self.node.monotonic_ns() - heard.last_ns < self.notice_ns
+        peer = self.heard.get(server)
+        return peer is not None and self.node.monotonic_ns() - peer.last_ns < self.notice_ns
 
     def steady(self) -> dict[NodeId, Load]:
         """The servers that have been alive for long enough to be given work, with their loads."""
         return {
-            server: heard.load
-            for server, heard in self.heard.items()
-            if heard.last_ns - heard.since_ns >= self.steady_ns
+            server: peer.load for server, peer in self.heard.items() if peer.last_ns - peer.since_ns >= self.steady_ns
         }
 
     def missed_for_ns(self, server: NodeId) -> int:

@@ -1,7 +1,7 @@
-"""The ranges into which keys are cut, each held by one group.
+"""The ranges into which keys are partitioned, each held by one group.
 
-Keys are placed by their hash, so that groups get even shares whatever the keys are called. A range is the places from
-`first` to before `end`; all ranges together cover every place once.
+Keys are placed by their 32-bit hash, so that groups get even shares whatever the keys are called. A range is the hashes
+from `first` up to, not including, `end`; all ranges together cover every hash once.
 """
 
 from bisect import bisect_right
@@ -15,22 +15,22 @@ from splitbrain.actors.state.ring import hash_of
 PLACES = 1 << 32
 
 UNKNOWN = 0
-"""In place of a group, where a server does not know which group holds a place."""
+"""The group number in a directory entry whose group is not known."""
 
 
 class Range(Message, frozen=True):
-    """A group and its places."""
+    """A group and its range of key hashes."""
 
     group: int
     first: int
     end: int
     members: tuple[NodeId, ...]  # its voters, as far as known
-    version: int = 0  # of two that claim a place, the later one holds it
-    serial: int = 0  # of its members: see `Configuration`
+    version: int = 0  # of two ranges that claim a hash, the later version holds it
+    serial: int = 0  # the serial number of its `Configuration`
 
 
 def place_of(key: str) -> int:
-    """The place of a key, 0..2^32-1."""
+    """The hash of a key, 0..2^32-1."""
     return hash_of(key) >> 32
 
 
@@ -40,7 +40,7 @@ def first_ranges(groups: int, replicas: int, servers: Sequence[NodeId], regions:
     The first member of each should lead it, so that each server leads some.
 
     Args:
-        regions: of every node, by id.
+        regions: the region of every node, by id.
     """
     order = by_turns(servers, regions)
     ends = [number * PLACES // groups for number in range(groups + 1)]
@@ -56,66 +56,71 @@ def first_ranges(groups: int, replicas: int, servers: Sequence[NodeId], regions:
 
 
 def by_turns(servers: Sequence[NodeId], regions: Sequence[str]) -> list[NodeId]:
-    """The servers, one of each region in turn."""
-    inside: dict[str, list[NodeId]] = {}
+    """The servers, interleaved by region."""
+    by_region: dict[str, list[NodeId]] = {}
     for server in servers:
-        inside.setdefault(regions[server], []).append(server)
-    longest = max(map(len, inside.values()))
-    return [those[turn] for turn in range(longest) for those in inside.values() if turn < len(those)]
+        by_region.setdefault(regions[server], []).append(server)
+    longest = max(map(len, by_region.values()))
+    return [in_region[turn] for turn in range(longest) for in_region in by_region.values() if turn < len(in_region)]
 
 
 class Directory:
-    """The group of each place, as far as one server knows. Every place has an entry, perhaps an outdated one."""
+    """One server's map from key hashes to groups. Every hash has an entry, perhaps an outdated one."""
 
     def __init__(self, ranges: Iterable[Range]) -> None:
-        self.ranges = sorted(ranges, key=lambda one: one.first)
-        self.firsts = [one.first for one in self.ranges]
+        self.ranges = sorted(ranges, key=lambda entry: entry.first)
+        self.firsts = [entry.first for entry in self.ranges]
         self.latest: dict[int, int] = {}  # the latest version of each group that this server has heard of
 
     def find(self, place: int) -> Range:
-        """The range that holds a place."""
+        """The range that holds a key hash."""
         return self.ranges[bisect_right(self.firsts, place) - 1]
 
     def learn(self, news: Range) -> None:
-        """Record a group's range, except for places that a later version claims.
+        """Record a group's range, except for the hashes that a later version claims.
 
-        Old news may arrive last. It only shows that other groups must hold the places that the group has passed on.
+        An outdated range may arrive last. It only shows that other groups must hold the hashes that its group gave up.
         """
         if news.version < self.latest.get(news.group, 0):
-            news = _passed_on(news)
+            news = _given_up(news)
         elif news.group != UNKNOWN:
             self.latest[news.group] = news.version
-        known = self.find(news.first)
-        if (known.group, known.first, known.end, known.version) == (news.group, news.first, news.end, news.version):
-            if news.serial > known.serial:  # only its members differ
+        current = self.find(news.first)
+        if (current.group, current.first, current.end, current.version) == (
+            news.group,
+            news.first,
+            news.end,
+            news.version,
+        ):
+            if news.serial > current.serial:  # only its members differ
                 self.ranges[bisect_right(self.firsts, news.first) - 1] = news
             return
-        kept = [part for one in self.ranges for part in _left_of(one, news)]
-        gaps = [0, *(one.end for one in kept)], [*(one.first for one in kept), PLACES]
+        kept = [part for entry in self.ranges for part in _remainder(entry, news)]
+        gaps = [0, *(entry.end for entry in kept)], [*(entry.first for entry in kept), PLACES]
         taken = [_cut(news, first, end) for first, end in zip(*gaps, strict=True) if first < end]
-        self.ranges = sorted((*kept, *taken), key=lambda one: one.first)
-        self.firsts = [one.first for one in self.ranges]
+        self.ranges = sorted((*kept, *taken), key=lambda entry: entry.first)
+        self.firsts = [entry.first for entry in self.ranges]
 
 
-def _left_of(one: Range, news: Range) -> Iterator[Range]:
-    """What remains of a range beside a later one."""
-    is_apart = max(one.first, news.first) >= min(one.end, news.end)
-    is_later = (one.version, one.group != UNKNOWN) > (news.version, news.group != UNKNOWN)
-    if is_later or (is_apart and one.group != news.group):
-        yield one
+def _remainder(entry: Range, update: Range) -> Iterator[Range]:
+    """The parts of a directory entry that remain valid after an update."""
+    is_apart = max(entry.first, update.first) >= min(entry.end, update.end)
+    is_later = (entry.version, entry.group != UNKNOWN) > (update.version, update.group != UNKNOWN)
+    if is_later or (is_apart and entry.group != update.group):
+        yield entry
         return
-    if one.group == news.group != UNKNOWN:
-        one = _passed_on(one)
-    if one.first < news.first:
-        yield _cut(one, one.first, min(one.end, news.first))
-    if news.end < one.end:
-        yield _cut(one, max(one.first, news.end), one.end)
+    if entry.group == update.group != UNKNOWN:
+        entry = _given_up(entry)
+    if entry.first < update.first:
+        yield _cut(entry, entry.first, min(entry.end, update.first))
+    if update.end < entry.end:
+        yield _cut(entry, max(entry.first, update.end), entry.end)
 
 
-def _passed_on(one: Range) -> Range:
-    """Places that their group no longer holds: their present group has this version or a later one."""
-    return msgspec.structs.replace(one, group=UNKNOWN, version=one.version + 1)
+def _given_up(entry: Range) -> Range:
+    """The entry for hashes that a group has given up: their group is unknown, and has at least the next version."""
+    return msgspec.structs.replace(entry, group=UNKNOWN, version=entry.version + 1)
 
 
-def _cut(one: Range, first: int, end: int) -> Range:
-    return msgspec.structs.replace(one, first=first, end=end)
+def _cut(entry: Range, first: int, end: int) -> Range:
+    return msgspec.structs.replace(entry, first=first, end=end)

@@ -20,10 +20,10 @@ from splitbrain.actors.protocols.raft.raft import Raft
 
 
 class Replica(Splits, Sleep, Moves):
-    """See `replica_base`."""
+    """A Raft server for one range of the keys, which can split, merge, sleep and move."""
 
     def on_move(self, _: int, asked: Move) -> None:
-        """A server that holds too many replicas wants to give this group's to another."""
+        """Move this group's replica off a server that holds too many."""
         if self.role == "leader":
             self.move(asked.leaving, asked.coming)
 

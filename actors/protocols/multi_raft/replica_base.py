@@ -1,4 +1,4 @@
-"""The common base of a replica's parts: a Raft server that answers for a range of the keys, one of many on its server.
+"""The common base of a replica's parts: a Raft server that serves a range of the keys, one of many on its server.
 
 Each part has its own file: `sleep`, `splits`, `moves`. `replica` puts them together.
 """
@@ -26,22 +26,22 @@ class Server(Protocol):
     machine_type: ClassVar[type[RangeMachine]]
 
     def pass_on(self, group: int, client: NodeId, command: Command, leader: NodeId | None) -> None:
-        """This replica does not lead its group: hand a command to the one that does."""
+        """Forward a command to the group's leader, which this replica is not."""
 
     def route_later(self, client: NodeId, command: Command) -> None:
-        """This group does not hold a command's key any more: find the one that does."""
+        """Route a command again later: this group no longer holds its key."""
 
     def learn(self, news: Range) -> None:
-        """A group holds another range from now on."""
+        """Record a group's new range in the directory."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        """A split has made a new group."""
+        """Start a group that a split has made."""
 
     def new_group(self) -> int:
         """A number that no group has."""
 
     def tell_at(self, place: int, message: BetweenReplicas) -> None:
-        """Send a message to the group that holds a place."""
+        """Send a message to the group that holds the key hash `place`."""
 
     def post(self, group: int, to: NodeId, message: BetweenReplicas, *, unsaved: bool = False) -> None:
         """Send a message to a server's replica of a group."""
@@ -55,24 +55,26 @@ class ReplicaBase(Raft):
     node: ReplicaNode
 
     def __init__(self, node: ReplicaNode, settings: MultiRaftSettings, server: Server, first: Range | None) -> None:
-        """Args:
-        first: the range of an initial group; None: its range comes with its log.
+        """Set up a replica of `node.group`.
+
+        Args:
+            first: the range of an initial group; None: its range comes with its log.
         """
-        places = (0, 0) if first is None else (first.first, first.end)
-        machine = server.machine_type(group=node.group, first=places[0], end=places[1])
+        bounds = (0, 0) if first is None else (first.first, first.end)
+        machine = server.machine_type(group=node.group, first=bounds[0], end=bounds[1])
         super().__init__(node, settings, machine)
         self.server = server
         members = () if first is None else first.members
         self.home = members[0] if members else None  # the server that should win the first election
         self.configuration = Configuration(tuple(sorted(members)))
         self.configurations = [(0, self.configuration)]
-        self.is_removed = False  # this server is no member any more, by a notice or by the leader's silence
+        self.is_removed = False  # whether a notice or the leader's silence showed that it is no longer a member
         self.reported = self.range  # the range last reported to the server
 
     def start(self) -> None:
-        """See `RaftBase.start`: a replica that has never seen a leader may vote at once, despite stickiness.
+        """A replica that has never seen a leader may vote at once, despite stickiness.
 
-        The first leader of a new group needs the votes of servers that hear of the group only now. It has term 2,
+        The first leader of a new group needs the votes of servers that learn of the group only now. It has term 2,
         because the group's initial entries have term 1.
         """
         super().start()
@@ -82,8 +84,10 @@ class ReplicaBase(Raft):
     @property
     def range(self) -> Range:
         """This group's range."""
-        machine, now = self.machine, self.configuration
-        return Range(self.node.group, machine.first, machine.end, now.voters, machine.version, now.serial)
+        machine, configuration = self.machine, self.configuration
+        return Range(
+            self.node.group, machine.first, machine.end, configuration.voters, machine.version, configuration.serial
+        )
 
     @property
     def is_member(self) -> bool:
@@ -91,21 +95,21 @@ class ReplicaBase(Raft):
         return not self.is_removed and self.node.id in self.configuration.members
 
     def append_own(self, function: str, value: str = "") -> None:
-        """Append a command of the group itself."""
+        """Append a command that the group issues itself."""
         self.wake()
         self.add(Entry(self.term, Command(OWN, self.log.last_index + 1, function, "", value)))
 
     def passes_on(self, message: BetweenReplicas) -> bool:
-        """Forward a leader's message to the leader, if known, unless this replica leads. True if it does not lead."""
+        """Forward a message for the leader, if another server is known to lead. Returns True unless this one leads."""
         if self.role != "leader" and self.leader is not None:
             self.node.send(self.leader, message)
         return self.role != "leader"
 
     def wake(self, *, is_led: bool = True) -> None:
-        """Go on with heartbeats, or wait for them.
+        """Stop sleeping: a leader resumes its heartbeats, and a follower its election timer.
 
         Args:
-            is_led: whether the group's leader still leads, as far as its server's life signs show.
+            is_led: whether the group's leader still leads, as far as its server's heartbeats show.
         """
         raise NotImplementedError
 
@@ -116,11 +120,11 @@ class ReplicaBase(Raft):
     # commands
 
     def redirect(self, client: NodeId, command: Command, leader: NodeId | None) -> None:
-        """See `Clients.redirect`: clients know servers, not groups."""
+        """Forward the command instead of redirecting the client: clients know servers, not groups."""
         self.server.pass_on(self.node.group, client, command, leader)
 
     def apply(self, command: Command, at: int) -> None:
-        """See `Replication.apply`: a command whose key has left the group is routed to its new group."""
+        """A command whose key has left the group is routed to its new group."""
         error, value = self.machine.apply(command, at)
         waiting = self.waiting.pop(at, None)
         if waiting is None:
@@ -138,7 +142,7 @@ class ReplicaBase(Raft):
             self.server.route_later(client, command)
 
     def may_stand(self) -> bool:
-        """See `Elections.may_stand`: in the first election the others wait for the server that should lead."""
+        """In the first election, the others wait one time-out for the server that should lead."""
         if self.term == 0 and self.node.id != self.home and not self.patience:
             self.patience = 1
             return False
@@ -151,7 +155,7 @@ class ReplicaBase(Raft):
         self.tell_range()
 
     def take_snapshot(self) -> None:
-        """See `Snapshots.take_snapshot`: afterwards the members at the time of a split are forgotten."""
+        """Start split-off groups first: compaction discards the configuration at the time of the split."""
         self.tell_range()
         super().take_snapshot()
 
@@ -160,7 +164,7 @@ class ReplicaBase(Raft):
         self.tell_range()
 
     def tell_range(self) -> None:
-        """Report this group's range to the server, and begin the groups that splits have made."""
+        """Report this group's range to the server, and start the groups that splits have made."""
         machine = self.machine
         born, machine.born = machine.born, []
         for at, part in born:

@@ -22,19 +22,19 @@ class Host(Protocol):
 
     node: Node
     alarms: Alarms
-    beating: set[int]  # groups whose heartbeat is due with the next
+    beating: set[int]  # groups whose heartbeat goes out with the server's next one
     touched: set[int]  # groups whose replicas may have changed since the last check
-    load_changed: bool  # whether the server has more or less to do than at the last heartbeat
+    load_changed: bool  # whether the server's load may have changed since the last heartbeat
 
     def post(self, group: int, to: NodeId, message: Any, *, unsaved: bool = False) -> None:
-        """Send a message to a server's replica of this group, with whatever else that server is sent now."""
+        """Send a message to a server's replica of this group, in the next batch for that server."""
 
     def save_snapshot(self, group: int, state: Any, *, log: str, drop: int) -> None:
-        """See `Node.snapshot`."""
+        """Save a group's snapshot, and drop the first `drop` items of its log."""
 
 
 class ReplicaNode(InnerNode):
-    """See `Node`. On the server's disk each group has logs and facts of its own, written by the same syncs."""
+    """The `Node` of one replica. Each group has its own logs and facts on the server's disk, and shares its syncs."""
 
     def __init__(self, server: Host, group: int, stored: Stored) -> None:
         super().__init__(server.node)
@@ -96,21 +96,21 @@ class ReplicaNode(InnerNode):
 
 
 def own(name: str, group: int) -> str:
-    """A group's own log, fact or random stream among those of its server."""
+    """The name of a group's log, fact or random stream on its server."""
     return f"{name}/{group}"
 
 
 def parted(name: str) -> tuple[str, int]:
-    """The inverse of `own`."""
-    what, _, group = name.rpartition("/")
-    return what, int(group)
+    """Split a name that `scoped` made into the plain name and the group."""
+    local_name, _, group = name.rpartition("/")
+    return local_name, int(group)
 
 
 class GroupLogs(dict[str, Any]):
     """The types of log items, where each group has logs of its own."""
 
     def __missing__(self, name: str) -> Any:
-        return self[name.rpartition("/")[0]] if "/" in name else self._none(name)
+        return self[name.rpartition("/")[0]] if "/" in name else self._raise_unknown(name)
 
-    def _none(self, name: str) -> Any:
+    def _raise_unknown(self, name: str) -> Any:
         raise KeyError(name)

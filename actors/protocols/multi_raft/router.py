@@ -1,7 +1,7 @@
-"""Routes a command to the leader of its key's group, from whichever server the client asked.
+"""Routes a command to the leader of its key's group, from whichever server the client contacted.
 
 A server routes by its own directory, which may be out of date. A server that wrongly gets a command sends back the
-right range, and the command is routed on. A command that arrives twice is carried out once: see
+right range, and the command is routed again. A command that arrives twice is applied once: see
 `splitbrain.actors.state.key_value`.
 """
 
@@ -22,7 +22,7 @@ from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.protocols.raft.messages import Forwarded, NotTaken
 
 PATIENCE = 2
-"""Election time-outs for which a server looks for a group's leader, before it lets the client ask again."""
+"""Election time-outs for which a server looks for a group's leader, before it makes the client retry."""
 
 
 class Passed(NamedTuple):
@@ -48,7 +48,7 @@ class Router(Actor):
         self.directory = Directory(ranges)
         self.leaders: dict[int, NodeId] = {}  # of groups without a replica here, as this server last heard
         self.passed: dict[int, Passed] = {}  # the last forwarded command of each process
-        # By process and serial, so that copies of a command, each of which may be doubled on its way, stay few:
+        # Keyed by (process, serial), so that duplicates of a command don't pile up.
         self.lost: dict[tuple[int, int], tuple[NodeId, Command]] = {}  # commands that no server can take now
         self.lost_ns: dict[tuple[int, int], int] = {}  # since when
         self.news: dict[NodeId, list[Range]] = defaultdict(list)  # corrections to send to other servers
@@ -71,12 +71,12 @@ class Router(Actor):
         self.deliver()
 
     def route(self, client: NodeId, command: Command) -> None:
-        """Carry out a command if this server leads the key's group, else pass it on."""
-        place = place_of(command.key)
-        one = self.directory.find(place)
-        replica = self.replicas.get(one.group)
+        """Handle a command if this server leads the key's group, else forward it."""
+        hashed = place_of(command.key)
+        key_range = self.directory.find(hashed)
+        replica = self.replicas.get(key_range.group)
         if replica is None or not replica.is_member:
-            self.pass_on(one.group, client, command, self.leader_of(one))
+            self.pass_on(key_range.group, client, command, self.leader_of(key_range))
         elif replica.role == "leader" and replica.commit and not replica.machine.holds(command.key):
             self.route_later(client, command)
         else:
@@ -84,13 +84,13 @@ class Router(Actor):
             replica.on_request(client, Request(command))
 
     def leader_of(self, one: Range) -> NodeId | None:
-        """The server to ask for a range that this one does not hold: its leader, if known and alive.
+        """The server to forward to for a range that this server does not hold: its leader, if known and alive.
 
         Else a random live member; if the range's group is unknown, any live server.
         """
-        known = self.leaders.get(one.group)
-        if one.group != UNKNOWN and known is not None and self.neighbours.hears(known):
-            return known
+        leader = self.leaders.get(one.group)
+        if one.group != UNKNOWN and leader is not None and self.neighbours.hears(leader):
+            return leader
         alive = [server for server in self.node.peers if server != self.node.id and self.neighbours.hears(server)]
         members = [server for server in alive if server in one.members and one.group != UNKNOWN]
         return one_of(self.choices, members or alive) if alive else None
@@ -103,7 +103,7 @@ class Router(Actor):
             self.post(group, leader, Forwarded(client, command))
 
     def forwarded(self, group: int, server: NodeId, asked: Forwarded) -> None:
-        """Take a command that another server forwarded, perhaps to the wrong group."""
+        """Handle a command that another server forwarded, perhaps to the wrong group."""
         replica = self.replicas.get(self.set_right(server, group, place_of(asked.command.key)).group)
         if replica is None:
             self.post(group, server, NotTaken(asked.client, asked.command, None))
@@ -113,18 +113,18 @@ class Router(Actor):
             self.post(group, server, NotTaken(asked.client, asked.command, replica.leader))
 
     def set_right(self, asker: NodeId, group: int, place: int) -> Range:
-        """The range that holds a place, as far as known here. An asker that had it wrong is sent a correction."""
-        one, replica = self.directory.find(place), self.replicas.get(group)
-        if one.group != group or replica is None or not replica.is_member:
-            self.news[asker].append(one)
-        return one
+        """The range of a key hash in this server's directory. A sender that had it wrong gets a correction."""
+        key_range, replica = self.directory.find(place), self.replicas.get(group)
+        if key_range.group != group or replica is None or not replica.is_member:
+            self.news[asker].append(key_range)
+        return key_range
 
     def is_asked_for(self, group: int, message: Room | Absorb) -> bool:
-        """Whether a message for the range before another one has found its group."""
+        """Whether a merge message has reached the group of the range before the sender's."""
         return self.set_right(message.asker, group, message.first - 1).group == group
 
     def not_taken(self, group: int, server: NodeId, refused: NotTaken) -> None:
-        """The server that was asked does not lead the group: ask the one that does, if it is known."""
+        """Retry a command that came back from a server that does not lead the group, at the leader if it is known."""
         if refused.leader is None or refused.leader == server:
             self.leaders.pop(group, None)
             self.route_later(refused.client, refused.command)
@@ -133,7 +133,7 @@ class Router(Actor):
             self.pass_on(group, refused.client, refused.command, refused.leader)
 
     def route_later(self, client: NodeId, command: Command) -> None:
-        """See `Server.route_later`: wait for the next heartbeat; after too many, let the client ask again."""
+        """Retry the command at the next heartbeat; after too many retries, make the client retry."""
         name, now_ns = (command.process, command.serial), self.node.monotonic_ns()
         if now_ns - self.lost_ns.setdefault(name, now_ns) < PATIENCE * self.settings.election_timeout_ns[1]:
             self.lost[name] = client, command
@@ -141,7 +141,7 @@ class Router(Actor):
             self.node.send(client, Redirect(*name, None))
 
     def route_again(self) -> None:
-        """Look again for the leaders of commands that no server could take."""
+        """Retry the commands that no server could take."""
         lost, self.lost = self.lost, {}
         for client, command in lost.values():
             self.route(client, command)
@@ -149,14 +149,14 @@ class Router(Actor):
             self.lost_ns.clear()
 
     def tell_at(self, place: int, message: BetweenReplicas) -> None:
-        """See `Server.tell_at`. If the wrong server gets it, that server sends back the right range."""
-        one = self.directory.find(place)
-        replica = self.replicas.get(one.group)
-        leader = replica.leader if replica is not None and replica.leader is not None else self.leader_of(one)
+        """Send a message to the group that holds a key hash. A wrong receiver sends back the right range."""
+        key_range = self.directory.find(place)
+        replica = self.replicas.get(key_range.group)
+        leader = replica.leader if replica is not None and replica.leader is not None else self.leader_of(key_range)
         if leader is not None:
-            self.post(one.group, leader, message)
+            self.post(key_range.group, leader, message)
 
-    # commands at a server that has died
+    # commands that were forwarded to a server that has died
 
     def note_passed(self, passed: Passed) -> None:
         """Remember a forwarded command for as long as it takes to notice that its receiver has died."""
@@ -168,6 +168,6 @@ class Router(Actor):
             oldest = next(iter(self.passed.values()))
 
     def ask_others_than(self, server: NodeId) -> None:
-        """A server has fallen silent: route the commands again that were recently forwarded to it."""
+        """Reroute the commands that were recently forwarded to a server that has fallen silent."""
         for passed in [passed for passed in self.passed.values() if passed.to == server]:
             self.route(passed.client, passed.command)

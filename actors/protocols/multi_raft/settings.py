@@ -1,4 +1,4 @@
-"""The settings of many Raft groups: Raft's own, with other defaults, and how many there are."""
+"""The settings of multi-Raft: those of Raft, with other defaults, and those of the groups."""
 
 from typing import Annotated
 
@@ -13,21 +13,21 @@ class MultiRaftSettings(RaftSettings, frozen=True):
 
     groups: Annotated[int, Most(2_000_000)] = 8  # the number of groups that share the keys, each with a log of its own
     replicas: int = 3  # servers that hold each group
-    sleep: bool = True  # a group in which nothing happens sends no heartbeats of its own
+    sleep: bool = True  # an idle group sends no heartbeats of its own
     split_keys: int | None = None  # a group with more keys than this is split; None: never for its size
-    split_rate: Rate | None = None  # a group that is asked more often than this is split; None: never for that
+    split_rate: Rate | None = None  # a group with a higher request rate is split; None: never for its rate
     merge_keys: int | None = None  # the most keys of two neighbours that are merged; None: never
-    replace_after_ns: DurationNs = 10 * SECOND  # a server that was silent for so long loses its replicas to others
+    replace_after_ns: DurationNs = 10 * SECOND  # a server that is silent for this long loses its replicas to others
     pre_vote: bool = True
     check_quorum: bool = True
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
-        found += [(name, "it must be at least 1") for name in ("groups", "replicas") if getattr(self, name) < 1]
+        problems = super().problems()
+        problems += [(name, "it must be at least 1") for name in ("groups", "replicas") if getattr(self, name) < 1]
         if self.merge_keys is not None and self.split_keys is not None and 2 * self.merge_keys > self.split_keys:
-            found.append(("merge_keys", "what was merged would soon be split again: at most half of split_keys"))
+            problems.append(("merge_keys", "what was merged would soon be split again: at most half of split_keys"))
         plain = RaftSettings()
-        return found + [
+        return problems + [
             (name, "all replicas of a group are alike: leave it out")
             for name in ALIKE
             if getattr(self, name) != getattr(plain, name)

@@ -1,8 +1,8 @@
-"""Ranges that grow too large or are asked too often are split; small neighbours become one again.
+"""Ranges that grow too large or get too many requests are split; small neighbours are merged.
 
-A range is split at the median of its keys, or of its recent requests. A single hot key can't be split. To merge, the
-right one of two neighbours asks the left one for room, closes, and offers its data until the left one has taken it. A
-new leader of either group continues the merger, because the log records its progress.
+A range is split at the median hash of its keys, or of its recent requests. A single hot key can't be split. To merge,
+the right one of two neighbours requests the left one's consent, closes, and offers its data until the left one has
+absorbed it. A new leader of either group continues the merge, because the log records its progress.
 """
 
 from collections import deque
@@ -19,23 +19,23 @@ from splitbrain.actors.protocols.multi_raft.ranges import Range, place_of
 from splitbrain.actors.protocols.multi_raft.replica_base import ReplicaBase
 
 SAMPLED = 256
-"""The number of recent commands whose places a leader remembers, to find their median."""
+"""The number of recent commands whose key hashes a leader remembers, to find their median."""
 
 
 class Splits(ReplicaBase):
     """How a leader splits and merges its range. `tend_range` is called once a second."""
 
-    def __init__(self, *given: Any) -> None:
-        super().__init__(*given)
+    def __init__(self, *args: Any) -> None:
+        super().__init__(*args)
         self.asked_places: deque[int] = deque(maxlen=SAMPLED)
-        self.asked_count = 0  # since the last second began
-        self.seeks_room = False  # whether it would merge into the range before it; else the next one may into this
+        self.asked_count = 0  # commands since `tend_range` last ran
+        self.seeks_room = False  # whether it wants to merge into the previous range; if not, it may absorb the next
         self.chances = self.node.random("mergers")
 
     def begin_leading(self) -> None:
-        """See `RaftBase.begin_leading`: the log may have lost what an earlier term put into it."""
+        """Forget the pending merges: the log may have lost the entries of an earlier term."""
         super().begin_leading()
-        self.taking: dict[int, int] = {}  # closed groups that it takes over, each with the index of that entry
+        self.taking: dict[int, int] = {}  # closed groups that it is absorbing, each with the index of that entry
 
     def propose(self, client: NodeId, command: Command) -> None:
         if self.settings.split_rate is not None:
@@ -44,24 +44,24 @@ class Splits(ReplicaBase):
         super().propose(client, command)
 
     def tend_range(self) -> None:
-        """Split, merge, or go on with a merger."""
-        machine, settings, asked = self.machine, self.settings, self.asked_count
+        """Split the range if it is too large or too busy, or propose a merge if it is small."""
+        machine, settings, requests = self.machine, self.settings, self.asked_count
         self.asked_count = 0
         if machine.is_closed:
             return
         if settings.split_keys is not None and len(machine.values) > settings.split_keys:
             self.split_at(middle([place_of(key) for key in machine.values]))
-        elif settings.split_rate is not None and asked > settings.split_rate:
+        elif settings.split_rate is not None and requests > settings.split_rate:
             self.split_at(middle(self.asked_places))
         else:
-            small = machine.first > 0 and self.is_small(len(machine.values), asked)
+            small = machine.first > 0 and self.is_small(len(machine.values), requests)
             self.seeks_room = small and self.chances.random() < 0.5
             if self.seeks_room:
                 room = Room(self.node.group, self.node.id, machine.first, len(machine.values))
                 self.server.tell_at(machine.first - 1, room)
 
     def on_heartbeat(self) -> None:
-        """See `Elections.on_heartbeat`: a closed group offers its data until another group has taken it."""
+        """A closed group also offers its data, until another group has absorbed it."""
         super().on_heartbeat()
         machine = self.machine
         if machine.is_on_offer and self.commit == self.log.last_index:
@@ -69,11 +69,11 @@ class Splits(ReplicaBase):
             self.server.tell_at(machine.first - 1, Absorb(self.node.id, machine.first, part))
 
     def is_idle(self) -> bool:
-        """See `ReplicaBase.is_idle`: a closed group stays awake, since its neighbour may have no leader now."""
+        """A closed group stays awake, since its neighbour may have no leader now."""
         return not self.machine.is_on_offer and super().is_idle()
 
     def split_at(self, place: int) -> None:
-        """Let a new group hold the places from this one on, unless all would be on one side."""
+        """Split off the key hashes from `place` on into a new group, unless all would be on one side."""
         if self.machine.first < place < self.machine.end and self.transferee is None:
             new = Range(self.server.new_group(), place, self.machine.end, self.configuration.voters)
             self.append_own("split", msgspec.json.encode(new).decode())
@@ -85,7 +85,7 @@ class Splits(ReplicaBase):
         return most is not None and keys <= most and (rate is None or 2 * asked < rate)
 
     def on_room(self, _: NodeId, asked: Room) -> None:
-        """The next range's leader asks whether both may become one."""
+        """Consent to a merge with the next range, if both together are small and this one is not merging away."""
         if self.passes_on(asked):
             return
         machine, keys = self.machine, len(self.machine.values) + asked.keys
@@ -94,12 +94,12 @@ class Splits(ReplicaBase):
             self.server.post(asked.group, asked.asker, HasRoom())
 
     def on_has_room(self, _: NodeId, __: HasRoom) -> None:
-        """Begin the merger."""
+        """Begin the merge by closing this group."""
         if self.role == "leader" and self.seeks_room and not self.machine.is_closed and self.goal is None:
             self.append_own("close")
 
     def on_absorb(self, _: NodeId, offer: Absorb) -> None:
-        """Take over a closed neighbour; if that is done, acknowledge it."""
+        """Absorb a closed neighbour; once that is committed, acknowledge it."""
         if self.passes_on(offer):
             return
         machine, part = self.machine, msgspec.json.decode(offer.part, type=Part)
@@ -110,16 +110,16 @@ class Splits(ReplicaBase):
             self.taking[part.range.group] = self.log.last_index
 
     def may_absorb(self, offer: Absorb) -> bool:
-        """Whether an offer fits. A closed group's entry would be void, and delay the offer of its own data."""
+        """Whether this group is open and adjoins the offer. If closed, its entry would only delay its own offer."""
         return self.machine.end == offer.first and not self.machine.is_closed
 
     def on_absorbed(self, _: NodeId, answer: Absorbed) -> None:
-        """Another group has all of this range."""
+        """End this group, now that another one has absorbed its range."""
         self.server.learn(answer.range)
         if self.role == "leader" and self.machine.is_on_offer:
             self.append_own("end")
 
 
 def middle(places: Sequence[int]) -> int:
-    """The median of these places; 0 if there are none."""
+    """The median of these key hashes; 0 if there are none."""
     return sorted(places)[len(places) // 2] if places else 0

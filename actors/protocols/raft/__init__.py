@@ -4,8 +4,8 @@ elections    one leader a term (§5.2, §5.4.1)
 replication  the log and its commit index (§5.3, §5.4.2)
 membership   changes of the cluster's members (§6)
 snapshots    log compaction (§7)
-clients      commands and their answers (§8)
-reads        answers without an entry in the log (thesis, §6.4)
+clients      commands and their replies (§8)
+reads        reads that bypass the log (thesis, §6.4)
 transfer     leadership transfer (thesis, §3.10)
 commands     operators' commands
 base         the state that all these parts share

@@ -27,10 +27,10 @@ from splitbrain.actors.state.progress import Progress
 from splitbrain.actors.state.snapshot import Incoming, Item, Snapshot
 
 INCOMING = "incoming"
-"""The log on disk that holds the chunks received so far of a snapshot."""
+"""The name of the log on disk that holds the chunks of a partly received snapshot."""
 
 FORCED_TERMS = 1 << 20
-"""The terms between one forced quorum and the next: more than elections ever use."""
+"""Each forced quorum starts a range of this many terms: more than elections ever use."""
 
 
 class RaftBase(Actor):
@@ -82,7 +82,7 @@ class RaftBase(Actor):
         "transferee": NodeId | None,
         "handed_over": bool,
     }
-    # Too many attributes for a shared layout: without slots each method call would take half as long again.
+    # Too many attributes for CPython's key-sharing dicts: without slots, method calls would be about 50% slower.
     __slots__ = (
         *volatile,
         "compacts",
@@ -98,7 +98,7 @@ class RaftBase(Actor):
 
     @classmethod
     def bounds(cls, settings: RaftSettings) -> tuple[Bound, ...]:
-        """See `Actor.bounds`. Only lease reads depend on clocks (thesis §6.4.1)."""
+        """Only lease reads depend on clocks (thesis §6.4.1)."""
         if settings.reads != "lease":
             return ()
         return (Bound("clock_drift", "ppm", settings.clock_drift * 1e6, "lease reads depend on clock_drift"),)
@@ -108,8 +108,10 @@ class RaftBase(Actor):
         return first_configuration(settings, servers).voters
 
     def __init__(self, node: Node, settings: RaftSettings, machine: StateMachine | None = None) -> None:
-        """Args:
-        machine: the state machine that applies committed commands; None: a key-value store.
+        """Set up an empty server; `start` loads its persistent state.
+
+        Args:
+            machine: the state machine that applies committed commands; None: a key-value store.
         """
         super().__init__(node, settings)
         self.settings = settings
@@ -132,8 +134,8 @@ class RaftBase(Actor):
         self.machine: StateMachine = KeyValue() if machine is None else machine
         self.configuration = first_configuration(settings, len(node.peers), first=node.peers[0])
         self.configurations = [(0, self.configuration)]  # (index of its entry, configuration), the latest at the end
-        self.rotten: tuple[int, int] | None = None  # (term, end of the log) at the time when bit rot took entries
-        self.forced: Configuration | None = None  # by an operator, until a later configuration is committed
+        self.rotten: tuple[int, int] | None = None  # (term, end of the log) when bit rot destroyed entries
+        self.forced: Configuration | None = None  # set by an operator, until a later configuration is committed
         self.orders: dict[int, Order] = {}  # operators' commands by their number in the run
         # elections
         self.role: Role = "follower"
@@ -141,20 +143,20 @@ class RaftBase(Actor):
         self.votes: list[NodeId] = []
         self.refusals: list[NodeId] = []
         self.polled: list[NodeId] | None = None  # servers that granted a pre-vote; None: none is under way
-        self.patience = 0  # time-outs that passed in favour of preferred servers
-        self.timeout_ns = 0  # the last drawn time to wait for a leader
-        self.heard_ns = 0  # when it last heard a leader, by the monotonic clock; kept only if settings.is_sticky
+        self.patience = 0  # election time-outs skipped in favour of preferred servers
+        self.timeout_ns = 0  # the election time-out that was drawn last
+        self.heard_ns = 0  # monotonic time of the last message from a leader; only with settings.is_sticky
         self.incoming: Incoming | None = None
-        self.asked: dict[int, Reading] = {}  # by number: reads that wait for the leader's answer
+        self.asked: dict[int, Reading] = {}  # by number: reads that wait for the leader's read index
         self.later_reads: list[Reading] = []  # reads that wait until the log is applied up to their index
         self.reads_asked = 0
-        self.confirmed_ns: int | None = None  # all that was committed by then is applied here, by a leader's answer
-        self.had = 0  # the log's end at the last start: no read is answered before all that is applied again
-        self.lives = 0  # how often it had to start over after a forced quorum
+        self.confirmed_ns: int | None = None  # all entries committed by this time are applied, as a leader confirmed
+        self.had = 0  # the log's end at the last start: stale reads wait until it is applied again
+        self.lives = 0  # how often it had to discard its state after a forced quorum
         self.begin_leading()
 
     def begin_leading(self) -> None:
-        """A leader's volatile state (figure 2), as at the beginning of its term."""
+        """Reset a leader's volatile state (figure 2)."""
         self.progress: dict[NodeId, Progress] = {}
         self.waiting: dict[int, Waiting] = {}
         self.uncommitted_bytes = 0
@@ -167,7 +169,7 @@ class RaftBase(Actor):
         self.goal: Reconfigure | None = None
         self.leaving = False  # whether to leave the joint configuration once it is committed, by an operator's command
         self.transferee: NodeId | None = None
-        self.handed_over = False  # whether another server was asked to start an election: it may do so at any time
+        self.handed_over = False  # whether it has sent TimeoutNow: the receiver may start an election at any time
 
     def start(self) -> None:
         """Load term, vote, snapshot and log from disk (figure 2, persistent state), and begin as a follower."""
@@ -189,28 +191,28 @@ class RaftBase(Actor):
         if "log" in disk.rotten:
             self.regret(began + disk.rotten["log"])
         elif self.rotten is not None:
-            self.node.emit(LogRotten(self.log.last_index, self.rotten[1]))  # it may have crashed before it emitted this
+            self.node.emit(LogRotten(self.log.last_index, self.rotten[1]))  # it may have crashed before emitting it
         self.had = max(self.log.last_index, self.rotten[1] if self.rotten else 0)
         if disk.facts.get("forced"):
             self.resume_forced(*disk.facts["forced"])
         if disk.facts.get("orders"):
             self.orders = msgspec.json.decode(disk.facts["orders"], type=dict[int, Order])
             self.report_ends()
-        self.heard_ns = self.node.monotonic_ns()  # it may have promised a leader to give no vote before it crashed
+        self.heard_ns = self.node.monotonic_ns()  # before a crash it may have promised a leader not to vote
         self.reset_election_timer()
 
     def regret(self, had: int) -> None:
-        """Record that bit rot took entries up to `had`, perhaps acknowledged ones: no vote until they are back."""
+        """Record that bit rot destroyed entries up to `had`, perhaps acknowledged ones: no vote until repaired."""
         before = self.rotten[1] if self.rotten else 0
         self.rotten = (self.term, max(had, before))
         self.node.save(rotten=self.rotten)  # so that it survives a restart
         self.node.emit(LogRotten(self.log.last_index, had))
 
     def regain(self) -> None:
-        """Called after a leader's message: check whether all entries that bit rot took are back.
+        """After a leader's message, check whether all entries that bit rot destroyed are restored.
 
-        Once an entry of the leader's own term is committed here, so is all that was committed before that term. If it
-        is still the same leader, it may count on more entries, up to the former end of the log.
+        Once an entry of the leader's term is committed here, so is everything committed before that term. If the term
+        has not changed since the damage, the leader may count on more entries, up to the former end of the log.
         """
         assert self.rotten is not None
         term, had = self.rotten
@@ -222,7 +224,7 @@ class RaftBase(Actor):
             self.node.save(rotten=None)
 
     def resume_from(self, snapshot: Snapshot, base: LogId) -> None:
-        """Begin with a snapshot from disk; the log goes on after `base`, which may be before the snapshot's end."""
+        """Restore a snapshot from disk; the log continues after `base`, which may be before the snapshot's end."""
         self.snapshot = snapshot
         self.machine.load(snapshot.items)
         self.commit = self.applied = snapshot.last.index
@@ -232,16 +234,16 @@ class RaftBase(Actor):
         self.node.emit(Compacted(base.term, base.index))
 
     def begin_behind(self, snapshot: Snapshot) -> None:
-        """Bit rot took entries that the snapshot covers: let the log begin after the snapshot."""
+        """Restart the log after the snapshot, because bit rot destroyed entries that the snapshot covers."""
         held = len(self.log.entries)
         self.log.begin_behind(snapshot.last)
         self.write_snapshot(snapshot, held)
         self.node.emit(Compacted(snapshot.last.term, snapshot.last.index))
 
     def adopt_logged_configurations(self) -> None:
-        """The latest configuration in the log counts, whether committed or not (§6).
+        """Use the latest configuration in the log, whether committed or not (§6).
 
-        Emits it again, because a crash may have come after the entry reached the disk but before its event left.
+        Emits each change again: a crash may have come after the entry reached the disk but before its event left.
         """
         for index in range(self.configurations[0][0] + 1, self.log.last_index + 1):
             command = self.log[index].command
@@ -384,16 +386,16 @@ def first_configuration(settings: RaftSettings, servers: int, first: NodeId = 0)
 
 
 def names(entries: tuple[Entry, ...] | list[Entry]) -> tuple[EntryName, ...]:
-    """The entries as observers see them."""
-    found = []
+    """The entries' identities for events: (term, process, serial), or (term, -1, 0) without a command."""
+    identities = []
     for entry in entries:
         command = entry.command
-        found.append((entry.term, -1, 0) if command is None else (entry.term, command.process, command.serial))
-    return tuple(found)
+        identities.append((entry.term, -1, 0) if command is None else (entry.term, command.process, command.serial))
+    return tuple(identities)
 
 
 def without_payload(entry: Entry) -> Entry:
-    """An entry for a witness: its place and its command's identity, without the payload."""
+    """An entry for a witness: its term and its command's identity, without the payload."""
     command = entry.command
     if type(command) is not Command:
         return entry

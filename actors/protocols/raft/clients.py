@@ -1,4 +1,4 @@
-"""Raft and its clients (§8): how commands reach the leader, and how clients get answers.
+"""Raft and its clients (§8): how commands reach the leader, and how clients get replies.
 
 The state machine ensures exactly-once execution (`splitbrain.actors.state.key_value`): a command that arrives twice is
 applied once.
@@ -13,10 +13,10 @@ from splitbrain.actors.state.log import Entry, size_bytes
 
 
 class Clients(RaftBase):
-    """Takes commands from clients."""
+    """Handles clients' commands."""
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """Take a client's command if this is the leader; else name the leader, or forward the command."""
+        """Propose a client's command if this is the leader; else forward the command, or redirect the client."""
         command = request.command
         if not self.reads_by_log and command.function == "read":
             self.read(client, command)
@@ -28,7 +28,7 @@ class Clients(RaftBase):
             self.redirect(client, command, self.leader)
 
     def on_forwarded(self, follower: NodeId, request: Forwarded) -> None:
-        """Take a command that a follower forwarded; it isn't forwarded twice."""
+        """Propose a command that a follower forwarded, or return it; it is never forwarded twice."""
         if self.role != "leader":
             self.node.send(follower, NotTaken(request.client, request.command, self.leader))
         elif self.transferee is not None:
@@ -37,7 +37,7 @@ class Clients(RaftBase):
             self.propose(request.client, request.command)
 
     def on_not_taken(self, _: NodeId, refused: NotTaken) -> None:
-        """Pass a refusal on to the client, which accepts one only from the server that it asked."""
+        """Redirect the client, which accepts a redirect only from the server that it sent the request to."""
         self.redirect(refused.client, refused.command, refused.leader)
 
     def propose(self, client: NodeId, command: Command) -> None:
@@ -60,17 +60,17 @@ class Clients(RaftBase):
         return not self.uncommitted_bytes or self.uncommitted_bytes + size <= bound
 
     def redirect(self, client: NodeId, command: Command, leader: NodeId | None) -> None:
-        """Name the leader to a client, if it is known.
+        """Redirect a client to the leader, if it is known.
 
-        Removed servers no longer hear from a leader. If only one voter is left, they name it: otherwise a client whose
-        request to it timed out once would ask only the others for a whole time-out.
+        Removed servers no longer hear from a leader. If only one voter is left, they redirect to it: otherwise a client
+        whose request to it timed out once would try only the others for a whole time-out.
         """
         if leader is None and len(self.configuration.voters) == 1 and self.node.id not in self.configuration.voters:
             (leader,) = self.configuration.voters
         self.node.send(client, Redirect(command.process, command.serial, leader))
 
     def give_up_waiting(self) -> None:
-        """Answer waiting clients that the outcome is unknown: this leader steps down."""
+        """On stepping down, reply to waiting commands that their outcome is unknown, and redirect waiting reads."""
         for waiting in self.waiting.values():
             self.node.send(waiting.client, Reply(waiting.process, waiting.serial, "leadership-lost", None))
         for reading in (*self.early_reads, *self.unconfirmed):

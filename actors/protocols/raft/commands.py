@@ -1,8 +1,8 @@
-"""Operators' commands: each ends as done or refused, even if the leader that took it fails.
+"""Operators' commands: each ends as done or refused, even if the leader that accepted it fails.
 
-All servers get a command; those that don't lead pass it on. The leader reports its end. If a later term begins first,
-each server that got the command decides by the committed log: once an entry of the new leader is committed, so is all
-that earlier leaders had committed.
+All servers get a command; followers forward it to the leader, which reports its outcome. If a later term begins first,
+each server that got the command decides from the committed log: once an entry of the new leader is committed, so is
+everything that earlier leaders had committed.
 """
 
 import msgspec
@@ -30,13 +30,13 @@ NOT_FORCED = "the committed members are others: the leader missed this command, 
 
 
 class Commands(RaftBase):
-    """Tracks operators' commands to their end. A command without a number is only carried out."""
+    """Tracks operators' commands until they end. A command without a number is carried out, but not tracked."""
 
     def takes(self, request: OperatorsCommand) -> bool:
-        """Whether this server must carry out a command: it leads, and the command is new. Others pass it on."""
+        """Record a command, and return whether to carry it out here: on a leader, once. A follower forwards it."""
         number, order = request.command, self.order_of(request.command)
         if order is not None and (order.request is None or (self.role == "leader" and order.term == self.term)):
-            return False  # a copy
+            return False  # a duplicate
         if self.role != "leader" and self.leader is None:
             if order is None:
                 self.refuse(number, f"it knows of no leader{ASK_AGAIN}")
@@ -47,7 +47,7 @@ class Commands(RaftBase):
         return self.role == "leader"
 
     def order_of(self, number: int) -> Order | None:
-        """The state of a command; None if this server never got it, or would take it again."""
+        """The state of a command; None if this server never got it, or its refusal allows a retry."""
         order = self.orders.get(number)
         is_void = order is not None and isinstance(order.end, CommandRefused) and not order.end.is_final
         return None if is_void else order
@@ -57,7 +57,7 @@ class Commands(RaftBase):
             self.node.send(self.leader, PassedOn(self.term, request))
 
     def on_passed_on(self, sender: NodeId, passed: PassedOn) -> None:
-        """Take a command for the leader of that term. If this server no longer leads, the sender refuses it."""
+        """Handle a forwarded command, if this server still leads in that term. Otherwise the sender will refuse it."""
         if self.role == "leader" and self.term == passed.term:
             self.handlers[type(passed.request)](self, sender, passed.request)
 
@@ -75,7 +75,7 @@ class Commands(RaftBase):
         self.node.save(orders=msgspec.json.encode(self.orders).decode())
 
     def end(self, number: int, refused: str = "") -> None:
-        """Mark a command as done or refused: later copies change nothing."""
+        """Mark a command as done, or as refused for the reason `refused`; later duplicates change nothing."""
         if number < 0:
             return
         self.report(CommandRefused(number, refused) if refused else CommandDone(number))
@@ -85,12 +85,12 @@ class Commands(RaftBase):
                     self.node.send(peer, CommandEnded(number))
 
     def report(self, end: CommandDone | CommandRefused) -> None:
-        """Emit and save the end of a command."""
+        """Emit and save the outcome of a command."""
         self.node.emit(end)
         self.note(end.command, Order(None, self.term, end))
 
     def report_ends(self) -> None:
-        """Emit the ends again at a start: the server may have crashed after a save, before the event left."""
+        """Emit the outcomes again after a restart: the server may have crashed between the save and the event."""
         for order in self.orders.values():
             if order.end is not None:
                 self.node.emit(order.end)
@@ -100,7 +100,7 @@ class Commands(RaftBase):
             self.node.emit(CommandRefused(number, reason))
 
     def on_command_ended(self, _: NodeId, ended: CommandEnded) -> None:
-        """Take the outcome of a command from the leader."""
+        """Record that the leader has ended a command."""
         order = self.order_of(ended.command)
         if ended.term < 0:
             self.note(ended.command, Order(None, self.term))
@@ -114,7 +114,7 @@ class Commands(RaftBase):
             reason: why this leader has just given up a command.
         """
         if self.log.term_at(self.commit) != self.term:
-            return  # what earlier leaders committed is known only with an own commit (thesis §6.4)
+            return  # earlier leaders' commits are known only after a commit in this term (thesis §6.4)
         for number, order in tuple(self.orders.items()):
             is_lost = order.term < self.term
             if order.request is None or not (is_lost or self.role == "leader"):
@@ -133,7 +133,7 @@ class Commands(RaftBase):
     def judge_forced(self, request: ForceQuorum) -> None:
         """Refuse a forced quorum that is not committed in this term, unless the leader has appended it.
 
-        It stays open while this server goes by it: a leader may append it yet, and then it is done.
+        It stays open while this server uses it: a leader may append it yet, and then it is done.
         """
         if not self.is_under_way(request):
             self.end(request.command, NOT_FORCED)
@@ -141,7 +141,7 @@ class Commands(RaftBase):
             self.refuse(request.command, NOT_FORCED)
 
     def ask_about_commands(self) -> None:
-        """Ask all servers about open commands: this one may have been removed, and then no leader contacts it again."""
+        """Query all servers about open commands: this server may have been removed, and then no leader contacts it."""
         for order in self.orders.values():
             if order.request is not None:
                 for peer in self.node.peers:
@@ -149,7 +149,7 @@ class Commands(RaftBase):
                         self.node.send(peer, CommandOpen(order.term, order.request))
 
     def on_command_open(self, sender: NodeId, asked: CommandOpen) -> None:
-        """End a command that a removed server alone has. A member decides by itself, once it hears this leader."""
+        """End a command that only a removed server has. A member decides by itself, once it hears from this leader."""
         knows_commits = self.role == "leader" and self.log.term_at(self.commit) == self.term >= asked.term
         if not knows_commits or sender in self.configuration.members:
             return
@@ -166,25 +166,25 @@ class Commands(RaftBase):
         """Refuse a removed server's command. One of an earlier term may be carried out if it is sent again."""
         number = asked.request.command
         if asked.term == self.term:
-            self.end(number, REMOVED)  # the copy that it has passed on may still arrive
+            self.end(number, REMOVED)  # the copy that it forwarded may still arrive
         else:
             self.refuse(number, LEADER_GONE)
             self.node.send(sender, CommandEnded(number, asked.term))
 
     def holds(self, request: OperatorsCommand) -> bool:
         """Whether a command is done, by the entries that this server knows to be committed."""
-        now = self.configuration_at(self.commit)
+        committed = self.configuration_at(self.commit)
         match request:
             case TransferLeadership():
                 return self.leader == request.to
             case ForceQuorum():
-                return not now.is_joint and set(now.voters) == set(request.nodes)
+                return not committed.is_joint and set(committed.voters) == set(request.nodes)
             case LeaveJoint():
-                return not (now.is_joint or self.configuration.is_joint)
+                return not (committed.is_joint or self.configuration.is_joint)
             case Reconfigure(leave=False):
-                return are_as_asked(now, request)
+                return are_as_asked(committed, request)
             case _:
-                return not now.is_joint and are_as_asked(now, request)
+                return not committed.is_joint and are_as_asked(committed, request)
 
     def is_under_way(self, request: OperatorsCommand) -> bool:
         """Whether a command that isn't done yet is still being carried out."""
@@ -200,13 +200,13 @@ class Commands(RaftBase):
                 return any(aim is not None and are_as_asked(aim, request) for aim in aims)
 
     def stays_joint_against(self, request: Reconfigure | ChangeMembers) -> bool:
-        """Whether a change needs the joint configuration to be left, and no leader will do that by itself."""
+        """Whether a change needs the joint configuration to be left, which no leader will do without a command."""
         stays = self.configuration.is_joint and not (self.configuration.leave or self.leaving)
         return stays and (isinstance(request, ChangeMembers) or request.leave)
 
 
 def are_as_asked(members: Configuration | Reconfigure, request: Reconfigure | ChangeMembers) -> bool:
-    """Whether a configuration has the members that a change asks for; a joint one counts without outgoing voters."""
+    """Whether a configuration has the requested members; the outgoing voters of a joint one are ignored."""
     voters, learners = set(members.voters), set(members.learners)
     if isinstance(request, ChangeMembers):
         return voters >= set(request.coming) and not (voters | learners) & set(request.leaving)

@@ -1,8 +1,9 @@
-"""Raft's elections: one vote a term, for a log as good as the voter's (§5.2, §5.4.1).
+"""Raft's elections: one vote a term, for a log at least as up to date as the voter's (§5.2, §5.4.1).
 
-Three parts keep a server that can't win from disturbing the others: the pre-vote (Ongaro's thesis, 2014, §9.6), leader
-stickiness (§4.2.3: a server that hears a leader refuses its vote) and CheckQuorum (§6.2: a leader that hears no quorum
-steps down). With a one-way cut, stickiness alone would keep a leader that no answers reach: it takes both.
+Three extensions keep a server that can't win from disrupting the others: the pre-vote (Ongaro's thesis, 2014, §9.6),
+leader stickiness (§4.2.3: a server that hears from a leader refuses its vote) and CheckQuorum (§6.2: a leader that
+hears from no quorum steps down). Stickiness needs CheckQuorum: under a one-way partition, it alone would keep a leader
+that gets no replies.
 """
 
 from splitbrain.actors.draws import between
@@ -17,10 +18,10 @@ from splitbrain.actors.state.progress import Progress
 class Elections(RaftBase):
     """Roles, votes and candidates."""
 
-    # roles: the only places where they change
+    # roles: only these methods change them
 
     def become_follower(self, term: int) -> None:
-        """Step down, into a later term if this is one (§5.1)."""
+        """Step down, and adopt `term` if it is later than the current one (§5.1)."""
         if term > self.term:
             self.term, self.voted_for, self.leader = term, None, None
             self.node.save(term=term, voted_for=None)
@@ -31,7 +32,7 @@ class Elections(RaftBase):
         self.node.emit(RoleChanged("follower", self.term))
 
     def stop_leading(self) -> None:
-        """Drop a leader's state; clients that wait get an indefinite answer."""
+        """Drop a leader's state; waiting clients get an indefinite error."""
         for timer in ("heartbeat", "quorum", "transfer"):
             self.node.cancel_timer(timer)
         self.reset_election_timer()
@@ -75,7 +76,7 @@ class Elections(RaftBase):
         if self.goal is not None:
             self.go_on_with_changes()  # a new voter may answer again
 
-    # when to stand
+    # when to campaign
 
     def reset_election_timer(self) -> None:
         self.timeout_ns = self.drawn_timeout_ns()
@@ -87,7 +88,7 @@ class Elections(RaftBase):
         return between(self.timeouts, shortest, longest)
 
     def on_election(self) -> None:
-        """No leader was heard in time."""
+        """Handle the election time-out: start a pre-vote or an election, if this server may."""
         self.leader = None
         if self.asked or self.later_reads:
             self.give_up_reads()
@@ -101,7 +102,7 @@ class Elections(RaftBase):
             self.become_candidate()
 
     def may_stand(self) -> bool:
-        """Whether this server may be a candidate: a voter with a whole log; if not preferred, one time-out later."""
+        """Whether this server may campaign: a voter with an undamaged log. If not preferred, it skips one time-out."""
         if not self.is_needed() or self.lacks_promises():
             return False
         if self.settings.preferred and not self.is_preferred() and not self.patience:
@@ -112,10 +113,10 @@ class Elections(RaftBase):
     def is_needed(self) -> bool:
         """Whether it votes, or did until a change that it does not know to be committed (thesis §4.2.2, figure 4.6).
 
-        A leader that removes itself may crash with the only log that holds the change: the others can't win without
-        its vote, and get none for their shorter logs. Its own vote counts in no configuration that it is not part of.
+        A leader that removes itself may crash with the only log that holds the change. The others need its vote, which
+        their shorter logs don't get, so it must campaign. Its vote counts only in configurations that include it.
 
-        A witness never is, though it may have been a voter: its log has no payloads, and its removal is committed.
+        False for a witness, even a former voter: its log has no payloads, and its removal is committed.
         """
         if self.configuration.may_lead(self.node.id):
             return True
@@ -130,10 +131,10 @@ class Elections(RaftBase):
 
     def is_preferred(self) -> bool:
         """Whether the settings name this server or its region."""
-        node, words = self.node, self.settings.preferred or ()
+        node, preferred = self.node, self.settings.preferred or ()
         names = {f"{service}{node.id - ids[0] + 1}" for service, ids in node.services.items() if node.id in ids}
         names |= {f"n{node.id + 1}", node.regions[node.id]}  # or by its number among all servers
-        return not names.isdisjoint(words)
+        return not names.isdisjoint(preferred)
 
     def other_voters(self) -> list[NodeId]:
         return [peer for peer in self.others() if self.configuration.is_voter(peer)]
@@ -141,11 +142,11 @@ class Elections(RaftBase):
     # the vote (§5.2, §5.4.1)
 
     def on_request_vote(self, candidate: NodeId, request: RequestVote) -> None:
-        """Grant one vote a term at most, and only to a log as good as ours (§5.2, §5.4.1).
+        """Grant one vote a term at most, and only to a log at least as up to date as ours (§5.2, §5.4.1).
 
-        Whether the candidate belongs to *this* server's configuration plays no part: it may lag behind (thesis §4.2.2).
+        Whether the candidate is in *this* server's configuration is irrelevant, as that may lag (thesis §4.2.2).
         """
-        if self.hears_leader() and not request.transfer:  # in any term: others may have sent it this one
+        if self.hears_leader() and not request.transfer:  # in any term: it may have learned this one from others
             self.node.send(candidate, Vote(self.term, False))
             return
         if request.term > self.term:
@@ -159,30 +160,30 @@ class Elections(RaftBase):
         self.node.send(candidate, Vote(self.term, granted))
 
     def vote_for(self, candidate: NodeId) -> None:
-        """Give this term's vote; on disk before the answer leaves."""
+        """Cast this term's vote, which is on disk before the reply leaves."""
         self.voted_for = candidate
         self.node.save(term=self.term, voted_for=candidate)
 
     def is_up_to_date(self, last_log: LogId) -> bool:
-        """Whether a candidate's log is at least as good as this one (§5.4.1)."""
+        """Whether a candidate's log is at least as up to date as this server's (§5.4.1)."""
         return last_log >= self.log.last_id
 
     def lacks_promises(self) -> bool:
-        """Whether bit rot took entries that this server may have acknowledged: its log does not show which.
+        """Whether bit rot destroyed entries that this server may have acknowledged: its log does not show which.
 
         Source: Alagappan and others, "Protocol-aware recovery for consensus-based storage", FAST 2018.
         """
         return self.rotten is not None
 
     def hears_leader(self) -> bool:
-        """Whether this server has heard a leader lately (thesis §4.2.3); False unless votes are sticky."""
+        """Whether this server has heard from a leader recently (thesis §4.2.3); False unless votes are sticky."""
         if not self.sticky:
             return False
         silent_ns = self.node.monotonic_ns() - self.heard_ns
         return self.role == "leader" or silent_ns < self.settings.election_timeout_ns[0]
 
     def on_vote(self, voter: NodeId, vote: Vote) -> None:
-        """Count a vote, if it is for the present election."""
+        """Count a vote, if it is for the current election."""
         if vote.term > self.term:
             self.become_follower(vote.term)
         elif self.role == "candidate" and vote.term == self.term:
@@ -192,14 +193,14 @@ class Elections(RaftBase):
                 self.count_votes()
 
     def count_votes(self) -> None:
-        """Lead once a majority, of both sets while they are joint, has granted its vote."""
+        """Become leader once a majority has granted its vote; in a joint configuration, a majority of both sets."""
         if self.configuration.election(self.votes, self.refusals) == "won":
             self.become_leader()
 
     # the pre-vote (thesis §9.6)
 
     def begin_pre_vote(self) -> None:
-        """Ask who would vote for this server; its term stays as it is until a majority would."""
+        """Request pre-votes; this server's term stays unchanged until a majority would vote for it."""
         if self.role == "candidate":
             self.become_follower(self.term)
         self.leader = None
@@ -210,7 +211,7 @@ class Elections(RaftBase):
         self.count_pre_votes()
 
     def on_pre_vote(self, candidate: NodeId, request: PreVote) -> None:
-        """Answer what the vote would be: no to a worse log, and no while this server hears a leader."""
+        """Reply how this server would vote: no to an outdated log, and no while it hears from a leader."""
         granted = request.term > self.term and self.is_up_to_date(request.last_log)
         granted = granted and not (self.hears_leader() or self.lacks_promises())
         self.node.send(candidate, PreVoted(request.term if granted else self.term, granted))
@@ -229,10 +230,10 @@ class Elections(RaftBase):
         if self.polled is not None and self.configuration.election(self.polled) == "won":
             self.become_candidate()
 
-    # hearing a leader, or a quorum
+    # contact with a leader, or with a quorum
 
     def follow(self, leader: NodeId, term: int) -> None:
-        """Take the sender of a current leader's message as the leader: a term has only one (§5.2)."""
+        """Follow the sender of a leader's message, and restart the election timer: a term has one leader (§5.2)."""
         if self.leader != leader or term > self.term:  # candidates, and servers in a pre-vote, have none
             if term > self.term or self.role != "follower":
                 self.become_follower(term)
@@ -242,7 +243,7 @@ class Elections(RaftBase):
         self.patience = 0
         if self.notes_hearing:
             self.heard_ns = self.node.monotonic_ns()
-        self.node.set_timer("election", self.timeout_ns)  # one draw for each leader is as good as one for each message
+        self.node.set_timer("election", self.timeout_ns)  # drawn once for each leader: as good as once a message
 
     def on_quorum(self) -> None:
         """CheckQuorum: step down if no quorum has answered for an election time-out (thesis §6.2)."""

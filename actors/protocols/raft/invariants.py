@@ -1,6 +1,6 @@
 """Raft's invariants, which the checker `invariants` asserts after each handler.
 
-They are the steps of the safety argument (§5.4.3; thesis §6.4.1). A mistake breaks one of them at once, whereas it may
+They are the steps of the safety argument (§5.4.3; thesis §6.4.1). A bug breaks one of them at once, whereas it may
 take several more faults, in the right order, until a client gets a wrong answer.
 """
 
@@ -55,7 +55,7 @@ class Invariants(Elections, Reads, Membership):
             assert follower.match <= last, "a follower holds no more than its leader"
 
     def check_with_peers(self, peers: Mapping[NodeId, "Invariants"]) -> None:
-        """See `Actor.check_with_peers`: what a leader assumes about the others."""
+        """Assert what a leader assumes about the other servers."""
         if self.role != "leader":
             return
         committed = self.log.id_at(self.commit)
@@ -82,7 +82,7 @@ class Invariants(Elections, Reads, Membership):
         assert self.configuration.election(voted) == "won", "a leader has the votes of a quorum"
 
     def can_win(self, peers: Mapping[NodeId, "Invariants"]) -> bool:
-        """Whether the running servers would elect this one, if need be after a restart; False after a forced quorum."""
+        """Whether the running servers would elect this one, perhaps after a restart; False after a forced quorum."""
         if self.rotten or not self.is_needed():
             return False
         last = self.log.last_id
@@ -96,33 +96,33 @@ class Invariants(Elections, Reads, Membership):
         return self.log.id_at(self.stored) if is_writing else self.log.last_id
 
     def era(self) -> int:
-        """The number of the forced quorum that its members stem from; 0: none. Two eras' quorums need not overlap."""
+        """The number of the forced quorum behind its configuration; 0: none. Quorums of two eras need not overlap."""
         return self.configuration.forced // FORCED_TERMS
 
     def check_match(self, peer: "Invariants", match: int) -> None:
         """A follower's disk may have lost the entry at its match index, but it never holds a different one there."""
-        mine, its = self.log, peer.log
-        if mine.start <= match and its.start <= match <= its.last_index:
-            assert mine.term_at(match) == its.term_at(match), "a follower acknowledges only entries of its leader"
+        mine, theirs = self.log, peer.log
+        if mine.start <= match and theirs.start <= match <= theirs.last_index:
+            assert mine.term_at(match) == theirs.term_at(match), "a follower acknowledges only entries of its leader"
 
     def grows(self) -> dict[Growing, int]:
-        """See `Actor.grows`: the term, the commit index, and what a leader knows its followers to hold in its term.
+        """The values that never decrease: the term, the commit index, and a leader's match indexes within its term.
 
         A vote in a term must never be lost, or the server could vote twice. Neither may entries of the current term,
         because their leader may have counted them.
         """
         term, last = self.term, self.log.last_id
-        life = ("since it started over, for the time", self.lives) if self.lives else ()
-        found: dict[Growing, int] = {
+        restarts = ("since it started over, for the time", self.lives) if self.lives else ()
+        monotonic: dict[Growing, int] = {
             "term": term,
-            ("commit index", *life): self.commit,
+            ("commit index", *restarts): self.commit,
             ("number of votes given in term", term): 0 if self.voted_for is None else 1,
             ("last entry of term", term): last.index if last.term == term else 0,
         }
         for peer, follower in self.progress.items():
             if follower.losses:
                 lost = "since its disk lost some, for the time", follower.losses
-                found["match of node", peer, "in term", term, *lost] = follower.match
+                monotonic["match of node", peer, "in term", term, *lost] = follower.match
             else:
-                found["match of node", peer, "in term", term] = follower.match
-        return found
+                monotonic["match of node", peer, "in term", term] = follower.match
+        return monotonic

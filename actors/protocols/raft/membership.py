@@ -1,8 +1,8 @@
-"""Raft's changes of members (§6; Ongaro's thesis, 2014, chapter 4): single-server changes and joint consensus.
+"""Raft's membership changes (§6; Ongaro's thesis, 2014, chapter 4): single-server changes and joint consensus.
 
-A configuration is in force on a server as long as it is in the server's log. An operator names the new members, and
-the leader finds the steps: new voters catch up as learners first (§4.2.1),
-then one voter changes at a time, or a joint configuration is entered and, once it is committed, left.
+A server uses the latest configuration in its log, committed or not. An operator names the new members, and the leader
+plans the steps: new voters catch up as learners first (§4.2.1); then one voter changes at a time, or a joint
+configuration is entered and, once it is committed, left.
 """
 
 import msgspec
@@ -38,7 +38,7 @@ class Membership(Commands):
         self.use(self.in_force())
 
     def revert_configurations(self, last: int) -> None:
-        """Return to the configuration before the entries after `last`, which were cut off."""
+        """Return to the configuration at index `last`, after the log was truncated there."""
         while self.configurations[-1][0] > last:
             self.configurations.pop()
         self.use(self.in_force())
@@ -46,7 +46,7 @@ class Membership(Commands):
     def in_force(self) -> Configuration:
         """The latest configuration in the log, committed or not (§6), unless an operator has forced another since.
 
-        The witnesses are always those of the log, which may have grown or been cut since: they tell who lacks payloads.
+        The witnesses always come from the log, which may have changed since, because it shows who lacks payloads.
         """
         logged = self.configurations[-1][1]
         if self.forced is None or not self.is_forced():
@@ -59,16 +59,16 @@ class Membership(Commands):
         if self.role != "leader":
             return
         last = max(1, self.log.last_index)  # a new member gets the configuration itself first
-        known = self.progress
-        self.progress = {peer: known[peer] if peer in known else Progress(next=last) for peer in self.others()}
+        tracked = self.progress
+        self.progress = {peer: tracked[peer] if peer in tracked else Progress(next=last) for peer in self.others()}
         if self.unconfirmed:
             self.node.set_timer("confirm", 0)  # the remaining members may have answered already, and not answer again
 
     def configuration_committed(self, index: int) -> None:
         """After the commit of a configuration, a leader outside it steps down (§4.2.2), and a joint one is left (§4.3).
 
-        Also called for the first entry of a term: its leader may have known before that the last configuration is
-        committed, and no other server continues the change.
+        Also called for the first entry of a term: a new leader may already know that the last configuration is
+        committed, and no other server would continue the change.
         """
         self.settle()
         if self.role != "leader" or index < self.configurations[-1][0]:
@@ -79,7 +79,7 @@ class Membership(Commands):
             self.leave_joint()
 
     def settle(self) -> None:
-        """End the operators' commands that are done by this commit, and a forced quorum that the log has now."""
+        """End the operators' commands that this commit completes, and a forced quorum that is now in the log."""
         if self.forced is not None and self.configurations[-1][0] <= self.commit and not self.is_forced():
             self.forced = None
             self.node.save(forced=None)  # else a restart would bring it back, whatever the members are by then
@@ -93,12 +93,12 @@ class Membership(Commands):
     def append_configuration(self, configuration: Configuration) -> None:
         """Append a configuration that outranks every quorum that was forced before this term.
 
-        This leader may have missed such a command. Its followers that obeyed would else ignore all its changes.
+        This leader may have missed such a command. Its followers that obeyed would otherwise ignore all its changes.
         """
         forced = max(configuration.forced, self.term - self.term % FORCED_TERMS)
         self.add(Entry(self.term, msgspec.structs.replace(configuration, forced=forced)))
 
-    # changing it
+    # changing the configuration
 
     def may_change(self) -> bool:
         """Whether a change may begin: none is under way, and an entry of this term is committed.
@@ -110,18 +110,18 @@ class Membership(Commands):
         return settled and self.log.term_at(self.commit) == self.term
 
     def on_reconfigure(self, _: NodeId, request: Reconfigure) -> None:
-        """Take an operator's list of new members; a server that doesn't lead passes it on."""
+        """Handle an operator's list of new members; a follower forwards it."""
         if self.takes(request):
             self.aim_at(request)
 
     def on_change_members(self, sender: NodeId, change: ChangeMembers) -> None:
-        """Take an operator's command to add and remove voters: a change of the planned members, or else the present."""
+        """Handle an operator's command to add and remove voters, relative to the goal or else the current members."""
         if not self.takes(change):
             return
-        now = self.goal or self.configuration
-        voters = tuple(sorted({*now.voters, *change.coming} - set(change.leaving)))
-        learners = tuple(node for node in now.learners if node not in (*change.coming, *change.leaving))
-        witnesses = tuple(node for node in now.witnesses if node in voters)
+        members = self.goal or self.configuration
+        voters = tuple(sorted({*members.voters, *change.coming} - set(change.leaving)))
+        learners = tuple(node for node in members.learners if node not in (*change.coming, *change.leaving))
+        witnesses = tuple(node for node in members.witnesses if node in voters)
         self.aim_at(Reconfigure(voters, learners, witnesses, command=change.command))
 
     def aim_at(self, goal: Reconfigure) -> None:
@@ -131,7 +131,7 @@ class Membership(Commands):
         self.go_on_with_changes()
 
     def on_leave_joint(self, _: NodeId, request: LeaveJoint) -> None:
-        """Leave a joint configuration by an operator's command, at once or when it is committed."""
+        """Leave a joint configuration on an operator's command, at once or when it is committed."""
         if not self.takes(request):
             return
         self.leaving = self.configuration.is_joint
@@ -140,7 +140,7 @@ class Membership(Commands):
         self.judge_commands()
 
     def go_on_with_changes(self) -> None:
-        """Take the next step to the operator's members, if that is possible now."""
+        """Take the next step towards the operator's goal, if that is possible now."""
         goal = self.goal
         if goal is None or self.role != "leader" or not self.may_change():
             return
@@ -157,11 +157,11 @@ class Membership(Commands):
             self.append_configuration(step)
 
     def give_up_goal(self, goal: Reconfigure, reason: str) -> None:
-        """Refuse all commands for members that can't be reached."""
+        """Refuse all commands for a goal that can't be reached."""
         self.node.emit(ChangeRefused(reason))
         self.goal = None
         self.end(goal.command, reason)
-        self.judge_commands(reason)  # an earlier command may have asked for the same
+        self.judge_commands(reason)  # an earlier command may have had the same goal
 
     def next_step(self, target: Target, goal: Reconfigure) -> Configuration | None:
         """The configuration to append now; None while new voters catch up. Raises InvalidChange."""
@@ -190,10 +190,10 @@ class Membership(Commands):
         followers = [self.progress[node] for node in fresh]
         return all(follower.active and follower.match >= max(1, least) for follower in followers)
 
-    # a majority that is gone for good
+    # recovery from the permanent loss of a majority
 
     def on_force_quorum(self, _: NodeId, request: ForceQuorum) -> None:
-        """UNSAFE: let only the servers that an operator names decide (see `ForceQuorum`).
+        """UNSAFE: make the servers that an operator names the only voters (see `ForceQuorum`).
 
         The configuration overrides the log of this server, and is kept on disk, until a leader of a later term has
         appended it to the log and it is committed.
@@ -215,7 +215,7 @@ class Membership(Commands):
         self.reset_election_timer()
 
     def is_copy(self, request: ForceQuorum) -> bool:
-        """Whether this server has had the command. Only one without a number is known by the servers that it names."""
+        """Whether the command is a duplicate. A command without a number is recognised by the servers that it names."""
         if request.command >= 0:
             return request.command in self.orders
         return self.is_forced_to(request.nodes)
@@ -246,13 +246,13 @@ class Membership(Commands):
         self.use(self.in_force())
 
     def forced_members(self, voters: tuple[NodeId, ...], serial: int) -> Configuration:
-        """The configuration with only these voters; a witness stays a witness, for it has no payload."""
+        """The configuration with only these voters; a witness stays a witness, since it has no payload."""
         return Configuration(tuple(sorted(voters)), witnesses=self.configuration.witnesses, serial=serial)
 
     def confirm_forced(self) -> None:
-        """As a leader by a forced configuration, append it to the log, so that all servers get it.
+        """As the leader of a forced configuration, append it to the log, so that all servers get it.
 
-        With the leader's term: no follower was forced in a later one.
+        It carries the leader's term, since no follower was forced in a later one.
         """
         if self.is_forced():
             self.append_configuration(msgspec.structs.replace(self.configuration, forced=self.term))

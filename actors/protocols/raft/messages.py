@@ -2,8 +2,8 @@
 
 Source: Ongaro and Ousterhout, "In search of an understandable consensus algorithm" (extended version), 2014.
 
-Fields with a default came with version 2 of the messages: a server of version 1 leaves them out and doesn't look at
-them, and MessagePack arrays may end early. So both versions read each other.
+Fields with a default came with version 2 of the messages: a server of version 1 leaves them out and ignores them, and
+MessagePack arrays may end early. So both versions read each other.
 """
 
 from typing import TypeAlias
@@ -19,29 +19,29 @@ from splitbrain.actors.state.snapshot import Item
 
 
 class PreVote(Message, frozen=True):
-    """Asks whether this node would vote for the sender in this term, before the term begins (thesis §9.6)."""
+    """A query whether this node would vote for the sender in `term`, before that term begins (thesis §9.6)."""
 
-    term: int  # the one that would follow
+    term: int  # the sender's term plus one
     last_log: LogId
 
 
 class PreVoted(Message, frozen=True):
-    """The answer: in the term asked for if granted, else in the voter's own."""
+    """The reply to PreVote: in the proposed term if granted, else in the voter's term."""
 
     term: int
     granted: bool
 
 
 class RequestVote(Message, frozen=True):
-    """A candidate asks for this node's vote (§5.2)."""
+    """A candidate requests this node's vote (§5.2)."""
 
     term: int
     last_log: LogId
-    transfer: bool = False  # the leader itself asked the sender to take over (thesis §3.10)
+    transfer: bool = False  # whether the leader is transferring leadership to the sender (thesis §3.10)
 
 
 class Vote(Message, frozen=True):
-    """The answer to a candidate, in the voter's term."""
+    """The reply to RequestVote, in the voter's term."""
 
     term: int
     granted: bool
@@ -54,11 +54,11 @@ class AppendEntries(Message, frozen=True):
     previous: LogId
     entries: tuple[Entry, ...]
     commit: int  # the leader's commit index
-    round: int = 0  # of the leader's heartbeats; an answer shows that it still led when it sent this
+    round: int = 0  # the leader's heartbeat round; a reply proves that it still led when it sent this
 
 
 class Appended(Message, frozen=True):
-    """This follower's log is the leader's up to `match`."""
+    """This follower's log matches the leader's up to `match`."""
 
     term: int
     match: int
@@ -72,11 +72,11 @@ class Rejected(Message, frozen=True):
     previous: int
     hint: int
     round: int = 0
-    lost: bool = False  # bit rot took entries that it had acknowledged: its match no longer holds
+    lost: bool = False  # bit rot destroyed entries that it had acknowledged: its match index is void
 
 
 class InstallSnapshot(Message, frozen=True):
-    """Some items of a snapshot, for a follower that lacks what was compacted (§7)."""
+    """A chunk of a snapshot, for a follower that lacks compacted entries (§7)."""
 
     term: int
     last: LogId
@@ -88,7 +88,7 @@ class InstallSnapshot(Message, frozen=True):
 
 
 class SnapshotTaken(Message, frozen=True):
-    """The number of items that this follower has of the snapshot that ends at `last`; send the following ones."""
+    """The reply to InstallSnapshot: the follower has `taken` items of the snapshot that ends at `last`."""
 
     term: int
     last: LogId
@@ -97,9 +97,9 @@ class SnapshotTaken(Message, frozen=True):
 
 
 class LogStored(Message, frozen=True):
-    """A leader's message to itself, after the barrier: its disk has all entries of this term up to here.
+    """A leader's message to itself, delivered once its disk has all entries up to `index`.
 
-    The term excludes messages on entries that were overwritten since: those have an earlier term.
+    The term identifies outdated messages, whose entries may have been overwritten since.
     """
 
     term: int
@@ -107,71 +107,71 @@ class LogStored(Message, frozen=True):
 
 
 class TimeoutNow(Message, frozen=True):
-    """The leader asks this follower to begin an election at once (thesis §3.10)."""
+    """The leader instructs this follower to begin an election at once (thesis §3.10)."""
 
     term: int
 
 
 class ReadIndex(Message, frozen=True):
-    """A follower asks its leader which index it must have applied to answer a read (thesis §6.4)."""
+    """A follower's request for the index that it must have applied to serve a read (thesis §6.4)."""
 
-    number: int  # the follower's own; no incarnation of it uses one twice
+    number: int  # chosen by the follower; unique across its incarnations
 
 
 class ReadAt(Message, frozen=True):
-    """The leader led after ReadIndex came, and had committed up to here."""
+    """The reply to ReadIndex: the leader still led after the request came, and had committed up to `index`."""
 
     number: int
     index: int
 
 
 class Forwarded(Message, frozen=True):
-    """A follower passes a client's command on to the leader, which answers the client itself."""
+    """A follower forwards a client's command to the leader, which replies to the client directly."""
 
     client: NodeId
     command: Command
 
 
 class NotTaken(Message, frozen=True):
-    """The answer to Forwarded if the receiver no longer leads, or hands over; `leader` is the one to ask."""
+    """The reply to Forwarded if the receiver no longer leads, or is handing over; `leader` is the server to try."""
 
     client: NodeId
     command: Command
     leader: NodeId | None
 
 
-# from an operator, to any server; one that doesn't lead passes them on
+# from an operator, to any server; a follower forwards them
 
 
 class Reconfigure(Message, frozen=True):
-    """Make these the members (thesis, chapter 4)."""
+    """Change the membership to these voters, learners and witnesses (thesis, chapter 4)."""
 
     voters: tuple[NodeId, ...]
     learners: tuple[NodeId, ...] = ()
     witnesses: tuple[NodeId, ...] = ()
-    joint: bool = False  # by joint consensus even where one voter changes
+    joint: bool = False  # use joint consensus even if only one voter changes
     leave: bool = True  # False: stay joint until LeaveJoint comes
     command: int = -1  # its number in the run; see `actors/operator.py`
 
 
 class LeaveJoint(Message, frozen=True):
-    """Leave a joint configuration that doesn't do so by itself."""
+    """Leave a joint configuration that was entered with `leave=False`."""
 
     command: int = -1
 
 
 class TransferLeadership(Message, frozen=True):
-    """Hand the lead over to this voter (thesis §3.10)."""
+    """Transfer leadership to this voter (thesis §3.10)."""
 
     to: NodeId
     command: int = -1
 
 
 class ForceQuorum(Message, frozen=True):
-    """UNSAFE: from now on only these servers vote. For a cluster that lost its majority for good.
+    """UNSAFE: from now on only these servers vote. For a cluster that has lost its majority permanently.
 
-    Sent to each of them. Entries that no majority of them held may be lost, even if clients got the answer that
-    they are committed; and if a lost server comes back with its old configuration, two leaders may commit.
+    Sent to each of them. Entries that no majority of them held may be lost, even if they were acknowledged to clients;
+    and if a lost server comes back with its old configuration, two leaders may commit.
     """
 
     nodes: tuple[NodeId, ...]
@@ -182,16 +182,16 @@ OperatorsCommand: TypeAlias = Reconfigure | ChangeMembers | LeaveJoint | Transfe
 
 
 class PassedOn(Message, frozen=True):
-    """A server passes an operator's command on to its leader."""
+    """A server forwards an operator's command to its leader."""
 
-    term: int  # that leader's; in a later one the command may have been refused
+    term: int  # that leader's term; in a later one the command may have been refused
     request: OperatorsCommand
 
 
 class CommandOpen(Message, frozen=True):
-    """A server that hears no leader asks all others what became of an operator's command."""
+    """A server without a leader queries all others for the outcome of an operator's command."""
 
-    term: int  # in which it got the command
+    term: int  # the term in which it got the command
     request: OperatorsCommand
 
 
@@ -203,6 +203,6 @@ class CommandEnded(Message, frozen=True):
 
 
 class ChangeRefused(Event, frozen=True):
-    """The emitting leader did not begin a change of members, and why."""
+    """The emitting leader refused a membership change, for this reason."""
 
     reason: str

@@ -22,15 +22,15 @@ class Reading(msgspec.Struct, frozen=True):
 
     asker: NodeId  # a client, or the follower that sent ReadIndex
     number: int  # the follower's number of the read; 0 for a client
-    command: Command | None  # a client's; None for a follower
+    command: Command | None  # a client's command; None for a follower
     index: int = 0  # the log must be applied up to this index
     round: int = 0  # and a quorum must have answered this round of heartbeats
     asked_ns: int = 0  # when the follower sent ReadIndex, by its own clock
 
 
 class Order(msgspec.Struct, frozen=True):
-    """An operator's command that this server got."""
+    """An operator's command that this server received, and its outcome."""
 
     request: OperatorsCommand | None  # None: it has ended
-    term: int  # in which this server got it
+    term: int  # the term in which this server received it
     end: CommandDone | CommandRefused | None = None  # if this server has reported it

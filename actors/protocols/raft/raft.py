@@ -5,7 +5,7 @@ section numbers the parts cite; "thesis" is Ongaro, "Consensus: bridging theory 
 settings this is the paper's figure 2, with a leader that pipelines and clients whose reads go through the log.
 
 Each handler saves the persistent state that it changes (term, vote, log, snapshot); the node's barrier holds back every
-later message until that is durable. So a follower's answer implies its own durable log, and also the leader's, since
+later message until that is durable. So a follower's reply implies that its log is durable, and also the leader's, since
 the leader saves entries before it sends them (not with `parallel_write`).
 """
 

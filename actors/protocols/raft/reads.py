@@ -1,11 +1,12 @@
-"""Reads that don't go through the log (Ongaro's thesis, 2014, §6.4): five ways, from the safest to the cheapest.
+"""Reads that bypass the log (Ongaro's thesis, 2014, §6.4). The five modes, from the safest to the cheapest:
 
-*log*: a read is a command like any other. *read-index*: the leader notes its commit index, makes sure by a round of
-heartbeats that it still led after the read came, and answers once it has applied the log up to that index. *lease*: a
-round that a quorum answered keeps other leaders away for an election time-out, so no round is needed as long as clocks
-drift within their bound; if they drift more, reads can be stale. *follower*: any server asks the leader for the index
-and answers from its own state. *stale*: any server answers at once; with a bound, it must have asked the leader within
-that time.
+- *log*: a read is a command like any other.
+- *read-index*: the leader notes its commit index, confirms by a round of heartbeats that it still led after the read
+  came, and replies once it has applied the log up to that index.
+- *lease*: a round that a quorum acknowledged rules out other leaders for an election time-out, so a read needs no round
+  of its own. If clocks drift beyond their bound, reads can be stale.
+- *follower*: any server requests the read index from the leader, and replies from its own state.
+- *stale*: any server replies at once; with a staleness bound, only if a leader confirmed its state within that time.
 """
 
 import msgspec
@@ -16,7 +17,7 @@ from splitbrain.actors.protocols.raft.base import RaftBase
 from splitbrain.actors.protocols.raft.messages import ReadAt, ReadIndex
 from splitbrain.actors.protocols.raft.pending import Reading
 
-ASK_THE_LEADER = -1  # in place of an index
+ASK_THE_LEADER = -1  # not an index: the follower must redirect its client to the leader
 READS = 1 << 32  # more reads than one incarnation of a server ever sends to leaders
 
 
@@ -24,7 +25,7 @@ class Reads(RaftBase):
     """Handles reads that don't go through the log."""
 
     def read(self, client: NodeId, command: Command) -> None:
-        """Answer a client's read in the way that the settings name."""
+        """Serve a client's read in the mode that the settings select."""
         if self.settings.reads == "stale" and self.may_answer():
             self.read_here(client, command)
         elif self.role == "leader":
@@ -46,7 +47,7 @@ class Reads(RaftBase):
     def read_as_leader(self, reading: Reading) -> None:
         """Answer with the state committed now, once this server is sure that it still leads (§6.4, steps 1 to 5)."""
         if self.log.term_at(self.commit) != self.term:
-            self.early_reads.append(reading)  # a leader knows earlier commits only after its own first one
+            self.early_reads.append(reading)  # a leader knows earlier commits only after its first commit
         elif not self.understands_rounds():
             self.read_through_log(reading)
         elif self.holds_lease():
@@ -71,7 +72,7 @@ class Reads(RaftBase):
         return self.version > 1 and (self.answered_round > 0 or self.configuration.election([self.node.id]) == "won")
 
     def read_through_log(self, reading: Reading) -> None:
-        """With servers of version 1 around, append a client's read to the log; a follower's client must ask here."""
+        """Fall back to the log while servers of version 1 are around; a follower must redirect its client here."""
         if reading.command is not None:
             self.propose(reading.asker, reading.command)
         else:
@@ -107,7 +108,7 @@ class Reads(RaftBase):
         return self.settings.lease_ns
 
     def answer(self, reading: Reading) -> None:
-        """Send the leader's answer: the value to a client, the index to a follower."""
+        """Reply as the leader: with the value to a client, with the read index to a follower."""
         if reading.command is not None:
             self.read_here(reading.asker, reading.command)
         else:
@@ -116,12 +117,12 @@ class Reads(RaftBase):
     # a follower's side (thesis §6.4, last paragraphs)
 
     def on_read_index(self, follower: NodeId, request: ReadIndex) -> None:
-        """Answer a follower's question for the index that it must have applied; only a leader answers."""
+        """Serve a follower's request for the read index; only a leader replies."""
         if self.role == "leader":
             self.read_as_leader(Reading(follower, request.number, None))
 
     def on_read_at(self, _: NodeId, reply: ReadAt) -> None:
-        """Take the leader's index for one of this server's reads."""
+        """Record the leader's read index for one of this server's reads."""
         reading = self.asked.pop(reply.number, None)
         if reading is None or reading.command is None:
             return
@@ -132,9 +133,9 @@ class Reads(RaftBase):
             self.answer_later_reads()
 
     def ask_again(self) -> None:
-        """Ask the new leader, which may be this server, about the reads that the last one has not answered."""
-        asked, self.asked = self.asked, {}
-        for reading in asked.values():
+        """Resubmit the reads that the last leader left unanswered to the new leader, which may be this server."""
+        unanswered, self.asked = self.asked, {}
+        for reading in unanswered.values():
             if reading.command is not None:
                 self.read(reading.asker, reading.command)
 
@@ -152,7 +153,7 @@ class Reads(RaftBase):
                 self.redirect(reading.asker, reading.command, None)
 
     def answer_later_reads(self) -> None:
-        """Answer the reads with an index that is applied now."""
+        """Answer the reads whose index is now applied."""
         later, self.later_reads = self.later_reads, []
         for reading in later:
             if reading.index > self.applied:
@@ -183,11 +184,11 @@ class Reads(RaftBase):
         return self.commit >= self.had
 
     def is_fresh(self, bound_ns: int) -> bool:
-        """Whether all that was committed before the bound's time is applied here.
+        """Whether everything that was committed more than `bound_ns` ago is applied here.
 
-        A leader's recent message does not prove that: it may have been replaced without knowing. A leader has all
-        commits up to when it sent the last round of heartbeats that a quorum answered; a follower, up to when it asked
-        for the last index that its leader confirmed.
+        A recent message from a leader does not prove that: the leader may have been deposed without knowing. A leader
+        has all commits up to when it sent the last round of heartbeats that a quorum answered; a follower, up to when
+        it requested the last read index that its leader confirmed.
         """
         confirmed_ns = self.confirmed_ns
         if self.role == "leader":

@@ -21,12 +21,12 @@ from splitbrain.actors.state.progress import Progress
 
 
 class Replication(RaftBase):
-    """Brings the leader's log to the state machines of all servers."""
+    """Replicates the leader's log, commits entries, and applies them to the state machine."""
 
     # the leader sends
 
     def add(self, entry: Entry) -> None:
-        """Append to the leader's own log; all new entries of a turn are sent together at its end."""
+        """Append to the leader's log; a timer that fires at once sends all new entries together."""
         after = self.log.last_index
         self.log.extend((entry,))
         self.node.append("log", (entry,))
@@ -62,7 +62,7 @@ class Replication(RaftBase):
             heartbeat: send an empty message to followers whose window is full.
         """
         node, log, batch, limit = self.node, self.log, self.settings.batch, self.window_bytes
-        made: dict[int, AppendEntries] = {}  # by first entry: followers that lack the same share a message
+        messages: dict[int, AppendEntries] = {}  # by first entry: followers that lack the same share a message
         for peer, follower in followers:
             first, probing = follower.next, follower.probing
             if (only_news and (probing or first > log.last_index)) or node.fails("raft.send-entries"):
@@ -75,11 +75,11 @@ class Replication(RaftBase):
                     self.post(peer, self.entries_from(first, 0, peer))
                 continue
             while True:
-                message = made.get(first)
+                message = messages.get(first)
                 if message is None:
                     message = self.entries_from(first, batch, peer)
                     if not self.configuration.witnesses:
-                        made[first] = message
+                        messages[first] = message
                 self.post(peer, message)
                 if probing or not message.entries:
                     break
@@ -99,11 +99,11 @@ class Replication(RaftBase):
     def for_witness(self, peer: NodeId, entries: tuple[Entry, ...], first: int) -> tuple[Entry, ...]:
         """Remove the payload of entries that follow the configuration that makes a server a witness.
 
-        Earlier entries must be whole: if that configuration is cut off the log, the server is a full member again.
+        Earlier entries keep their payload: if that configuration is truncated, the server is a full member again.
         """
-        named = (index for index, configuration in self.configurations if peer in configuration.witnesses)
-        whole = next(named, self.log.last_index) - first + 1
-        return entries[: max(0, whole)] + tuple(map(without_payload, entries[max(0, whole) :]))
+        as_witness = (index for index, configuration in self.configurations if peer in configuration.witnesses)
+        with_payload = next(as_witness, self.log.last_index) - first + 1
+        return entries[: max(0, with_payload)] + tuple(map(without_payload, entries[max(0, with_payload) :]))
 
     def post(self, peer: NodeId, message: Message) -> None:
         """Send to a follower; with `parallel_write`, without waiting for the leader's own disk.
@@ -125,7 +125,7 @@ class Replication(RaftBase):
     # the follower's side
 
     def on_append_entries(self, leader: NodeId, request: AppendEntries) -> None:
-        """Take the leader's entries if our log holds the entry before them (§5.3)."""
+        """Accept the leader's entries if our log holds the entry before them (§5.3)."""
         previous = request.previous
         if request.term < self.term:
             self.node.send(leader, Rejected(self.term, previous.index, 0))
@@ -154,7 +154,7 @@ class Replication(RaftBase):
         self.acknowledge(leader, Appended(self.term, match, answered))
 
     def is_denied(self, previous: LogId, entries: tuple[Entry, ...] = ()) -> bool:
-        """Whether the leader has another entry in place of a committed one; only a forced quorum can cause that."""
+        """Whether the leader's log conflicts with an entry committed here; only a forced quorum can cause that."""
         log = self.log
         if previous.index + len(entries) < log.start:
             # The leader's log may end before this one begins, if a quorum was forced since. But once this log ends with
@@ -163,8 +163,8 @@ class Replication(RaftBase):
             return is_older and log.last_id.term < self.term
         if log.start <= previous.index and log.term_at(previous.index) != previous.term:
             return True
-        known = zip(range(previous.index + 1, self.commit + 1), entries, strict=False)
-        return any(log.start <= index and log.term_at(index) != entry.term for index, entry in known)
+        committed = zip(range(previous.index + 1, self.commit + 1), entries, strict=False)
+        return any(log.start <= index and log.term_at(index) != entry.term for index, entry in committed)
 
     def new_end(self, request: AppendEntries) -> int:
         """The last index known to agree with the leader's log: the last new entry, not this log's end (figure 2)."""
@@ -181,18 +181,18 @@ class Replication(RaftBase):
         return msgspec.structs.replace(request, previous=base, entries=entries)
 
     def take_entries(self, request: AppendEntries) -> None:
-        """Cut the log where it conflicts with the leader's, never where it is only longer; then append."""
+        """Truncate the log where it conflicts with the leader's, never where it is only longer; then append."""
         log, node, after, fresh = self.log, self.node, request.previous.index, request.entries
         if after < log.last_index:
-            known = log.first_conflict(after, fresh)
-            if known is None:
+            conflict = log.first_conflict(after, fresh)
+            if conflict is None:
                 return
-            if known:
-                after, fresh = after + known, fresh[known:]
+            if conflict:
+                after, fresh = after + conflict, fresh[conflict:]
             if after < log.last_index:
                 self.cut(after)
         if self.configuration.witnesses and self.is_witness:
-            fresh = tuple(map(without_payload, fresh))  # the leader may not know when it became one
+            fresh = tuple(map(without_payload, fresh))  # the leader may not know when this server became a witness
         log.extend(fresh)
         node.append("log", fresh)
         node.emit(LogChanged(after, names(fresh)))
@@ -214,7 +214,7 @@ class Replication(RaftBase):
             return self.log.last_index
         return self.log.start_of_term(previous) - 1
 
-    # the leader's side: answers
+    # the leader's side: replies
 
     def heard_from(self, peer: NodeId, term: int, answered: int) -> Progress | None:
         """Note that a follower answered. Returns its progress; None if the answer is out of date."""
@@ -231,7 +231,7 @@ class Replication(RaftBase):
         return follower
 
     def on_appended(self, peer: NodeId, reply: Appended) -> None:
-        """A follower agrees up to `match`; matches only grow within a term."""
+        """Advance a follower's match index, which only grows within a term; then commit and send what that allows."""
         follower = self.heard_from(peer, reply.term, reply.round)
         if follower is None or reply.match > self.log.last_index:
             return  # only after a forced quorum can a follower hold more than its leader
@@ -245,7 +245,7 @@ class Replication(RaftBase):
             self.send_entries([(peer, follower)])
 
     def on_rejected(self, peer: NodeId, reply: Rejected) -> None:
-        """A follower lacks the previous entry: go back to where the logs may agree, and probe from there."""
+        """Back up to where the logs may agree, and probe from there: the follower lacks the previous entry."""
         follower = self.heard_from(peer, reply.term, reply.round)
         if follower is None or follower.snapshot is not None:
             return
@@ -265,7 +265,7 @@ class Replication(RaftBase):
         return self.stored if self.settings.parallel_write else self.log.last_index
 
     def advance_commit(self) -> None:
-        """Commit what a majority holds, but count copies only of entries of this term (§5.4.2)."""
+        """Commit what a majority holds, but count replicas only for entries of this term (§5.4.2)."""
         configuration, commit, ahead = self.configuration, self.commit, 1
         for follower in self.progress.values():
             if follower.match > commit:
@@ -279,7 +279,7 @@ class Replication(RaftBase):
             self.commit_up_to(index)
 
     def is_of_own_term(self, index: int) -> bool:
-        """Whether an entry is of this term: only its copies count, and it commits all before it (figure 8)."""
+        """Whether an entry is of this term: only then may counting replicas commit it and all before it (figure 8)."""
         return self.log.term_at(index) == self.term
 
     def commit_up_to(self, index: int) -> None:
@@ -322,7 +322,7 @@ class Replication(RaftBase):
             self.take_snapshot()
 
     def apply(self, command: Command, at: int) -> None:
-        """Carry out one committed command; its client is answered by the leader that took it."""
+        """Apply one committed command, and reply to its client if this leader accepted it."""
         error, value = self.machine.apply(command, at)
         if self.waiting:
             waiting = self.waiting.pop(at, None)
@@ -337,5 +337,5 @@ class Replication(RaftBase):
 
 
 def place_of(id_: LogId) -> tuple[int, int]:
-    """A log id as a fact for the disk."""
+    """A log id in the form in which it is saved on disk."""
     return id_.term, id_.index

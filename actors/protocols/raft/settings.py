@@ -14,20 +14,20 @@ class RaftSettings(Settings, frozen=True):
 
     election_timeout_ns: DurationRangeNs = (150 * MS, 300 * MS)  # how long a follower waits for a leader (§9.3)
     heartbeat_ns: DurationNs | None = None  # time between heartbeats; else a third of the least election time-out
-    pre_vote: bool = False  # ask whether an election could be won before beginning one
-    check_quorum: bool = False  # a leader that hears no quorum for an election time-out steps down
+    pre_vote: bool = False  # check whether an election could be won before beginning one
+    check_quorum: bool = False  # a leader steps down after an election time-out without a quorum's replies
     preferred: Target | None = None  # nodes or regions whose servers should lead: the others wait one time-out more
 
     reads: Reads = "log"  # how a read is answered
     clock_drift: Share = 0.01  # with a lease: the most that a clock may run too fast or too slow
-    staleness_ns: DurationNs | None = None  # with stale reads: their largest age; if unsure, a follower asks the leader
+    staleness_ns: DurationNs | None = None  # with stale reads: their largest age; beyond it, the leader is consulted
 
     batch: Int64 = 128  # most entries in one message
-    in_flight: Int64 = 1024  # most messages with entries on their way to a follower
-    in_flight_kb: int | None = None  # the most kB of entries on their way to a follower
+    in_flight: Int64 = 1024  # most messages with entries in flight to a follower
+    in_flight_kb: int | None = None  # the most kB of entries in flight to a follower
     uncommitted_kb: int | None = None  # the uncommitted size above which the leader answers that it is busy
     parallel_write: bool = False  # the leader sends entries while it writes them itself
-    forward: bool = False  # a follower forwards commands to the leader, instead of naming the leader to the client
+    forward: bool = False  # a follower forwards commands to the leader, instead of redirecting the client
 
     snapshot_every: Int64 | None = None  # entries after which the log is compacted; None: never
     trailing: int = 64  # entries that a snapshot leaves in the log, for followers a little behind
@@ -44,39 +44,39 @@ class RaftSettings(Settings, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         shortest, longest = self.election_timeout_ns
-        found = []
+        problems = []
         if shortest <= 0:
-            found.append(("election_timeout_ns", "an election time-out must be above 0"))
+            problems.append(("election_timeout_ns", "an election time-out must be above 0"))
         if shortest > longest:
-            found.append(("election_timeout_ns", "the range ends before it begins; write the smaller time first"))
+            problems.append(("election_timeout_ns", "the range ends before it begins; write the smaller time first"))
         if self.heartbeat_ns is not None and not 0 < self.heartbeat_ns < shortest:
-            found.append(("heartbeat_ns", "a heartbeat must lie between 0 and the smallest election time-out"))
+            problems.append(("heartbeat_ns", "a heartbeat must lie between 0 and the smallest election time-out"))
         if self.batch < 1:
-            found.append(("batch", "a message must hold at least 1 entry"))
+            problems.append(("batch", "a message must hold at least 1 entry"))
         for field in ("in_flight", "chunk", "snapshot_every", "session_entries", "voters", "in_flight_kb"):
             value = getattr(self, field)
             if value is not None and value < 1:
-                found.append((field, "it must be at least 1"))
+                problems.append((field, "it must be at least 1"))
         for field in ("trailing", "learners", "witnesses", "promote_lag"):
             if getattr(self, field) < 0:
-                found.append((field, "it can't be below 0"))
+                problems.append((field, "it can't be below 0"))
         if not 0 <= self.clock_drift < 0.5:
-            found.append(("clock_drift", "a bound on drift lies between 0% and 50%"))
+            problems.append(("clock_drift", "a bound on drift lies between 0% and 50%"))
         if self.voters is not None and self.witnesses >= self.voters:
-            found.append(("witnesses", "a witness stores nothing; at least one voter must not be a witness"))
-        return found
+            problems.append(("witnesses", "a witness stores nothing; at least one voter must not be a witness"))
+        return problems
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        voters, found = self.voters or servers, []
+        voters, misfits = self.voters or servers, []
         if voters + self.learners > servers:
             field = "voters" if voters > servers else "learners"
-            found.append((field, f"{voters} voters and {self.learners} learners, and there are {servers} servers"))
+            misfits.append((field, f"{voters} voters and {self.learners} learners, and there are {servers} servers"))
         shortest, longest = self.election_timeout_ns
         if servers > 1 and longest - shortest < shortest // 20:
-            found.append(("election_timeout_ns", "all stand at about the same time, and nobody wins; write 1s..2s"))
+            misfits.append(("election_timeout_ns", "so narrow a range splits the votes, and nobody wins; write 1s..2s"))
         if self.witnesses >= min(voters, servers):
-            found.append(("witnesses", "no voter is left that stores anything"))
-        return found
+            misfits.append(("witnesses", "no voter is left that stores anything"))
+        return misfits
 
     @property
     def heartbeat_every_ns(self) -> int:
@@ -84,7 +84,7 @@ class RaftSettings(Settings, frozen=True):
 
     @property
     def is_sticky(self) -> bool:
-        """Whether a server that hears a leader refuses its vote (thesis §4.2.3); leases need it."""
+        """Whether a server that hears from a leader refuses its vote (thesis §4.2.3); leases need it."""
         return self.pre_vote or self.check_quorum or self.reads == "lease"
 
     @property
@@ -94,7 +94,7 @@ class RaftSettings(Settings, frozen=True):
 
     @property
     def asks_leaders(self) -> bool:
-        """Whether a follower asks its leader which index it must have applied before it answers a read."""
+        """Whether a follower requests the read index from its leader before it answers a read."""
         return self.reads == "follower" or (self.reads == "stale" and self.staleness_ns is not None)
 
     @property

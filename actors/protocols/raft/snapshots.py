@@ -1,8 +1,8 @@
 """Raft's log compaction (§7): servers compact their own logs; a follower that lacks old entries gets a snapshot.
 
-Snapshots are sent in chunks of items. A lost chunk is sent again, and a new leader goes on where the last one stopped
-if it has the same snapshot, even if the receiver was restarted. Meanwhile commits go on: the leader keeps the entries
-that follow a snapshot that it sends, and the state machine's values never change in place, so that taking a snapshot
+Snapshots are sent in chunks of items. A lost chunk is sent again, and a new leader resumes where the last one stopped
+if it has the same snapshot, even if the receiver was restarted. Meanwhile commits continue: the leader keeps the
+entries that follow a snapshot that it is sending, and the state machine's values are immutable, so taking a snapshot
 copies only references.
 """
 
@@ -16,7 +16,7 @@ from splitbrain.actors.state.log import BEFORE_FIRST
 from splitbrain.actors.state.progress import Progress
 from splitbrain.actors.state.snapshot import Incoming, Snapshot, checksum
 
-PATIENCE = 4  # later snapshots after which a leader no longer keeps the entries that follow one that it still sends
+PATIENCE = 4  # snapshot intervals for which a leader keeps the entries after a snapshot that it is still sending
 
 
 class Snapshots(RaftBase):
@@ -39,7 +39,7 @@ class Snapshots(RaftBase):
         self.configurations = [(self.applied, self.snapshot.configuration), *later]
 
     def last_to_drop(self) -> int:
-        """Keep the trailing entries, and those after a snapshot that is being sent, unless that takes too long."""
+        """The last index to compact: keep the trailing entries and, for a while, those after a snapshot in transfer."""
         drop = self.applied - self.settings.trailing
         patience = PATIENCE * (self.settings.snapshot_every or 0)
         for follower in self.progress.values():
@@ -58,7 +58,7 @@ class Snapshots(RaftBase):
 
     def configuration_at(self, index: int) -> Configuration:
         """The configuration in force at an applied entry."""
-        return next(found for at, found in reversed(self.configurations) if at <= index)
+        return next(configuration for at, configuration in reversed(self.configurations) if at <= index)
 
     # sending
 
@@ -69,7 +69,7 @@ class Snapshots(RaftBase):
             follower.begin_snapshot(self.snapshot)
         snapshot = follower.snapshot
         assert snapshot is not None
-        witness = peer in snapshot.configuration.witnesses  # else it doesn't know yet that it will be one
+        witness = peer in snapshot.configuration.witnesses  # if not, it doesn't know yet that it will be one
         items = () if witness else snapshot.chunk(follower.taken, self.settings.chunk)
         total = 0 if witness else len(snapshot.items)
         chunk = InstallSnapshot(
@@ -78,7 +78,7 @@ class Snapshots(RaftBase):
         self.post(peer, chunk)
 
     def on_snapshot_taken(self, peer: NodeId, reply: SnapshotTaken) -> None:
-        """Send the next items, if the answer is for the present snapshot."""
+        """Send the next chunk, if the reply is for the snapshot that is being sent."""
         follower = self.heard_from(peer, reply.term, reply.round)
         if follower is None or follower.snapshot is None or follower.snapshot.last != reply.last:
             return
@@ -86,7 +86,7 @@ class Snapshots(RaftBase):
             follower.taken = reply.taken
             self.send_snapshot(peer, follower)
 
-    # taking
+    # receiving
 
     def on_install_snapshot(self, leader: NodeId, request: InstallSnapshot) -> None:
         """Collect the chunks; once all are there, install them as the state (figure 13)."""
@@ -98,7 +98,7 @@ class Snapshots(RaftBase):
         if request.last.index <= self.commit and self.is_denied(request.last):
             self.start_over(request.last.index)
         if request.last.index <= self.commit or self.log.holds(request.last):
-            self.commit_up_to(request.last.index)  # it is here already, entry by entry
+            self.commit_up_to(request.last.index)  # it already has all of these entries
             self.forget_incoming()
             self.node.send(leader, Appended(self.term, request.last.index, answered))
             return
@@ -110,7 +110,7 @@ class Snapshots(RaftBase):
             self.node.send(leader, SnapshotTaken(self.term, request.last, len(incoming.items), answered))
 
     def gather(self, request: InstallSnapshot) -> Incoming:
-        """Add a chunk to its snapshot, on disk too: after a restart the transfer goes on from there."""
+        """Add a chunk to its snapshot, on disk too: after a restart the transfer resumes from there."""
         incoming = self.incoming
         if incoming is None or incoming.last != request.last:
             incoming = Incoming(request.last)
@@ -130,10 +130,10 @@ class Snapshots(RaftBase):
             self.node.cut(INCOMING, 0)
 
     def start_over(self, held: int) -> None:
-        """Forget log and state: the leader of a forced quorum lacks an entry that was committed here.
+        """Discard the log and the state: the leader of a forced quorum lacks an entry that was committed here.
 
         Args:
-            held: an index up to which that leader surely has its log.
+            held: an index that this leader's log is known to reach.
         """
         self.node.emit(LogChanged(0, ()))
         peers = self.node.peers

@@ -1,7 +1,7 @@
 """Leadership transfer (Ongaro's thesis, 2014, §3.10).
 
-The leader takes no new commands, brings its successor's log up to date, and asks it to start an election at once, in
-which stickiness doesn't count. If that takes longer than an election time-out, the leader goes on leading.
+The leader stops accepting commands, brings its successor's log up to date, and instructs it to start an election at
+once, in which stickiness doesn't apply. If that takes longer than an election time-out, the leader aborts the transfer.
 """
 
 from splitbrain.actors.message import NodeId
@@ -14,7 +14,7 @@ class Transfer(Commands):
     """Hands leadership over without an outage."""
 
     def on_transfer_leadership(self, _: NodeId, request: TransferLeadership) -> None:
-        """Take an operator's command to hand over to a successor; a server that doesn't lead passes it on."""
+        """Handle an operator's command to transfer leadership; a follower forwards it."""
         if not self.takes(request):
             return
         follower = self.progress.get(request.to)
@@ -31,18 +31,18 @@ class Transfer(Commands):
         self.judge_commands()
 
     def go_on_with_transfer(self, peer: NodeId, follower: Progress) -> None:
-        """Ask the successor to start an election once it has all of the log."""
+        """Send the successor TimeoutNow once it has all of the log."""
         if peer == self.transferee and follower.match == self.log.last_index:
             self.handed_over = True  # for the rest of the term: the message may be late
             self.node.send(peer, TimeoutNow(self.term))
 
     def on_transfer(self) -> None:
-        """It took too long: go on leading, and take commands again."""
+        """Abort a transfer that took too long, and accept commands again."""
         self.transferee = None
         self.judge_commands("it took longer than an election time-out")
 
     def on_timeout_now(self, _: NodeId, request: TimeoutNow) -> None:
         """Start an election for the leader, unless the log is damaged, which the leader may not know yet."""
-        is_asked = request.term == self.term and self.role == "follower"
-        if is_asked and self.configuration.may_lead(self.node.id) and not self.lacks_promises():
+        is_current = request.term == self.term and self.role == "follower"
+        if is_current and self.configuration.may_lead(self.node.id) and not self.lacks_promises():
             self.become_candidate(transfer=True)
