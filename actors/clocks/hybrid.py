@@ -1,4 +1,4 @@
-"""Hybrid logical clocks: stamps that respect cause and effect, and stay near the time of day.
+"""Hybrid logical clocks: timestamps that respect causality, and stay close to physical time.
 
 A stamp is a time and a counter. The time is the latest that the node has read on its wall clock or received from
 others. While that time stands still, the counter increases. So if one event can have caused another, the later one has
@@ -9,7 +9,7 @@ the larger stamp, however wrong the wall clocks are.
     clock.receive(stamp)  # where that arrives
 
 Source: Kulkarni, Demirbas, Madappa, Avva, Leone, "Logical physical clocks and consistent snapshots in globally
-distributed databases", 2014. There too stamps that are too far ahead are ignored; CockroachDB lets clocks differ by
+distributed databases", 2014. The paper also rejects stamps that are too far ahead; CockroachDB lets clocks differ by
 500 ms.
 """
 
@@ -28,7 +28,7 @@ class Stamp(NamedTuple):
 
     time_ns: int  # since 1970
     counter: int = 0  # increases while the time stands still
-    node: NodeId = 0  # the node that gave it
+    node: NodeId = 0  # the node that issued it
 
 
 class FarAhead(Failed):
@@ -62,10 +62,10 @@ class HybridClock(msgspec.Struct):
         """Whether a stamp is more than `most_ahead_ns` ahead of the wall clock."""
         return stamp[0] - self.node.now_ns() > self.most_ahead_ns
 
-    def _later_than(self, known: Stamp) -> Stamp:
+    def _later_than(self, earlier: Stamp) -> Stamp:
         now_ns = self.node.now_ns()
-        if now_ns > known.time_ns:
+        if now_ns > earlier.time_ns:
             self.latest = Stamp(now_ns, 0, self.node.id)
         else:
-            self.latest = Stamp(known.time_ns, known.counter + 1, self.node.id)
+            self.latest = Stamp(earlier.time_ns, earlier.counter + 1, self.node.id)
         return self.latest

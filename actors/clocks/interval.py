@@ -24,7 +24,7 @@ LOOK_AGAIN_NS = 100_000  # the shortest sleep; else a frozen clock would be poll
 
 
 class Interval(NamedTuple):
-    """The true time is in here, ends included."""
+    """An interval that contains the true time, ends included."""
 
     earliest_ns: int  # since 1970
     latest_ns: int

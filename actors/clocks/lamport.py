@@ -1,4 +1,4 @@
-"""Lamport's clock: a counter that respects cause and effect, and knows nothing of the time of day.
+"""Lamport's clock: a counter that respects causality, without physical time.
 
 A node counts its events. Each message carries the count, and a receiver with a smaller count continues from the
 message's. So if one event can have caused another, the later one has the larger stamp. The stamps of concurrent events
@@ -7,7 +7,7 @@ say nothing about their order.
 It is a `HybridClock` whose wall clocks all stand still.
 
 Source: Lamport, "Time, clocks, and the ordering of events in a distributed system", 1978: rules IR1 and IR2, and the
-order of all events, by counter and node.
+total order by counter and node.
 """
 
 from typing import NamedTuple

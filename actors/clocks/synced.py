@@ -1,14 +1,14 @@
 """Clocks that are set by a time server, in the manner of NTP, and know by how much they may be off.
 
-A node asks the server for the time, and notes when the request left and the answer came. It can't measure each
+A node requests the server's time, and notes when the request left and the answer came. It can't measure each
 direction, and assumes that both take equally long. So half of their difference becomes an undetected error of the
 clock. That error has a known bound: half of the round trip.
 
     self.time = SyncedClock(self.node)
     self.spawn(self.time.follow(self, "time"))  # the name of the service that has the time
 
-Of the last answers, the one with the smallest bound is used: a quick one, until it is old. The clock is slewed to the
-right time, and never goes back.
+Of the last answers, the one with the smallest bound is used: one with a short round trip, until drift has aged it. The
+clock is slewed to the right time, and never goes back.
 
 Source: RFC 5905, "Network Time Protocol version 4", 2010: offset and delay in section 8, the filter in section 10. NTP
 also learns how fast the node's clock runs, and compares several servers; this clock does neither.
@@ -34,13 +34,13 @@ class Answer(NamedTuple):
     """The result of one request to a time server."""
 
     ahead_ns: int  # how far the server's time was ahead of the node's monotonic clock
-    trip_ns: int  # there and back
-    asked_ns: int  # when, by that clock
+    trip_ns: int  # the round trip, without the server's processing time
+    asked_ns: int  # when the request left, by the monotonic clock
 
     def most_off_ns(self, now_ns: int, drift_ppm: int) -> int:
         """The largest error of the time by this answer."""
         passed_ns = now_ns - self.asked_ns  # a slow clock measures less than the true time
-        return self.trip_ns // 2 + passed_ns * drift_ppm // (MILLION - drift_ppm) + 2  # and fractions of a ns
+        return self.trip_ns // 2 + passed_ns * drift_ppm // (MILLION - drift_ppm) + 2  # 2 ns for rounding
 
 
 def answer_of(asked_ns: int, received_ns: int, answered_ns: int, heard_ns: int) -> Answer:
@@ -50,7 +50,7 @@ def answer_of(asked_ns: int, received_ns: int, answered_ns: int, heard_ns: int) 
 
 
 class SyncedClock(IntervalClock):
-    """A node's clock that follows a time server. Faults of the node's wall clock do not reach it.
+    """A node's clock that follows a time server. Faults of the node's wall clock do not affect it.
 
     Its intervals contain the true time if the server's clock is right, and the node's monotonic clock drifts by at most
     `drift_ppm`. Spanner assumes 200.
@@ -64,7 +64,7 @@ class SyncedClock(IntervalClock):
         self.ahead_ns = node.now_ns() - self.read_ns  # how far it was ahead of the monotonic clock then
 
     async def follow(self, service: Service, server: str, every_ns: int = SECOND) -> None:
-        """Ask the servers of another service for the time, again and again."""
+        """Poll the service named `server` for the time, for ever."""
         while True:
             with suppress(Failed):
                 asked_ns = self.node.monotonic_ns()
@@ -79,7 +79,7 @@ class SyncedClock(IntervalClock):
         return min(self.answers, key=lambda answer: answer.most_off_ns(now_ns, self.drift_ppm))
 
     def now(self) -> Interval:
-        """See `IntervalClock.now`. Raises Busy before any server has answered."""
+        """The interval that contains the current time. Raises Busy before any server has answered."""
         now_ns = self.node.monotonic_ns()
         best = self.best(now_ns)
         most_off_ns = best.most_off_ns(now_ns, self.drift_ppm)

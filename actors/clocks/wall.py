@@ -1,4 +1,4 @@
-"""The plain wall clock: stamps without guarantees. The other clocks of this package replace it."""
+"""The plain wall clock: timestamps without guarantees, as a baseline for the other clocks of this package."""
 
 import msgspec
 

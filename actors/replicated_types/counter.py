@@ -14,7 +14,7 @@ from splitbrain.actors.message import Message, Value
 
 
 class Counter(Message, frozen=True):
-    """What each replica has added and taken away so far, sorted by replica."""
+    """(replica, sum of increments, sum of decrements) for each replica, sorted."""
 
     operations: ClassVar = ("add",)
 
@@ -23,7 +23,7 @@ class Counter(Message, frozen=True):
     @property
     def value(self) -> int:
         """The sum over all replicas."""
-        return sum(added - taken for _, added, taken in self.rows)
+        return sum(added - subtracted for _, added, subtracted in self.rows)
 
     @property
     def entries(self) -> int:
@@ -32,16 +32,16 @@ class Counter(Message, frozen=True):
 
     def join(self, other: "Counter") -> "Counter":
         """Merge two counters."""
-        rows = {replica: (added, taken) for replica, added, taken in self.rows}
-        for replica, added, taken in other.rows:
-            known = rows.get(replica, (0, 0))
-            rows[replica] = max(known[0], added), max(known[1], taken)
+        rows = {replica: (added, subtracted) for replica, added, subtracted in self.rows}
+        for replica, added, subtracted in other.rows:
+            mine = rows.get(replica, (0, 0))
+            rows[replica] = max(mine[0], added), max(mine[1], subtracted)
         return Counter(tuple((replica, *rows[replica]) for replica in sorted(rows)))
 
     def add(self, at: Stamp, amount: Value) -> "Counter":
-        """Count up, or down if the amount is below 0. Raises ValueError if it is no whole number."""
+        """The delta that adds `amount`, which may be negative. Raises ValueError if it is not an integer."""
         if type(amount) is not int:
             raise ValueError(f"a counter counts whole numbers, and not {amount!r}")
-        rows = {replica: (added, taken) for replica, added, taken in self.rows}
-        added, taken = rows.get(at.node, (0, 0))
-        return Counter(((at.node, added + max(amount, 0), taken + max(-amount, 0)),))
+        rows = {replica: (added, subtracted) for replica, added, subtracted in self.rows}
+        added, subtracted = rows.get(at.node, (0, 0))
+        return Counter(((at.node, added + max(amount, 0), subtracted + max(-amount, 0)),))

@@ -33,27 +33,27 @@ class Dotted(Message, frozen=True):
     def join(self, other: Self) -> Self:
         """Keep the items that both have, and those that one has and whose event the other does not know."""
         mine, theirs = dict(self.there), dict(other.there)
-        gone, known = other.known.among(mine) - theirs.keys(), self.known.among(theirs)
-        kept = [one for one in self.there if one[0] not in gone]
-        kept += [one for one in other.there if one[0] not in known]
+        removed, seen = other.known.among(mine) - theirs.keys(), self.known.among(theirs)
+        kept = [item for item in self.there if item[0] not in removed]
+        kept += [item for item in other.there if item[0] not in seen]
         return type(self)(tuple(sorted(kept, key=itemgetter(0))), self.known.join(other.known))
 
     def replaced(self, replica: int, old: Iterable[Dot], *new: Any) -> Self:
-        """The change that replaces old items by new ones.
+        """The delta that replaces old items by new ones.
 
-        The change knows only these events. But if it replaces every item, it knows all events: then it may overtake the
-        changes that it builds on, and the items that those replaced are removed as well.
+        Its context covers only these events. But if it replaces every item, it covers all known events: then it may
+        overtake the deltas that it builds on, and the items that those replaced are removed as well.
         """
         ahead = [n for actor, n in self.known.dots if actor == replica]
         last = max([counter(self.known.vector, replica), *ahead])
-        there = tuple(((replica, last + place), thing) for place, thing in enumerate(new, 1))
-        gone = set(old)
-        known = self.known if all(dot in gone for dot, _ in self.there) else NOTHING_SEEN
-        return type(self)(there, with_events(known, (*gone, *(dot for dot, _ in there))))
+        items = tuple(((replica, last + offset), item) for offset, item in enumerate(new, 1))
+        removed = set(old)
+        known = self.known if all(dot in removed for dot, _ in self.there) else NOTHING_SEEN
+        return type(self)(items, with_events(known, (*removed, *(dot for dot, _ in items))))
 
 
 def with_events(known: Context, dots: Iterable[Dot]) -> Context:
-    """The context that knows some more events."""
+    """The context `known` with these events added."""
     for dot in sorted(dots):
         known = known.plus(dot)
     return known

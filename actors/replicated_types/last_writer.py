@@ -19,11 +19,11 @@ class LastWriter(Message, frozen=True):
 
     @property
     def entries(self) -> int:
-        """The stamp of the last write is all that it knows."""
+        """Always 1: the stamp of the last write."""
         return 1
 
     def join(self, other: "LastWriter") -> "LastWriter":
-        """The later one."""
+        """The register with the later stamp."""
         return self if self.stamp >= other.stamp else other
 
     def write(self, at: Stamp, value: Value) -> "LastWriter":

@@ -1,7 +1,7 @@
 """A map from names to sets, registers and maps.
 
-The values under all names share the map's events. So a remove drops all that its replica knew under the name, and the
-name comes back with the concurrent changes of other replicas. A map can't hold a counter: its totals are not events, so
+The values under all names share the map's events. So a remove drops everything that its replica knew under the name,
+and concurrent changes of other replicas bring the name back. A map can't hold a counter: its totals are not events, so
 after a remove it is unknown which of them are gone (Baquero, Almeida, Lerche, "The problem with embedded CRDT counters
 and a solution", 2016).
 
@@ -26,33 +26,33 @@ class Map(Dotted, frozen=True):
 
     def things(self) -> Iterator[tuple[Dot, str, str, Value]]:
         """All items with their dots, names and types."""
-        there: Any = self.there
-        return ((dot, *triple) for dot, triple in there)
+        items: Any = self.there
+        return ((dot, *triple) for dot, triple in items)
 
     @property
     def value(self) -> tuple[Value, ...]:
         """Pairs of a name and the value there, sorted."""
-        places = sorted({(name, kind) for _, name, kind, _ in self.things()})
-        return tuple((name, self.at(name, kind).value) for name, kind in places)
+        entries = sorted({(name, kind) for _, name, kind, _ in self.things()})
+        return tuple((name, self.at(name, kind).value) for name, kind in entries)
 
     def at(self, name: str, kind: Any) -> Any:
         """The value of this type under a name."""
-        things = tuple((dot, thing) for dot, *place, thing in self.things() if place == [name, kind])
-        return PARTS[kind](things, self.known)
+        items = tuple((dot, item) for dot, *entry, item in self.things() if entry == [name, kind])
+        return PARTS[kind](items, self.known)
 
     def change(self, at: Stamp, given: Value) -> "Map":
         """Change the value under a name: (name, type, operation, its value). Raises ValueError."""
         if not isinstance(given, tuple) or len(given) != 4:
             raise ValueError(f"a change in a map is (name, type, operation, value), and not {given!r}")
-        place: Any = given
-        name, kind, operation, value = place
+        fields: Any = given
+        name, kind, operation, value = fields
         if not isinstance(name, str) or kind not in PARTS or operation not in PARTS[kind].operations:
             raise ValueError(f"a map has no {kind!r} under {name!r} with an operation {operation!r}")
         before = self.at(name, kind)
         part = getattr(before, operation)(at, value)
-        events = [dot for dot, _ in (*before.there, *part.there) if part.known.covers(dot)]  # and none of other names
-        there = tuple((dot, (name, kind, thing)) for dot, thing in part.there)
-        return Map(there, with_events(NOTHING_SEEN, events))
+        events = [dot for dot, _ in (*before.there, *part.there) if part.known.covers(dot)]  # this name's events only
+        items = tuple((dot, (name, kind, item)) for dot, item in part.there)
+        return Map(items, with_events(NOTHING_SEEN, events))
 
     def remove(self, at: Stamp, name: Value) -> "Map":
         """Remove all known items under a name."""

@@ -3,7 +3,7 @@
 Two writes are concurrent if neither replica knew the other's. Stamps don't decide that; they only order the siblings,
 for readers that want the last one.
 
-Source: Shapiro and others 2011 (MV-Register), by the events of Almeida and others 2018.
+Source: Shapiro and others 2011 (MV-Register), with the dots of Almeida and others 2018.
 """
 
 from collections.abc import Iterable

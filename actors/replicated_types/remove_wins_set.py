@@ -14,7 +14,7 @@ from splitbrain.actors.versions.vector import Dot
 
 
 class RemoveWinsSet(Dotted, frozen=True):
-    """Pairs of an element and whether it was added; else it was removed."""
+    """Pairs of an element and a flag: True for an add, False for a remove."""
 
     operations: ClassVar = ("add", "remove")
 
@@ -27,7 +27,7 @@ class RemoveWinsSet(Dotted, frozen=True):
         return tuple(elements[key] for key in sorted(elements) if key not in removed)
 
     def events_of(self, element: Value) -> list[Dot]:
-        """The adds and removes of an element that count."""
+        """The events of an element's adds and removes that are not superseded."""
         pairs: Any = self.there
         return [dot for dot, (other, _) in pairs if order(other) == order(element)]
 

@@ -1,7 +1,7 @@
 """A text that several people edit at once. Letters form a tree: each is a child of the one it was typed beside.
 
-So a run of letters from one writer stays together, whatever others type at the same place. A removed letter keeps its
-place, because others may be typing beside it.
+So a run of letters from one writer stays together, whatever others type at the same position. A removed letter stays as
+a tombstone, because others may be typing beside it.
 
 Source: Weidner, Kleppmann, "The art of the Fugue: minimizing interleaving in collaborative text editing", 2023.
 """
@@ -18,7 +18,7 @@ BEGIN: Dot = (-1, 0)
 
 
 class Letter(Message, frozen=True):
-    """One letter and its place in the tree."""
+    """One character, and its position in the tree: a child of `beside`."""
 
     dot: Dot
     beside: Dot
@@ -53,44 +53,44 @@ class Text(Message, frozen=True):
 
     def in_order(self) -> list[Letter]:
         """All letters in reading order: a letter's left children, the letter, then its right children."""
-        beside: dict[tuple[Dot, bool], list[Letter]] = defaultdict(list)
+        children: dict[tuple[Dot, bool], list[Letter]] = defaultdict(list)
         for letter in self.letters:
-            beside[letter.beside, letter.right].append(letter)
-        found, waiting = [], [*reversed(beside[BEGIN, True])]
-        begun: set[Dot] = set()  # letters whose left side is read
-        while waiting:
-            letter = waiting.pop()
-            if letter.dot in begun:
-                found.append(letter)
-                waiting += reversed(beside[letter.dot, True])
+            children[letter.beside, letter.right].append(letter)
+        ordered, stack = [], [*reversed(children[BEGIN, True])]
+        expanded: set[Dot] = set()  # letters whose left children are already on the stack
+        while stack:
+            letter = stack.pop()
+            if letter.dot in expanded:
+                ordered.append(letter)
+                stack += reversed(children[letter.dot, True])
             else:
-                begun.add(letter.dot)
-                waiting += [letter, *reversed(beside[letter.dot, False])]
-        return found
+                expanded.add(letter.dot)
+                stack += [letter, *reversed(children[letter.dot, False])]
+        return ordered
 
     def insert(self, at: Stamp, given: Value) -> "Text":
-        """Type a text: (place, text), where place 0 is the beginning; beyond the end is the end. Raises ValueError."""
+        """Insert a text, given as (index, text); an index beyond the end appends. Raises ValueError."""
         if not isinstance(given, tuple) or len(given) != 2:
             raise ValueError(f"an insert takes (place, text), and not {given!r}")
-        place, text = given
-        if type(place) is not int or place < 0 or not isinstance(text, str):
-            raise ValueError(f"{text!r} can't be typed at {place!r}")
+        index, text = given
+        if type(index) is not int or index < 0 or not isinstance(text, str):
+            raise ValueError(f"{text!r} can't be typed at {index!r}")
         letters, typed = self.in_order(), []
-        there = [number for number, letter in enumerate(letters) if letter.text is not None][:place]
-        behind = there[-1] + 1 if there else 0
-        before = letters[behind - 1].dot if behind else BEGIN
-        taken = any(letter.beside == before and letter.right for letter in self.letters)
-        beside, right = (letters[behind].dot, False) if taken else (before, True)
+        visible = [number for number, letter in enumerate(letters) if letter.text is not None][:index]
+        following = visible[-1] + 1 if visible else 0
+        before = letters[following - 1].dot if following else BEGIN
+        has_right_child = any(letter.beside == before and letter.right for letter in self.letters)
+        beside, right = (letters[following].dot, False) if has_right_child else (before, True)
         last = max([dot[1] for dot in (letter.dot for letter in self.letters) if dot[0] == at.node], default=0)
-        for number, one in enumerate(text, last + 1):
-            typed.append(Letter((at.node, number), beside, right, one))
+        for number, character in enumerate(text, last + 1):
+            typed.append(Letter((at.node, number), beside, right, character))
             beside, right = typed[-1].dot, True
         return Text(tuple(typed))
 
     def remove(self, at: Stamp, place: Value) -> "Text":
-        """Remove the letter at a place from 0 on, if there is one."""
-        there = [letter for letter in self.in_order() if letter.text is not None]
-        if type(place) is not int or not 0 <= place < len(there):
+        """Remove the letter at this index, counted from 0, if there is one."""
+        visible = [letter for letter in self.in_order() if letter.text is not None]
+        if type(place) is not int or not 0 <= place < len(visible):
             return Text()
-        gone = there[place]
-        return Text((Letter(gone.dot, gone.beside, gone.right, None),))
+        removed = visible[place]
+        return Text((Letter(removed.dot, removed.beside, removed.right, None),))

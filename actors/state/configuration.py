@@ -1,8 +1,9 @@
-"""The members of a Raft cluster as a value, and the allowed changes of it as pure functions.
+"""The membership of a Raft cluster as a value, and its allowed changes as pure functions.
 
-A server uses the latest configuration in its log, committed or not (Ongaro and Ousterhout 2014, §6). Two ways lead
-from one to the next: a change of one voter, whose majorities overlap by themselves (Ongaro, "Consensus: bridging
-theory and practice", 2014, §4.1), and joint consensus, in which both sets must agree until the change is left (§4.3).
+A server uses the latest configuration in its log, committed or not (Ongaro and Ousterhout 2014, §6). There are two ways
+to change it: by one voter, so that the old and new majorities always overlap (Ongaro, "Consensus: bridging theory and
+practice", 2014, §4.1), or by joint consensus, in which both sets must agree until the joint configuration is left
+(§4.3).
 """
 
 from collections.abc import Collection, Mapping
@@ -20,17 +21,17 @@ class InvalidChange(ValueError):
 
 
 class Configuration(Message, frozen=True):
-    """Members by role. As an entry of the log it counts from the moment it is appended."""
+    """Members by role. As a log entry it takes effect as soon as it is appended."""
 
     voters: tuple[NodeId, ...]
     outgoing: tuple[NodeId, ...] = ()  # while the configuration is joint: the voters of the old one
     learners: tuple[NodeId, ...] = ()  # get the log, but don't count for majorities
     witnesses: tuple[NodeId, ...] = ()  # store no payload and never lead; stay listed even after they have left
-    leave: bool = True  # joint: the leader leaves it by itself once it is committed
+    leave: bool = True  # if joint: whether the leader leaves it automatically once it is committed
     serial: int = 0  # counts the changes since the cluster began
     forced: int = 0  # the first term of a quorum that an operator forced; 0: none
 
-    process: ClassVar[int] = -2  # in place of a client's process, for observers of the log
+    process: ClassVar[int] = -2  # identifies configurations in events, where commands have their client's process
 
     @property
     def is_joint(self) -> bool:
@@ -38,7 +39,7 @@ class Configuration(Message, frozen=True):
 
     @property
     def members(self) -> tuple[NodeId, ...]:
-        """All that get the log."""
+        """All nodes that get the log."""
         return tuple(sorted({*self.voters, *self.outgoing, *self.learners}))
 
     def is_voter(self, node: NodeId) -> bool:
@@ -61,35 +62,35 @@ class Configuration(Message, frozen=True):
 
 def overlap(one: Configuration, other: Configuration) -> bool:
     """Whether every quorum of one configuration shares a node with every quorum of the other."""
-    halves = [half for half in (other.voters, other.outgoing) if half]
-    if any(majorities_overlap(mine, half) for mine in (one.voters, one.outgoing) if mine for half in halves):
+    voter_sets = [voters for voters in (other.voters, other.outgoing) if voters]
+    if any(majorities_overlap(mine, voters) for mine in (one.voters, one.outgoing) if mine for voters in voter_sets):
         return True
     members = sorted({*one.members, *other.members})
-    sets = [set(chosen) for size in range(len(members) + 1) for chosen in combinations(members, size)]
-    theirs = [chosen for chosen in sets if other.election(chosen) == "won"]
-    return all(chosen & quorum for chosen in sets if one.election(chosen) == "won" for quorum in theirs)
+    subsets = [set(chosen) for size in range(len(members) + 1) for chosen in combinations(members, size)]
+    their_quorums = [chosen for chosen in subsets if other.election(chosen) == "won"]
+    return all(chosen & quorum for chosen in subsets if one.election(chosen) == "won" for quorum in their_quorums)
 
 
 def majorities_overlap(one: tuple[NodeId, ...], other: tuple[NodeId, ...]) -> bool:
     """Whether each majority of one set shares a node with each majority of the other.
 
-    They do if the two majorities together need more common nodes than there are. A majority needs common nodes only as
-    far as its set's other nodes are too few.
+    A majority takes nodes that are in both sets only if its set has too few others. The majorities overlap if together
+    they need more of these common nodes than there are.
     """
     common = len(set(one) & set(other))
-    needed = (majority(len(half)) - (len(half) - common) for half in (one, other))
+    needed = (majority(len(voters)) - (len(voters) - common) for voters in (one, other))
     return sum(max(0, share) for share in needed) > common
 
 
 class Target(Message, frozen=True):
-    """The planned members."""
+    """The membership that a change aims for."""
 
     voters: tuple[NodeId, ...]
     learners: tuple[NodeId, ...] = ()
     witnesses: tuple[NodeId, ...] = ()
 
     def is_reached(self, now: Configuration) -> bool:
-        """Whether the members are these and no change is under way."""
+        """Whether the configuration has exactly these members, and is not joint."""
         same = (now.voters, now.learners) == (self.voters, self.learners)
         return same and not now.is_joint and set(now.witnesses) & set(now.members) == set(self.witnesses)
 
@@ -113,7 +114,7 @@ def normal(target: Target) -> Target:
 def follow_up(now: Configuration, target: Target, *, joint: bool, leave: bool = True) -> Configuration:
     """The configuration to append next on the way to the target.
 
-    A change of at most one voter is made at once, unless joint consensus is asked for; a larger one goes through it.
+    A change of at most one voter is made at once, unless joint consensus is requested; a larger one always needs it.
 
     Raises: InvalidChange if a change is under way, nothing would change, or a witness, even one that left, would turn
         into a full member or back: its disk has the wrong data for that.

@@ -1,7 +1,7 @@
-"""Consistency levels: the answers that a request needs.
+"""Consistency levels: the replies that a request needs.
 
-A level becomes requirements, (replicas, how many of them) pairs that must all be met. R + W > N makes every read meet
-every acknowledged write, if the requirements are strict: of one set of owners, without stand-ins.
+A level becomes requirements: (replicas, how many of them) pairs that must all be met. With R + W > N every read quorum
+intersects every write quorum, provided that the quorums are strict: one set of owners, and no fallback nodes.
 """
 
 from collections import Counter
@@ -29,7 +29,7 @@ def requirements(level: Level | str, owners: Sequence[NodeId], regions: Sequence
     Args:
         owners: the replicas of the key.
         regions: the region of every node, by id.
-        here: the coordinator's region. A local level in a region without replicas asks for all regions' instead.
+        here: the coordinator's region. A local level in a region without replicas applies to all replicas instead.
 
     Raises: ValueError for a name that is no level.
     """
@@ -45,14 +45,14 @@ def requirements(level: Level | str, owners: Sequence[NodeId], regions: Sequence
     if level == "local-quorum":
         return ((local, majority(len(local))),)
     if level == "each-quorum":
-        places = sorted({regions[node] for node in owners})
-        sides = [tuple(node for node in owners if regions[node] == place) for place in places]
-        return tuple((side, majority(len(side))) for side in sides)
+        owner_regions = sorted({regions[node] for node in owners})
+        by_region = [tuple(node for node in owners if regions[node] == region) for region in owner_regions]
+        return tuple((nodes, majority(len(nodes))) for nodes in by_region)
     raise ValueError(f"there is no consistency level {level!r}")
 
 
 def met(needs: Requirements, answered: Collection[NodeId]) -> bool:
-    """Whether these replicas' answers meet all requirements."""
+    """Whether these replicas' replies meet all requirements."""
     for nodes, count in needs:
         for node in nodes:
             count -= node in answered

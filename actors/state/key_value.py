@@ -1,8 +1,8 @@
 """A key-value state machine with exactly-once application of client commands.
 
-Commands are applied in log order on every replica. The replies of each client process are remembered by its last
-serial, so that a command that arrives twice takes effect once (Ongaro, "Consensus: bridging theory and practice",
-2014, §6.3). A process runs one operation at a time, so one reply per process is enough.
+Commands are applied in log order on every replica. Each client process has a session with its last serial and reply, so
+that a command that arrives twice takes effect once (Ongaro, "Consensus: bridging theory and practice", 2014, §6.3). A
+process runs one operation at a time, so one reply per process is enough.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -15,7 +15,7 @@ from splitbrain.actors.state.machine import StateMachine
 from splitbrain.actors.state.snapshot import Item, KeptExpired, KeptSession, KeptValue
 
 NO_PAYLOAD = "none"
-"""The function of a command of which a server knows only the identity, as Raft's witnesses do."""
+"""The function of a command whose payload was removed, as on Raft's witnesses."""
 
 Session: TypeAlias = tuple[int, Answer, int]
 """A client process's last serial, its answer, and the last entry of the log that used the session."""
@@ -26,10 +26,10 @@ class KeyValue(StateMachine):
 
     values: dict[str, Value] = {}
     sessions: dict[int, Session] = {}
-    expired: dict[int, None] = {}  # processes with a dropped session: copies of their commands may still come
+    expired: dict[int, None] = {}  # processes whose session was dropped: duplicates may still come
 
     def apply(self, command: Command, at: int = 0) -> Answer:
-        """Carry out a command once; a repeated one gets the remembered answer.
+        """Apply a command once; a duplicate gets the cached answer.
 
         Args:
             at: the index of the command's entry in the log.
@@ -75,7 +75,7 @@ class KeyValue(StateMachine):
         )
 
     def load(self, items: Iterable[Item]) -> None:
-        """Set the state to a result of `items`; its inverse."""
+        """Replace the state by a snapshot that `items` has made."""
         self.values, self.sessions, self.expired = {}, {}, {}
         for item in items:
             match item:
@@ -99,23 +99,23 @@ class KeyValue(StateMachine):
         """`change` is (expected, new): replace the value if it is the expected one."""
         assert isinstance(change, tuple)
         expected, new = change
-        found = self.values.get(key)
-        if found != expected:
-            return "compare-failed", found
+        current = self.values.get(key)
+        if current != expected:
+            return "compare-failed", current
         self.values[key] = new
         return None, new
 
     def append(self, key: str, item: Value) -> Answer:
         """Add an item to the list at this key; an absent key is an empty list."""
-        found = self.values.get(key, ())
-        if not isinstance(found, tuple) or isinstance(item, tuple):
-            return "wrong-type", found
-        self.values[key] = (*found, item)
+        current = self.values.get(key, ())
+        if not isinstance(current, tuple) or isinstance(item, tuple):
+            return "wrong-type", current
+        self.values[key] = (*current, item)
         return None, item
 
 
 def in_runs(numbers: Iterable[int]) -> list[tuple[int, int]]:
-    """The first and the last of each run of consecutive numbers; they come in order."""
+    """The (first, last) of each run of consecutive numbers; `numbers` must be sorted."""
     runs: list[tuple[int, int]] = []
     for number in numbers:
         if runs and number == runs[-1][1] + 1:

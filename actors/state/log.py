@@ -1,6 +1,6 @@
 """A replicated log in memory: entries numbered from 1, each with the term in which a leader made it.
 
-Entries that a snapshot covers may be cut off its front: the log then begins after `base`, the last of them.
+Entries that a snapshot covers may be compacted away: the log then begins after `base`, the last of them.
 """
 
 from bisect import bisect_left
@@ -14,7 +14,7 @@ from splitbrain.actors.state.configuration import Configuration
 
 
 class LogId(Message, order=True, frozen=True):
-    """The place of an entry. Ordered as Raft compares logs: the later term wins, then the larger index (§5.4.1)."""
+    """The id of an entry. Ordered as Raft compares logs: the later term wins, then the larger index (§5.4.1)."""
 
     term: int
     index: int
@@ -56,23 +56,23 @@ class Log:
         return LogId(self.term_at(index), index)
 
     def term_at(self, index: int) -> int:
-        place = index - self.start - 1
-        if place >= 0:
-            return self.entries[place].term
-        if place == -1:
+        offset = index - self.start - 1
+        if offset >= 0:
+            return self.entries[offset].term
+        if offset == -1:
             return self.start_term
         raise IndexError(f"log index {index}: entries count from {self.start + 1}")
 
     def __getitem__(self, index: int) -> Entry:
-        place = index - self.start - 1
-        if place < 0:
+        offset = index - self.start - 1
+        if offset < 0:
             raise IndexError(f"log index {index}: entries count from {self.start + 1}")
-        return self.entries[place]
+        return self.entries[offset]
 
     def after(self, index: int, most: int) -> tuple[Entry, ...]:
         """At most `most` entries after an index, which is not before `base`."""
-        place = index - self.start
-        return tuple(self.entries[place : place + most])
+        offset = index - self.start
+        return tuple(self.entries[offset : offset + most])
 
     def holds(self, place: LogId) -> bool:
         """Whether this log has that entry, and so everything before it (the log matching property, §5.3)."""
@@ -82,12 +82,12 @@ class Log:
         return at == -1 and place.term == self.start_term
 
     def first_conflict(self, after: int, entries: Sequence[Entry]) -> int | None:
-        """How many of the entries are here already after `after`; None if all are."""
-        own = self.entries
-        behind = after - self.start
+        """The offset of the first of `entries` (which follow index `after`) that this log lacks; None if it has all."""
+        stored = self.entries
+        first = after - self.start
         for offset, entry in enumerate(entries):
-            place = behind + offset
-            if place >= len(own) or own[place].term != entry.term:
+            position = first + offset
+            if position >= len(stored) or stored[position].term != entry.term:
                 return offset
         return None
 
@@ -101,24 +101,24 @@ class Log:
         self.last_index = self.start + len(self.entries)
 
     def compact(self, index: int) -> int:
-        """Drop the entries up to this one, which is here; returns how many they were."""
+        """Drop the entries up to this index, which must be in the log; returns how many were dropped."""
         term, count = self.term_at(index), index - self.start
         del self.entries[:count]
         self.start, self.start_term = index, term
         return count
 
     def begin_behind(self, place: LogId) -> None:
-        """Drop all entries; the log begins after a snapshot that ends at this place."""
+        """Drop all entries; the log then begins after a snapshot that ends at this entry."""
         self.entries.clear()
         self.start, self.start_term = place.index, place.term
         self.last_index = place.index
 
     def start_of_term(self, index: int) -> int:
         """The index of the first entry here with the same term as the one at `index`."""
-        term, place = self.term_at(index), index - self.start - 1
-        if place <= 0:
+        term, offset = self.term_at(index), index - self.start - 1
+        if offset <= 0:
             return index
-        return self.start + 1 + bisect_left(self.entries, term, hi=place, key=attrgetter("term"))  # terms only grow
+        return self.start + 1 + bisect_left(self.entries, term, hi=offset, key=attrgetter("term"))  # terms only grow
 
 
 ENTRY_BYTES = 32  # approximate size of an entry without key and value

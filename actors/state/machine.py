@@ -21,7 +21,7 @@ class StateMachine(msgspec.Struct):
     """A state machine uses only its state and the command: no clock, no random numbers, no order of hashes."""
 
     def apply(self, command: Command, at: int = 0) -> Answer:
-        """Carry out a command, and return its answer. The same command may be in the log twice.
+        """Apply a command, and return its answer. The same command may be in the log twice.
 
         Args:
             at: the index of its entry.
@@ -33,7 +33,7 @@ class StateMachine(msgspec.Struct):
         raise NotImplementedError
 
     def load(self, items: Iterable[Item]) -> None:
-        """Set the state to a result of `items`; without items, to the initial state."""
+        """Replace the state by a snapshot that `items` has made; without items, by the initial state."""
         raise NotImplementedError
 
     def peek(self, key: str) -> Value:
@@ -41,4 +41,4 @@ class StateMachine(msgspec.Struct):
         raise NotImplementedError
 
     def expire(self, used_before: int) -> None:
-        """Forget the answers that no entry from this index on has asked for, if it keeps any."""
+        """Drop the client sessions, if it keeps any, that no entry from this index on has used."""

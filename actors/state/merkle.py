@@ -38,15 +38,15 @@ class Merkle:
 
     def put(self, key: str, fingerprint: int) -> None:
         """Set the fingerprint of a key's content; 0 removes the key."""
-        place = hash_of(key)
-        bucket = place & self._mask
+        key_hash = hash_of(key)
+        bucket = key_hash & self._mask
         former = self._hashes.pop(key, 0)
         if fingerprint:
             self._hashes[key] = fingerprint
             self._buckets[bucket].add(key)
         elif former:
             self._buckets[bucket].discard(key)
-        change = share_of(place, former) ^ share_of(place, fingerprint)
+        change = share_of(key_hash, former) ^ share_of(key_hash, fingerprint)
         for level in range(self.depth, -1, -1):
             self._levels[level][bucket] ^= change
             bucket //= FANOUT
@@ -70,5 +70,5 @@ class Merkle:
 
 
 def share_of(place: int, fingerprint: int) -> int:
-    """A key's part of its leaf's hash: a product, so that it changes if two keys swap their contents; 0 for none."""
+    """A key's term in its leaf's hash; 0 if absent. It is a product, so it changes if two keys swap contents."""
     return (place | 1) * fingerprint % SPACE

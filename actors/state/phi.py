@@ -1,8 +1,8 @@
-"""The phi-accrual estimate: how unlikely such a long silence of a live node is.
+"""The phi-accrual estimate: how unlikely the current silence would be if the node were alive.
 
-Source: Hayashibara, Défago, Yared, Katayama, "The phi accrual failure detector", 2004; intervals are taken to be
-exponential, as Cassandra does, so that phi is a product: P(silence > t) = exp(-t / mean), phi = -log10 of it. No
-logarithm is taken, whose last bit differs between machines.
+Source: Hayashibara, Défago, Yared, Katayama, "The phi accrual failure detector", 2004. Intervals are assumed to be
+exponential, as in Cassandra: P(silence > t) = exp(-t / mean), and phi is -log10 of that, which is a plain product. This
+avoids computing a logarithm, whose last bit differs between machines.
 """
 
 import msgspec
@@ -16,8 +16,8 @@ class Arrivals(msgspec.Struct):
 
     last_ns: int
     intervals: list[int]
-    longest_ns: int = 1 << 62  # a longer silence is no interval
-    period_ns: int = 0  # of the sender: heartbeats that come sooner on average have queued up, or are copies
+    longest_ns: int = 1 << 62  # a longer silence does not count as an interval
+    period_ns: int = 0  # the sender's period, and the least mean: faster heartbeats were queued or duplicated
 
     def heard(self, now_ns: int) -> None:
         """Note a heartbeat."""
@@ -30,10 +30,10 @@ class Arrivals(msgspec.Struct):
             del self.intervals[0]
 
     def excuse(self, time_ns: int, now_ns: int) -> None:
-        """Leave out a time in which this node could not receive heartbeats."""
+        """Exclude from the current silence a time in which this node could not receive heartbeats."""
         self.last_ns = min(now_ns, self.last_ns + time_ns)
 
     def phi(self, now_ns: int) -> float:
-        """The suspicion now: 1 means one mistake in ten such silences, 8 one in a hundred million."""
+        """The suspicion level: at 1, one in ten such silences is a false alarm; at 8, one in a hundred million."""
         mean = max(self.period_ns, sum(self.intervals) / len(self.intervals))
         return LOG10_E * (now_ns - self.last_ns) / mean

@@ -1,7 +1,7 @@
-"""A leader's record of one follower, and the limit on messages before its next answer.
+"""A leader's record of one follower, with flow control for the messages in flight to it.
 
 Three states, as in etcd's Raft: *probing* (it is unknown where the logs agree: one message at a time), *replicating*
-(the leader sends without waiting, up to a window), and *taking a snapshot* (the next entries are compacted).
+(the leader sends without waiting, up to a window), and *sending a snapshot* (the next entries are compacted).
 """
 
 from dataclasses import dataclass, field
@@ -15,10 +15,10 @@ class Progress:
 
     next: int  # the first entry to send
     match: int = 0  # the log is known to agree up to here
-    probing: bool = False  # one message at a time, until the follower agrees somewhere
-    snapshot: Snapshot | None = None  # being sent, in place of entries
+    probing: bool = False  # one message at a time, until the follower accepts one
+    snapshot: Snapshot | None = None  # the snapshot that is being sent instead of entries
     taken: int = 0  # items of the snapshot that the follower has
-    flights: list[tuple[int, int]] = field(default_factory=list)  # messages on their way: (last entry, bytes), in order
+    flights: list[tuple[int, int]] = field(default_factory=list)  # messages in flight: (last entry, bytes), in order
     bytes_in_flight: int = 0
     active: bool = True  # whether it has answered since the last CheckQuorum
     round: int = 0  # the last round of heartbeats that it answered
@@ -32,7 +32,7 @@ class Progress:
             self.bytes_in_flight += size_bytes
 
     def is_full(self, most: int, most_bytes: int | None) -> bool:
-        """Whether the window is full: the limit of messages or bytes is on its way."""
+        """Whether the window is full: the messages or bytes in flight have reached their limit."""
         return len(self.flights) >= most or (most_bytes is not None and self.bytes_in_flight >= most_bytes)
 
     def agree(self, match: int) -> bool:
@@ -51,9 +51,9 @@ class Progress:
         return True
 
     def refuse(self, previous: int, hint: int) -> bool:
-        """The follower lacks the entry at `previous`: go back to where it may agree, and probe from there.
+        """Handle a rejection of the entry at `previous`: back up to where the logs may agree, and probe from there.
 
-        Returns: False for an answer to an earlier message that is out of date.
+        Returns: False if the rejection is outdated, and so ignored.
         """
         if previous <= self.match or (self.probing and previous != self.next - 1):
             return False
@@ -61,13 +61,13 @@ class Progress:
         return True
 
     def lose(self, hint: int) -> None:
-        """The follower's disk has lost acknowledged entries; it may still agree up to `hint`."""
+        """Reset the match index, as the follower's disk has lost acknowledged entries; it may agree up to `hint`."""
         self.match = 0
         self.losses += 1
         self.probe(hint + 1)
 
     def probe(self, following: int) -> None:
-        """Send one message at a time from now on, and forget those on their way."""
+        """Send one message at a time from index `following` on, and forget the messages in flight."""
         self.probing = True
         self.next = following
         self.flights.clear()

@@ -3,7 +3,8 @@
 The space of hashes is cut into equal partitions, which never change; only their owners change with the membership.
 A node has many tokens on the ring, and a partition belongs to the first distinct nodes met clockwise from its end
 (Dynamo §4.2 and §6.2, strategy 2: random tokens, equal partitions). The other layouts are for
-comparison: `modulo` assigns hash partitions in turn, `hash` in equal blocks, and `range` has blocks of first letters.
+comparison: `modulo` assigns hash partitions round-robin, `hash` in equal blocks, and `range` partitions keys by their
+first letter.
 
 Everything is a pure function of frozen values; one `Ring` is shared by all nodes that see the same members.
 """
@@ -28,7 +29,7 @@ LETTERS = "abcdefghijklmnopqrstuvwxyz"
 
 
 class Member(msgspec.Struct, frozen=True, order=True):
-    """A node that owns keys. It has the tokens of `seat`: its own number, or that of the node it replaced."""
+    """A node that owns keys. `seat` determines its tokens: its own id, or that of the node it replaced."""
 
     node: NodeId
     seat: int
@@ -41,22 +42,22 @@ class Layout(msgspec.Struct, frozen=True):
 
     replicas: int  # N
     partitions: int = 128
-    tokens: int = 16  # of each member
+    tokens: int = 16  # virtual nodes of each member
     spread: Spread = "racks"
     partitioner: Partitioner = "ring"
 
 
 @lru_cache(maxsize=1 << 16)
 def hash_of(text: str) -> int:
-    """A place on the ring, 0..2^64-1, the same on every machine."""
+    """A position on the ring, 0..2^64-1, the same on every machine."""
     return int.from_bytes(blake2b(text.encode(), digest_size=8).digest(), "big")
 
 
 def partition_of(key: str, layout: Layout) -> Partition:
     """The partition of a key; it never changes."""
     if layout.partitioner == "range":
-        place = LETTERS.find(key[:1].lower())
-        return max(place, 0) * layout.partitions // len(LETTERS)
+        letter_index = LETTERS.find(key[:1].lower())
+        return max(letter_index, 0) * layout.partitions // len(LETTERS)
     return hash_of(key) * layout.partitions >> 64
 
 
@@ -64,7 +65,7 @@ class Ring:
     """The owners of all partitions, for these members."""
 
     def __init__(self, members: tuple[Member, ...], layout: Layout) -> None:
-        """Members sorted; at least one."""
+        """Compute the tokens of `members`, which must be sorted and not empty."""
         self.members = members
         self.layout = layout
         self._regions = sorted({member.region for member in members})
@@ -74,21 +75,21 @@ class Ring:
             for member in (members if layout.partitioner == "ring" else ())
             for number in range(layout.tokens)
         )
-        self._places = [token for token, _ in self._tokens]
+        self._positions = [token for token, _ in self._tokens]
         self._owners: dict[Partition, tuple[NodeId, ...]] = {}
         self._walks: dict[Partition, tuple[NodeId, ...]] = {}
 
     def owners(self, partition: Partition) -> tuple[NodeId, ...]:
         """The preference list: the N nodes that store the partition's keys, in order."""
-        found = self._owners.get(partition)
-        if found is None:
-            found = self._owners[partition] = tuple(member.node for member in self._choose(partition))
-        return found
+        owners = self._owners.get(partition)
+        if owners is None:
+            owners = self._owners[partition] = tuple(member.node for member in self._choose(partition))
+        return owners
 
     def stand_ins(self, partition: Partition) -> tuple[NodeId, ...]:
-        """The stand-ins for owners that are down: the nodes that come next, as many as there are owners."""
-        found = self._walks.get(partition)
-        if found is None:
+        """The fallback nodes for owners that are down: the next N nodes on the ring that are not owners."""
+        fallbacks = self._walks.get(partition)
+        if fallbacks is None:
             owners, limit = self.owners(partition), self.layout.replicas
             after = []
             for member in self._walk(partition):
@@ -96,8 +97,8 @@ class Ring:
                     after.append(member.node)
                     if len(after) == limit:
                         break
-            found = self._walks[partition] = tuple(after)
-        return found
+            fallbacks = self._walks[partition] = tuple(after)
+        return fallbacks
 
     def owned_by(self, node: NodeId) -> tuple[Partition, ...]:
         """All partitions that a node owns."""
@@ -116,39 +117,43 @@ class Ring:
         yield from members[first:]
         yield from members[:first]
 
-    def _clockwise(self, place: int) -> Iterator[Member]:
-        start = bisect_left(self._places, place)
-        met = set()
+    def _clockwise(self, position: int) -> Iterator[Member]:
+        start = bisect_left(self._positions, position)
+        visited = set()
         for offset in range(len(self._tokens)):
             _, member = self._tokens[(start + offset) % len(self._tokens)]
-            if member.node not in met:
-                met.add(member.node)
+            if member.node not in visited:
+                visited.add(member.node)
                 yield member
 
     def _choose(self, partition: Partition) -> list[Member]:
-        """The first N nodes on the ring that the spread over racks or regions allows, or else that it skipped."""
+        """The first N nodes on the ring that the spread over racks or regions allows, filled up with skipped nodes."""
         replicas, spread = self.layout.replicas, self.layout.spread
         most = -(-replicas // len(self._regions)) if spread == "regions" else replicas
         chosen: list[Member] = []
-        passed: list[Member] = []  # skipped: their rack or region has enough already
-        met: Counter[str] = Counter()  # by region
+        skipped: list[Member] = []  # their rack or region has enough already
+        visited: Counter[str] = Counter()  # by region
         for member in self._walk(partition):
-            met[member.region] += 1
+            visited[member.region] += 1
             racks = {(other.region, other.rack) for other in chosen} if spread != "nodes" else set()
-            fits = (member.region, member.rack) not in racks and self._room(chosen, member, most)
-            (chosen if fits else passed).append(member)
+            fits = (member.region, member.rack) not in racks and self._has_room(chosen, member, most)
+            (chosen if fits else skipped).append(member)
             if len(chosen) == replicas:
                 return chosen
-            if len(racks) == len(self._racks) and all(met[region] >= most for region in self._regions):
+            if len(racks) == len(self._racks) and all(visited[region] >= most for region in self._regions):
                 break  # no new rack is left, and enough nodes were skipped in each region
         for strict in (True, False):
-            for member in passed:
-                if len(chosen) < replicas and member not in chosen and (not strict or self._room(chosen, member, most)):
+            for member in skipped:
+                if (
+                    len(chosen) < replicas
+                    and member not in chosen
+                    and (not strict or self._has_room(chosen, member, most))
+                ):
                     chosen.append(member)
         return chosen
 
-    def _room(self, chosen: list[Member], member: Member, most: int) -> bool:
-        """Whether a member's region may have one more."""
+    def _has_room(self, chosen: list[Member], member: Member, most: int) -> bool:
+        """Whether the member's region has fewer than `most` chosen nodes."""
         return sum(other.region == member.region for other in chosen) < most
 
 

@@ -37,7 +37,7 @@ class KeptExpired(Message, frozen=True):
     """
 
     process: int
-    last: int = -1  # -1: the first alone
+    last: int = -1  # -1: only `process`
 
 
 Item: TypeAlias = KeptValue | KeptSession | KeptExpired

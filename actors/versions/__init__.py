@@ -2,9 +2,9 @@
 
 They are pure data: a clock holds the siblings of one key. `MECHANISMS` lists them by name.
 
-The replica that coordinates a write calls `update`; `sync` merges the clocks of two replicas. In all of them `sync` is
-commutative, associative and idempotent. The experiment `conflict-detection` measures their differences: lost writes,
-writes kept needlessly, and size.
+The replica that coordinates a write calls `update`; `sync` merges the clocks of two replicas, and is always
+commutative, associative and idempotent. The experiment `conflict-detection` measures how they differ: in lost writes,
+false conflicts, and size.
 """
 
 from collections.abc import Callable

@@ -11,7 +11,7 @@ NEVER = -1
 
 
 class Content(Message, frozen=True):
-    """One sibling. A deleted one, a tombstone, stays until no replica can bring the deleted value back."""
+    """One sibling. A tombstone stays until no replica can bring the deleted value back."""
 
     value: Value
     deleted_ns: int = NEVER  # wall clock of the coordinator that deleted it

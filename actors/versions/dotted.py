@@ -1,7 +1,7 @@
 """Dotted version vectors: each sibling has a dot of its own, beside the context that its writer had seen.
 
-The dot names the write itself, so two writes through one server stay apart, and the rest grows only with the servers
-that coordinate writes of this key.
+The dot identifies the write itself, so two writes through one server stay distinct, and the context grows only with the
+servers that coordinate writes of this key.
 
 Source: Preguiça, Baquero, Almeida, Fonte, Gonçalves, "Dotted version vectors: efficient causality tracking for
 distributed key-value stores", 2012, §4-5.
@@ -44,7 +44,7 @@ class DottedSiblings(Message, frozen=True):
 
     def known(self, actor: ActorId) -> int:
         dots = [dot for version in self.versions for dot in (version.dot, *version.past.vector, *version.past.dots)]
-        return max([n for known, n in dots if known == actor], default=0)
+        return max([n for dot_actor, n in dots if dot_actor == actor], default=0)
 
     def sync(self, other: "DottedSiblings") -> "DottedSiblings":
         """All versions but those in the past of another one (§5.1)."""
@@ -64,9 +64,9 @@ class DottedSiblings(Message, frozen=True):
 
 
 def update(clock: DottedSiblings, context: Context, content: Content, writer: Writer) -> tuple[DottedSiblings, Context]:
-    """Drop what the client had seen, and add its write under the replica's next dot (§5.2)."""
-    mine = [n for actor, n in context.dots if actor == writer.replica]
-    n = max(clock.known(writer.replica), counter(context.vector, writer.replica), *mine, 0) + 1
+    """Drop the versions that the client had seen, and add its write under the replica's next dot (§5.2)."""
+    own_counters = [n for actor, n in context.dots if actor == writer.replica]
+    n = max(clock.known(writer.replica), counter(context.vector, writer.replica), *own_counters, 0) + 1
     dot = (writer.replica, n)
     kept = [version for version in clock.versions if not context.covers(version.dot)]
     versions = sorted((*kept, DottedVersion(dot, context, content)), key=lambda version: version.dot)

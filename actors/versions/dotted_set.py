@@ -28,7 +28,7 @@ class DottedEntry(Message, frozen=True):
     live: tuple[Content | None, ...] = ()  # ends with a sibling, if there is any
 
     def siblings(self) -> Iterator[tuple[Dot, Content]]:
-        """Oldest first."""
+        """The siblings with their dots, oldest first."""
         first = self.n - len(self.live) + 1
         for n, content in enumerate(reversed(self.live), first):
             if content is not None:
@@ -50,7 +50,7 @@ class DottedSet(Message, frozen=True):
         return len(self.actors) + len(self.ahead)
 
     def dotted(self) -> Iterator[tuple[Dot, Content]]:
-        """The siblings with their dots, in the order of these."""
+        """The siblings with their dots, sorted by dot."""
         for entry in self.actors:
             yield from entry.siblings()
 
@@ -66,14 +66,14 @@ class DottedSet(Message, frozen=True):
         if self == other:
             return self
         mine, theirs = dict(self.dotted()), dict(other.dotted())
-        i_know, they_know = self.join(), other.join()
-        live = {dot: content for dot, content in mine.items() if dot in theirs or not they_know.covers(dot)}
-        live |= {dot: content for dot, content in theirs.items() if dot not in mine and not i_know.covers(dot)}
-        return _compact(i_know.join(they_know), live)
+        my_context, their_context = self.join(), other.join()
+        live = {dot: content for dot, content in mine.items() if dot in theirs or not their_context.covers(dot)}
+        live |= {dot: content for dot, content in theirs.items() if dot not in mine and not my_context.covers(dot)}
+        return _compact(my_context.join(their_context), live)
 
 
 def update(clock: DottedSet, context: Context, content: Content, writer: Writer) -> tuple[DottedSet, Context]:
-    """Drop what the context covers, and add the write as the replica's next event."""
+    """Drop the siblings that the context covers, and add the write as the replica's next event."""
     live = {dot: other for dot, other in clock.dotted() if not context.covers(dot)}
     known = clock.join().join(context)
     dot = (writer.replica, counter(known.vector, writer.replica) + 1)
@@ -81,12 +81,16 @@ def update(clock: DottedSet, context: Context, content: Content, writer: Writer)
 
 
 def _compact(known: Context, live: Mapping[Dot, Content]) -> DottedSet:
-    """The set of these siblings; each of them is covered by the vector of what is known."""
+    """The compact set of the `live` siblings, all of which `known.vector` must cover."""
     oldest: dict[ActorId, int] = {}
     for actor, n in live:
         oldest[actor] = min(n, oldest.get(actor, n))
     entries = tuple(
-        DottedEntry(actor, n, tuple([live.get((actor, each)) for each in range(n, oldest.get(actor, n + 1) - 1, -1)]))
+        DottedEntry(
+            actor,
+            n,
+            tuple([live.get((actor, counter_value)) for counter_value in range(n, oldest.get(actor, n + 1) - 1, -1)]),
+        )
         for actor, n in known.vector
     )
     return DottedSet(entries, known.dots)

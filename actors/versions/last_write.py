@@ -1,6 +1,6 @@
 """Last writer wins: one value for each key, the one with the latest wall-clock time.
 
-No conflict is ever seen: of two concurrent writes one vanishes, and with skewed clocks also a later one. At equal
+No conflict is ever seen: one of two concurrent writes is lost, and with skewed clocks so may a later write be. At equal
 stamps a tombstone beats a value, and the larger value the smaller.
 """
 
@@ -26,14 +26,14 @@ class LastWrite(Message, frozen=True):
         return 1 if self.content is not None else 0
 
     def join(self) -> Context:
-        """See `splitbrain.actors.versions.Siblings.join`; here the stamp, which later writes ignore."""
+        """The context is the stamp, which only `update_hybrid` uses."""
         return Context(((CLOCK, self.stamp_ns),) if self.stamp_ns else ())
 
     def known(self, _: int) -> int:
         return 0
 
     def sync(self, other: "LastWrite") -> "LastWrite":
-        """The later of two; of two at one time the higher by `rank`."""
+        """The later of two writes; `rank` breaks ties."""
         if self.content is None or other.content is None:
             return self if other.content is None else other
         mine, theirs = (self.stamp_ns, rank(self.content)), (other.stamp_ns, rank(other.content))
@@ -41,15 +41,15 @@ class LastWrite(Message, frozen=True):
 
 
 def update(clock: LastWrite, _: Context, content: Content, writer: Writer) -> tuple[LastWrite, Context]:
-    """Stamp a write with the coordinator's wall clock; it may lose to what is there."""
+    """Stamp a write with the coordinator's wall clock; it loses if the stored write has a later stamp."""
     dot: Dot = (CLOCK, writer.now_ns)
     return clock.sync(LastWrite(writer.now_ns, content)), Context((dot,))
 
 
 def update_hybrid(clock: LastWrite, seen: Context, content: Content, writer: Writer) -> tuple[LastWrite, Context]:
-    """The same by a hybrid logical clock: the stamp is later than that of all that the writer or this replica had seen.
+    """Stamp a write with a hybrid logical clock: later than all stamps that the client or this replica has seen.
 
-    It is one number, as in the paper of `actors/clocks/hybrid.py`: the last digits of the time are the counter.
+    The stamp is one number, as in the paper cited in `actors/clocks/hybrid.py`: the time's last digits are the counter.
     """
     seen_ns = max((n for _, n in seen.vector), default=0)
     stamp_ns = max(writer.now_ns, seen_ns + 1, clock.stamp_ns + 1)

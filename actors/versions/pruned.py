@@ -1,9 +1,9 @@
-"""Version vectors by client that a replica cuts to their newest entries, as Dynamo did to bound them.
+"""Version vectors by client that a replica truncates to their newest entries, as Dynamo did to bound their size.
 
-An entry's counter is the time of its client's last write, so the oldest entry has the smallest counter. A
-replica that holds an older version with an entry that was cut off takes the two for concurrent, though one had
-replaced the other: a false conflict. A write is sent whole and cut where it is stored, so only replicas that missed
-writes find any.
+An entry's counter is the time of its client's last write, so the oldest entry has the smallest counter. If a replica
+holds an older version with an entry that the newer one has lost, the two look concurrent, although one replaced the
+other: a false conflict. A write is sent in full and truncated where it is stored, so only replicas that missed writes
+see false conflicts.
 
 Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", 2007, §4.4 (clock truncation).
 """
@@ -16,7 +16,7 @@ MOST_ENTRIES = 10
 
 
 def update(clock: VectorSiblings, context: Context, content: Content, writer: Writer) -> tuple[VectorSiblings, Context]:
-    """A write counted by its client, with the time as its counter, and later than all that the client had seen."""
+    """Add a write as an event of its client. Its counter is the time, raised above all that the client had seen."""
     seen_ns = max((n for _, n in context.vector), default=0)
     dot = writer.client, max(writer.now_ns, seen_ns + 1, clock.known(writer.client) + 1)
     return written(clock, context, content, dot)

@@ -25,9 +25,9 @@ EMPTY: Vector = ()
 
 
 def counter(vector: Vector, actor: ActorId) -> int:
-    """The last known dot of this actor; 0 for none."""
-    for known, n in vector:
-        if known == actor:
+    """The counter of this actor's last known dot; 0 for none."""
+    for other, n in vector:
+        if other == actor:
             return n
     return 0
 
@@ -63,7 +63,7 @@ def descends(later: Vector, earlier: Vector) -> bool:
 
 
 class Context(Message, frozen=True):
-    """What a client has seen of a key: a vector, and dots beyond its gaps (sorted, none of them covered by it)."""
+    """The events that a client has seen of a key: a vector, plus sorted dots that the vector does not cover."""
 
     vector: Vector = EMPTY
     dots: tuple[Dot, ...] = ()
@@ -77,7 +77,7 @@ class Context(Message, frozen=True):
         return {dot for dot in events if counters.get(dot[0], 0) >= dot[1] or dot in dots}
 
     def plus(self, dot: Dot) -> "Context":
-        """The context that knows one more event."""
+        """This context with one more event."""
         if not self.dots and dot[1] == counter(self.vector, dot[0]) + 1:
             return Context(raised(self.vector, dot))  # the most frequent case by far, with a tenth of the work
         return self if self.covers(dot) else _compact(dict(self.vector), [*self.dots, dot])
@@ -92,21 +92,21 @@ class Context(Message, frozen=True):
 
 def _compact(counters: dict[ActorId, int], dots: list[Dot]) -> Context:
     """Close gaps: a dot that follows its actor's counter raises it."""
-    apart = []
+    beyond_gap = []
     for actor, n in sorted(set(dots)):
         known = counters.get(actor, 0)
         if n == known + 1:
             counters[actor] = n
         elif n > known:
-            apart.append((actor, n))
-    return Context(tuple(sorted(counters.items())), tuple(apart))
+            beyond_gap.append((actor, n))
+    return Context(tuple(sorted(counters.items())), tuple(beyond_gap))
 
 
 NOTHING_SEEN = Context()
 
 
 class UnreadableContext(ValueError):
-    """A context token that no server of this system gave."""
+    """A context token that no server of this system issued."""
 
 
 _encode = msgspec.msgpack.Encoder().encode

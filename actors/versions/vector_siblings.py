@@ -1,8 +1,8 @@
-"""Version vectors, one a sibling, with an entry for each client or for each server that wrote.
+"""Version vectors, one for each sibling, with an entry for each client or for each server that wrote.
 
 By client they distinguish concurrent writes, but grow with every client that ever wrote. By server they stay small, but
 lose writes: a server's counter doesn't show *which* of two writes through it a client had seen, so the second write by
-a client that saw nothing replaces the first (zoo: a version vector a server in place of a dot).
+a client that saw nothing replaces the first (the mutant `vector-by-server`).
 
 Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", 2007, §4.4; Preguiça and others,
 "Dotted version vectors: efficient causality tracking for distributed key-value stores", 2012, §3.
@@ -14,7 +14,7 @@ from splitbrain.actors.versions.vector import EMPTY, ActorId, Context, Dot, Vect
 
 
 class VectorVersion(Message, frozen=True):
-    """One sibling and all that its writer is taken to have seen, itself included."""
+    """One sibling, and the events that its writer is assumed to have seen, its own included."""
 
     vector: Vector
     content: Content
@@ -62,14 +62,14 @@ class VectorSiblings(Message, frozen=True):
 def update_by_client(
     clock: VectorSiblings, context: Context, content: Content, writer: Writer
 ) -> tuple[VectorSiblings, Context]:
-    """A write counted by its client."""
+    """Add a write as the next event of its client."""
     return written(clock, context, content, (writer.client, latest(clock, context, writer.client) + 1))
 
 
 def update_by_server(
     clock: VectorSiblings, context: Context, content: Content, writer: Writer
 ) -> tuple[VectorSiblings, Context]:
-    """A write counted by the replica that coordinates it."""
+    """Add a write as the next event of the replica that coordinates it."""
     return written(clock, context, content, (writer.replica, latest(clock, context, writer.replica) + 1))
 
 
@@ -79,6 +79,6 @@ def latest(clock: VectorSiblings, context: Context, actor: ActorId) -> int:
 
 
 def written(clock: VectorSiblings, context: Context, content: Content, dot: Dot) -> tuple[VectorSiblings, Context]:
-    """Add a write as this event, in the place of what its client had seen."""
+    """Add a write as event `dot`, replacing the versions that its client had seen."""
     vector = raised(context.vector, dot)
     return clock.sync(VectorSiblings((VectorVersion(vector, content),))), Context(vector)
