@@ -20,7 +20,7 @@ from splitbrain.actors.clocks.hybrid import Stamp
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Node
 
-LOOK_AGAIN_NS = 100_000  # the shortest sleep; else a frozen clock would be polled in a busy loop
+MIN_SLEEP_NS = 100_000  # the shortest sleep; else a frozen clock would be polled in a busy loop
 
 
 class Interval(NamedTuple):
@@ -59,4 +59,4 @@ class IntervalClock:
             sleep: `Service.sleep`.
         """
         while (left_ns := stamp.time_ns - self.now().earliest_ns) >= 0:
-            await sleep(max(left_ns + 1, LOOK_AGAIN_NS))
+            await sleep(max(left_ns + 1, MIN_SLEEP_NS))

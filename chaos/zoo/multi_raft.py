@@ -9,9 +9,9 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor, Stored
 from splitbrain.actors.protocols.multi_raft.machine import Part, RangeMachine
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft, Snapshots
-from splitbrain.actors.protocols.multi_raft.ranges import UNKNOWN, place_of
+from splitbrain.actors.protocols.multi_raft.ranges import UNKNOWN, key_hash
 from splitbrain.actors.protocols.multi_raft.replica import Replica
-from splitbrain.actors.protocols.multi_raft.replica_node import own
+from splitbrain.actors.protocols.multi_raft.replica_node import scoped
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.actors.state.snapshot import Item, KeptValue, Snapshot
 from splitbrain.chaos.zoo.fact import Fact
@@ -49,7 +49,7 @@ class MergesWhileOpenMachine(RangeMachine):
     """The state machine of that mutant."""
 
     def holds(self, key: str) -> bool:
-        return self.first <= place_of(key) < self.end
+        return self.first <= key_hash(key) < self.end
 
 
 class MergesWhileOpen(MultiRaft):
@@ -155,7 +155,7 @@ class NumberComesAgain(MultiRaft):
 
     def new_group(self) -> int:
         self.made += 1
-        self.node.save(**{own("made", UNKNOWN): self.made})
+        self.node.save(**{scoped("made", UNKNOWN): self.made})
         return self.settings.groups + (self.made - 1) * len(self.node.peers) + self.node.id + 1
 
 

@@ -7,7 +7,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.multi_raft.messages import Absorb, Removed
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
-from splitbrain.actors.protocols.multi_raft.neighbours import Heard, Load, Neighbours
+from splitbrain.actors.protocols.multi_raft.neighbours import LivePeer, Load, Neighbours
 from splitbrain.actors.protocols.multi_raft.ranges import Range
 from splitbrain.actors.protocols.multi_raft.replica import Replica
 from splitbrain.actors.protocols.multi_raft.sleep import Sleep
@@ -150,7 +150,7 @@ class MissesItselfNeighbours(Neighbours):
         if server == self.node.id:
             now_ns = self.node.monotonic_ns()
             self.missing.pop(server, None)
-            self.heard[server] = Heard(incarnation, now_ns, now_ns, load)
+            self.heard[server] = LivePeer(incarnation, now_ns, now_ns, load)
         return super().hear(server, incarnation, load)
 
 

@@ -15,7 +15,7 @@ from splitbrain.actors.node import Actor, Stored
 from splitbrain.actors.protocols.multi_raft.machine import Part
 from splitbrain.actors.protocols.multi_raft.messages import Absorb, Removed
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
-from splitbrain.actors.protocols.multi_raft.ranges import PLACES, Range
+from splitbrain.actors.protocols.multi_raft.ranges import HASH_SPACE, Range
 from splitbrain.actors.protocols.multi_raft.replica import Replica
 from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.protocols.raft.messages import AppendEntries, Vote
@@ -150,7 +150,7 @@ def test_a_group_whose_log_has_rotten_does_not_begin_anew(kind: type[Actor], fai
     disk = Stored({"term/9": 2, "voted_for/9": 1}, {"log/9": []}, rotten={"log/9": 3})
     server: Any = kind(FakeNode(0, disk=disk), MultiRaftSettings(groups=2))
     server.start()
-    part = Part(Range(9, PLACES // 2, PLACES, (), 1), ())
+    part = Part(Range(9, HASH_SPACE // 2, HASH_SPACE, (), 1), ())
     server.begin_group(part, Configuration((0, 1, 2)), leads=False)
     assert server.replicas[9].lacks_promises() != fails
 
@@ -183,8 +183,8 @@ def test_copies_of_a_command_that_nobody_can_take_are_one(kind: type[Actor], fai
 @right_and("remembers-lost-offer")
 def test_an_offer_is_taken_anew_after_a_later_leader_has_overwritten_it(kind: type[Actor], fails: bool) -> None:
     replica = replica_of(kind)
-    part = Part(Range(2, PLACES // 2, PLACES, (), 1), ())
-    offer = Absorb(1, PLACES // 2, msgspec.json.encode(part).decode())
+    part = Part(Range(2, HASH_SPACE // 2, HASH_SPACE, (), 1), ())
+    offer = Absorb(1, HASH_SPACE // 2, msgspec.json.encode(part).decode())
     lead(replica)
     replica.on_absorb(1, offer)
     assert replica.log[2].command.function == "absorb"
@@ -233,8 +233,8 @@ def test_a_closed_group_appends_nothing_for_its_closed_neighbour(kind: type[Acto
     """It offers its own data only while all of its log is committed."""
     replica = replica_of(kind)
     lead(replica)
-    replica.machine.first, replica.machine.end, replica.machine.is_closed = 1, PLACES // 2, True
-    part = msgspec.json.encode(Part(Range(9, PLACES // 2, PLACES, (0, 1, 2)), ())).decode()
+    replica.machine.first, replica.machine.end, replica.machine.is_closed = 1, HASH_SPACE // 2, True
+    part = msgspec.json.encode(Part(Range(9, HASH_SPACE // 2, HASH_SPACE, (0, 1, 2)), ())).decode()
     before = replica.log.last_index
-    replica.on_absorb(1, Absorb(1, PLACES // 2, part))
+    replica.on_absorb(1, Absorb(1, HASH_SPACE // 2, part))
     assert (replica.log.last_index > before) is fails

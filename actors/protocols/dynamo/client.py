@@ -23,14 +23,14 @@ READS = ("read", "get")
 WRITES = ("write", "put", "delete")
 
 
-class Seen(msgspec.Struct, frozen=True):
+class KeyView(msgspec.Struct, frozen=True):
     """A process's view of a key: its last context, and the values that this context covers."""
 
     context: bytes
     values: tuple[Value, ...]
 
 
-UNSEEN = Seen(b"", ())
+EMPTY_VIEW = KeyView(b"", ())
 
 
 class ContextWorkload(SettlingWorkload, frozen=True):
@@ -49,13 +49,13 @@ class ContextClient(SettlingClient):
     functions: ClassVar = (*READS, *WRITES, "scan")
     volatile: ClassVar = {
         **SettlingClient.volatile,
-        "sessions": dict[int, dict[str, Seen]],
+        "sessions": dict[int, dict[str, KeyView]],
         "planned": dict[int, Call],
     }
 
     def __init__(self, node: Node, settings: ClientSettings) -> None:
         super().__init__(node, settings)
-        self.sessions: dict[int, dict[str, Seen]] = {}
+        self.sessions: dict[int, dict[str, KeyView]] = {}
         self.planned: dict[int, Call] = {}  # process -> the put that follows its current read
 
     def next_call(self, slot: Slot) -> Call:
@@ -83,8 +83,8 @@ class ContextClient(SettlingClient):
             return call.value
         return (call.value, *self.seen_by(slot.process, key).values)  # type: ignore[arg-type]
 
-    def seen_by(self, process: int, key: str) -> Seen:
-        return self.sessions.get(process, {}).get(key, UNSEEN)
+    def seen_by(self, process: int, key: str) -> KeyView:
+        return self.sessions.get(process, {}).get(key, EMPTY_VIEW)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
         """The request carries its process's context."""
@@ -127,7 +127,7 @@ class ContextClient(SettlingClient):
             return
         if command.function in (*READS, *WRITES):
             values = answer.siblings if command.function in READS else self.written(command)
-            self.sessions.setdefault(answer.process, {})[command.key] = Seen(answer.context, values)
+            self.sessions.setdefault(answer.process, {})[command.key] = KeyView(answer.context, values)
         self.end(slot, None, self.result(command, answer))
 
     def written(self, command: Command) -> tuple[Value, ...]:

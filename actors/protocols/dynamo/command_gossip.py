@@ -11,7 +11,7 @@ from splitbrain.actors.operator import ChangeMembers, CommandRefused
 from splitbrain.actors.protocols.dynamo.membership_gossip import Exchange
 from splitbrain.actors.protocols.dynamo.ring_commands import RingCommands, names_of
 
-UNASKED = -1  # the request number of an exchange that nobody requested
+UNSOLICITED = -1  # the request number of an exchange that nobody requested
 
 
 class CommandExchange(Message, frozen=True):
@@ -73,7 +73,7 @@ class CommandGossip(RingCommands):
         """If a peer repeats a command that has ended, it has missed the outcome: send it an exchange."""
         super().on_change_members(sender, change)
         if sender in self.others and change.command in self.ended:
-            self.exchange_with(sender, answer=False, question=UNASKED)
+            self.exchange_with(sender, answer=False, question=UNSOLICITED)
 
     handlers: ClassVar = {
         **RingCommands.handlers,

@@ -26,14 +26,14 @@ from splitbrain.actors.state.consistency import quorums_of, requirements
 from splitbrain.actors.state.ring import partition_of
 from splitbrain.actors.workload import Workload
 
-ADD_UP = 3
+STACKED_DELAYS = 3
 """The number of faults that may delay one message."""
 
 ROUNDS = 8
 """The rounds of anti-entropy in which two owners of a key very likely compare; each draws its partner at random."""
 
 
-class Counting(msgspec.Struct):
+class PendingScan(msgspec.Struct):
     """A scan that still waits for shards."""
 
     client: NodeId
@@ -48,14 +48,14 @@ class Dynamo(PlainRequests):
     """One server."""
 
     client_type = ContextClient
-    volatile: ClassVar = {**PlainRequests.volatile, "counting": dict[int, Counting]}
+    volatile: ClassVar = {**PlainRequests.volatile, "counting": dict[int, PendingScan]}
 
     @classmethod
     def bounds(cls, settings: DynamoSettings) -> tuple[Bound, ...]:
         """Bound message delays: a copy that is still in flight when its tombstone is collected resurrects the value."""
         if settings.tombstones == "keep":
             return ()
-        most_ns, why = settings.tombstone_grace_ns / ADD_UP, "a tombstone must outlive every late message"
+        most_ns, why = settings.tombstone_grace_ns / STACKED_DELAYS, "a tombstone must outlive every late message"
         return tuple(Bound(fault, "time_ns", most_ns, why) for fault in ("delay", "jitter", "reorder", "slow_fsync"))
 
     @classmethod
@@ -88,7 +88,7 @@ class Dynamo(PlainRequests):
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
-        self.counting: dict[int, Counting] = {}
+        self.counting: dict[int, PendingScan] = {}
 
     def start(self) -> None:
         """Start all layers; the first server emits the store's quorum configuration."""
@@ -117,7 +117,7 @@ class Dynamo(PlainRequests):
             owners = self.ring.owners(partition)
             shards.setdefault(next(filter(self.is_up, owners), owners[0]), []).append(partition)
         self.ops += 1
-        self.counting[self.ops] = Counting(client, scan.process, scan.serial, len(shards), list(shards))
+        self.counting[self.ops] = PendingScan(client, scan.process, scan.serial, len(shards), list(shards))
         for node, shard_partitions in shards.items():
             self.node.send(node, CountKeys(self.ops, tuple(shard_partitions), scan.first, scan.last))
         self.await_until(self.ops)

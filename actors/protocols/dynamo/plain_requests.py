@@ -18,7 +18,7 @@ from splitbrain.actors.request import Command, Reply, Request
 FUNCTIONS = ("read", "get", "write", "delete")
 
 
-class Asked(msgspec.Struct):
+class PendingRequest(msgspec.Struct):
     """An open request on this server."""
 
     client: NodeId
@@ -29,11 +29,11 @@ class Asked(msgspec.Struct):
 class PlainRequests(LastMember):
     """The layer that turns a plain request into a get and a put to this same node, as a client with contexts would."""
 
-    volatile: ClassVar = {**LastMember.volatile, "asked": dict[int, Asked]}
+    volatile: ClassVar = {**LastMember.volatile, "asked": dict[int, PendingRequest]}
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
-        self.asked: dict[int, Asked] = {}  # by process, which has one command open
+        self.asked: dict[int, PendingRequest] = {}  # by process, which has one command open
 
     def on_request(self, client: NodeId, request: Request) -> None:
         """Start a request with a get, which yields the context."""
@@ -44,7 +44,7 @@ class PlainRequests(LastMember):
         pending = self.asked.get(command.process)
         if pending is not None and pending.command.serial >= command.serial:
             return  # a duplicate
-        self.asked[command.process] = Asked(client, command)
+        self.asked[command.process] = PendingRequest(client, command)
         self.node.send(self.node.id, Get(command.process, command.serial, command.key))
 
     def on_answer(self, _: NodeId, answer: Answer) -> None:

@@ -38,7 +38,7 @@ def live(clock: Clock | None) -> tuple[Content, ...]:
     return tuple([content for content in clock.siblings if not content.is_tombstone])
 
 
-class Mark(NamedTuple):
+class ClockSummary(NamedTuple):
     """A summary of a key's clock."""
 
     fingerprint: int
@@ -98,10 +98,10 @@ class Replica(RingView):
             tree = self.trees[partition] = Merkle()
         return tree
 
-    def index(self, key: str, record: Record) -> Mark:
+    def index(self, key: str, record: Record) -> ClockSummary:
         """Store a record in memory."""
         encoded = encode(record.clock)
-        summary = Mark(fingerprint_of(encoded), len(encoded))
+        summary = ClockSummary(fingerprint_of(encoded), len(encoded))
         self.store[key] = record
         self.fingerprints[key] = summary.fingerprint
         self.index_change(key, summary.fingerprint)
@@ -118,7 +118,7 @@ class Replica(RingView):
             self.node.save(**{KEY + key: record})
         self.tell_held(key, summary, record.clock)
 
-    def tell_held(self, key: str, mark: Mark, clock: Clock) -> None:
+    def tell_held(self, key: str, mark: ClockSummary, clock: Clock) -> None:
         siblings = clock.siblings
         size = mark.size_bytes - len(encode(siblings))
         alive = sum([not content.is_tombstone for content in siblings])

@@ -42,14 +42,14 @@ RINGS = "rings"
 """The key on disk for the records of the nodes that have changed state, and the former rings."""
 
 
-class Former(NamedTuple):
+class FormerRing(NamedTuple):
     """A former ring, as the state changes that led to it, and the time until which its owners still get writes."""
 
     moves: tuple[Move, ...]
     until_ns: int  # this node's monotonic clock
 
 
-class Remembered(msgspec.Struct, frozen=True):
+class SavedRings(msgspec.Struct, frozen=True):
     """The rings that a node keeps on disk, for after a restart."""
 
     moved: tuple[Rumour, ...]
@@ -84,7 +84,7 @@ class RingView(PhiDetector):
 
     settings: DynamoSettings
     settings_type: ClassVar = DynamoSettings
-    volatile: ClassVar = {**PhiDetector.volatile, "formers": list[Former], "away": bool}
+    volatile: ClassVar = {**PhiDetector.volatile, "formers": list[FormerRing], "away": bool}
     __slots__ = ("_needs", "_write_rings", "away", "formers", "here", "layout", "moves", "next_ring", "ring")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
@@ -93,7 +93,7 @@ class RingView(PhiDetector):
         regions = node.regions
         self.here = regions[node.id]
         self._needs: dict[tuple[Level | str, tuple[NodeId, ...]], Requirements] = {}
-        self.formers: list[Former] = []  # the oldest first
+        self.formers: list[FormerRing] = []  # the oldest first
         self.away = False  # whether it was down, paused or cut off, and has not learned the current ring since
         self.rings_changed()
 
@@ -101,9 +101,9 @@ class RingView(PhiDetector):
         """Load the rings from disk; the owners in former rings get writes for another settling time."""
         saved = self.node.load().facts.get(RINGS)
         if saved is not None:
-            remembered = msgspec.convert(saved, Remembered)
+            remembered = msgspec.convert(saved, SavedRings)
             self.records |= {record.node: record for record in remembered.moved}
-            self.formers = [Former(moves, self.settled_ns()) for moves in remembered.formers]
+            self.formers = [FormerRing(moves, self.settled_ns()) for moves in remembered.formers]
         super().start()
         self.rings_changed()
         self.await_settled()
@@ -200,7 +200,7 @@ class RingView(PhiDetector):
         before, moves, old_write_rings = self.ring, self.moves, self.write_rings()
         self.rings_changed()
         if self.ring.members != before.members:
-            self.formers = [*self.formers, Former(moves, self.settled_ns())]
+            self.formers = [*self.formers, FormerRing(moves, self.settled_ns())]
             self.rings_changed()
             self.await_settled()
         self.remember_rings()
@@ -273,7 +273,7 @@ class RingView(PhiDetector):
         moved = (record for _, record in sorted(self.records.items()) if self.has_ever_moved(record))
         healthy = tuple(msgspec.structs.replace(record, health=ALIVE) for record in moved)
         formers = tuple(former.moves for former in self.formers)
-        self.node.save(**{RINGS: Remembered(healthy, formers)})
+        self.node.save(**{RINGS: SavedRings(healthy, formers)})
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
         """Called after the rings have changed, with the write rings from before; layers above override it."""

@@ -24,7 +24,7 @@ from splitbrain.actors.protocols.dynamo.ring import seat_of
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import MS
 
-GO_ON_EVERY_NS = 500 * MS
+RETRY_EVERY_NS = 500 * MS
 COMMANDS = "commands"
 """The key on disk for all commands received, and the outcomes of those that have ended."""
 
@@ -34,7 +34,7 @@ NO_SEAT = "{} is no member, whose place it could take"
 MEMBER_ALREADY = "{} is a member, and can't take the place of {}"
 
 
-class Heard(msgspec.Struct, frozen=True):
+class SavedCommands(msgspec.Struct, frozen=True):
     """The commands as they are on disk."""
 
     commands: tuple[ChangeMembers, ...]
@@ -68,7 +68,7 @@ class RingCommands(LostPartitions):
         super().start()
         fact = self.node.load().facts.get(COMMANDS)
         if fact is not None:
-            saved = msgspec.convert(fact, Heard)
+            saved = msgspec.convert(fact, SavedCommands)
             self.commands, self.ended = {change.command: change for change in saved.commands}, list(saved.ended)
             self.refusals, self.done = list(saved.refusals), list(saved.done)
             self.report_ends()
@@ -91,7 +91,7 @@ class RingCommands(LostPartitions):
         self.go_on()
 
     def remember_commands(self) -> None:
-        saved = Heard(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals), tuple(self.done))
+        saved = SavedCommands(tuple(self.commands.values()), tuple(self.ended), tuple(self.refusals), tuple(self.done))
         self.node.save(**{COMMANDS: saved})
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
@@ -146,7 +146,7 @@ class RingCommands(LostPartitions):
                     self.end(outcome)
         if len(self.ended) < len(self.commands) and not self.repeats_soon:
             self.repeats_soon = True  # or a stream of duplicates would postpone the timer for ever
-            self.node.set_timer("commands", GO_ON_EVERY_NS)
+            self.node.set_timer("commands", RETRY_EVERY_NS)
 
     def end(self, outcome: CommandDone | CommandRefused) -> None:
         """Save the outcome of a command, and report it."""

@@ -25,7 +25,7 @@ from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 TAKEN = "taken "  # prefix of such puts among the facts on disk: "taken 5 0"
 
 
-class Taken(msgspec.Struct):
+class AcceptedPut(msgspec.Struct):
     """The last put from a client slot that this node accepted, with its reply if it has one."""
 
     serial: int
@@ -42,7 +42,7 @@ class Taken(msgspec.Struct):
         return (self.process, self.serial) > (put.process, put.serial)
 
 
-def seat_of(client: NodeId, put: Put) -> tuple[NodeId, int]:
+def slot_of_put(client: NodeId, put: Put) -> tuple[NodeId, int]:
     """The client slot of a put: the client's node, and the first process of the slot."""
     return client, put.process if put.replaces < 0 else put.replaces
 
@@ -50,11 +50,11 @@ def seat_of(client: NodeId, put: Put) -> tuple[NodeId, int]:
 class TakenPuts(Replica):
     """The layer that remembers the last put of each client slot."""
 
-    volatile: ClassVar = {**Replica.volatile, "taken": dict[tuple[NodeId, int], Taken]}
+    volatile: ClassVar = {**Replica.volatile, "taken": dict[tuple[NodeId, int], AcceptedPut]}
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
-        self.taken: dict[tuple[NodeId, int], Taken] = {}  # by client and slot
+        self.taken: dict[tuple[NodeId, int], AcceptedPut] = {}  # by client and slot
 
     def start(self) -> None:
         """Load the puts from disk."""
@@ -63,14 +63,14 @@ class TakenPuts(Replica):
             if name.startswith(TAKEN):
                 client, slot = name.removeprefix(TAKEN).split(" ")
                 process, serial, passed_to = value
-                self.taken[int(client), int(slot)] = Taken(serial, None, process, passed_to)
+                self.taken[int(client), int(slot)] = AcceptedPut(serial, None, process, passed_to)
 
     def is_taken(self, client: NodeId, put: Put) -> bool:
         """Whether a put is a duplicate or outdated. A duplicate that was answered gets the same reply again.
 
         A put that this node forwarded may return if the client also tried another server. Then it counts as new here.
         """
-        last = self.taken.get(seat_of(client, put))
+        last = self.taken.get(slot_of_put(client, put))
         if last is None or not last.is_of(put):
             return last is not None and last.is_later_than(put)
         if last.answer is not None:
@@ -79,10 +79,10 @@ class TakenPuts(Replica):
 
     def take(self, client: NodeId, put: Put, *, passed_to: NodeId | None = None) -> None:
         """Record the put as the last one of its slot."""
-        self.taken[seat_of(client, put)] = Taken(put.serial, None, put.process, passed_to)
+        self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, None, put.process, passed_to)
         self.save_taken(client, put, passed_to)
 
     def save_taken(self, client: NodeId, put: Put, passed_to: NodeId | None) -> None:
         """Save the put, even with replicas in memory: a duplicate after a restart must make no second event."""
-        _, slot = seat_of(client, put)
+        _, slot = slot_of_put(client, put)
         self.node.save(**{f"{TAKEN}{client} {slot}": (put.process, put.serial, passed_to)})

@@ -16,10 +16,10 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.anti_entropy import AntiEntropy
 from splitbrain.actors.protocols.dynamo.messages import AskForgotten, Forget, Record, SameHeld
-from splitbrain.actors.protocols.dynamo.replica import Mark, live
+from splitbrain.actors.protocols.dynamo.replica import ClockSummary, live
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 
-LOOKS = 4  # checks in a grace period
+CHECKS_PER_GRACE = 4  # checks in a grace period
 
 
 class Tombstones(AntiEntropy):
@@ -50,13 +50,13 @@ class Tombstones(AntiEntropy):
     def look_later(self) -> None:
         """Schedule the next check of deleted keys, if there are any."""
         if self.deleted_ns and self.settings.tombstones != "keep":
-            every_ns = self.settings.tombstone_grace_ns // LOOKS
+            every_ns = self.settings.tombstone_grace_ns // CHECKS_PER_GRACE
             has_replicas = min(self.settings.n, len(self.node.peers)) > 1
             if not every_ns and self.settings.tombstones == "confirmed" and has_replicas:
                 every_ns = self.settings.timeout_ns  # each check begins a new round, which must have time to end
             self.node.set_timer("collect", every_ns + 1)
 
-    def index(self, key: str, record: Record) -> Mark:
+    def index(self, key: str, record: Record) -> ClockSummary:
         """Also record since when the key has only tombstones."""
         if live(record.clock):
             self.deleted_ns.pop(key, None)

@@ -15,7 +15,7 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.messages import Answer, Forwarded, Put, Record, ReplicaWrote, WriteReplica
 from splitbrain.actors.protocols.dynamo.replica import live
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
-from splitbrain.actors.protocols.dynamo.taken_puts import Taken, TakenPuts, seat_of
+from splitbrain.actors.protocols.dynamo.taken_puts import AcceptedPut, TakenPuts, slot_of_put
 from splitbrain.actors.state.consistency import Level, Requirements, met
 from splitbrain.actors.versions import Clock
 from splitbrain.actors.versions.content import NEVER, Content, Writer
@@ -90,7 +90,7 @@ class Writes(TakenPuts):
 
     def coordinator_of(self, client: NodeId, put: Put) -> NodeId:
         """The node that makes a put's event. A duplicate gets the same node, or there would be two events."""
-        last = self.taken.get(seat_of(client, put))
+        last = self.taken.get(slot_of_put(client, put))
         if last is not None and last.is_later_than(put):
             return self.node.id
         if last is not None and last.is_of(put):
@@ -145,7 +145,7 @@ class Writes(TakenPuts):
             silent=[],
             began_ns=self.node.monotonic_ns(),
             acked=[],
-            seat=seat_of(client, put)[1],
+            seat=slot_of_put(client, put)[1],
         )
         self.writing[self.ops] = op
         self.send_copies(self.ops, op, targets, Record(self.mechanism.cut(record.clock), record.epoch))
@@ -162,7 +162,7 @@ class Writes(TakenPuts):
     def refuse(self, client: NodeId, put: Put, error: str) -> None:
         """Refuse a put definitely: neither it nor a later duplicate has any effect."""
         answer = Answer(put.process, put.serial, error)
-        self.taken[seat_of(client, put)] = Taken(put.serial, answer, put.process)
+        self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, answer, put.process)
         self.node.send(client, answer)
 
     def event_for(self, put: Put, context: Context) -> tuple[Record, Context]:

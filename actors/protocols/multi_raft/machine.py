@@ -15,7 +15,7 @@ from collections.abc import Iterable
 import msgspec
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.protocols.multi_raft.ranges import Range, place_of
+from splitbrain.actors.protocols.multi_raft.ranges import Range, key_hash
 from splitbrain.actors.request import Command
 from splitbrain.actors.state.key_value import KeyValue
 from splitbrain.actors.state.machine import Answer
@@ -39,7 +39,7 @@ class Part(msgspec.Struct, frozen=True):
     absorbed: tuple[int, ...] = ()
 
 
-class Held(msgspec.Struct, frozen=True):
+class RangeState(msgspec.Struct, frozen=True):
     """A group's range and merge state, as stored in its snapshot."""
 
     first: int
@@ -62,7 +62,7 @@ class RangeMachine(KeyValue):
 
     def holds(self, key: str) -> bool:
         """Whether this group serves a key."""
-        return not self.is_closed and self.first <= place_of(key) < self.end
+        return not self.is_closed and self.first <= key_hash(key) < self.end
 
     @property
     def is_on_offer(self) -> bool:
@@ -102,11 +102,11 @@ class RangeMachine(KeyValue):
         right = msgspec.structs.replace(new, end=self.end, version=self.version)
         self.born.append((at, Part(right, self.part_from(new.first), self.absorbed)))
         self.end = new.first
-        self.values = {key: value for key, value in self.values.items() if place_of(key) < self.end}
+        self.values = {key: value for key, value in self.values.items() if key_hash(key) < self.end}
 
     def part_from(self, first: int) -> tuple[Item, ...]:
         """The values whose key hashes are `first` or above, and all client sessions."""
-        values = (KeptValue(key, self.values[key]) for key in sorted(self.values) if place_of(key) >= first)
+        values = (KeptValue(key, self.values[key]) for key in sorted(self.values) if key_hash(key) >= first)
         return (*values, *self.sessions_from_now())
 
     def sessions_from_now(self) -> tuple[Item, ...]:
@@ -151,13 +151,13 @@ class RangeMachine(KeyValue):
         self.values, self.sessions, self.expired = {}, {}, {}
 
     def items(self) -> tuple[Item, ...]:
-        state = Held(self.first, self.end, self.version, self.is_closed, self.absorbed)
+        state = RangeState(self.first, self.end, self.version, self.is_closed, self.absorbed)
         return (KeptValue(HELD, msgspec.json.encode(state).decode()), *super().items())
 
     def load(self, items: Iterable[Item]) -> None:
         all_items = tuple(items)
         super().load(all_items)
         text = self.values.pop(HELD, None)
-        state = msgspec.json.decode(str(text), type=Held) if text is not None else Held(0, 0, 0, False, ())
+        state = msgspec.json.decode(str(text), type=RangeState) if text is not None else RangeState(0, 0, 0, False, ())
         self.first, self.end, self.version = state.first, state.end, state.version
         self.is_closed, self.absorbed = state.is_closed, state.absorbed

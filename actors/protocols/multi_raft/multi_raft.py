@@ -21,14 +21,14 @@ from splitbrain.actors.events.groups import InGroup, OfGroup, RoleInGroup
 from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Actor, Node, Stored
-from splitbrain.actors.protocols.multi_raft.alarms import TIMER, Alarms, Timer
+from splitbrain.actors.protocols.multi_raft.group_timers import TIMER, GroupTimers, Timer
 from splitbrain.actors.protocols.multi_raft.machine import OWN, Part, RangeMachine
 from splitbrain.actors.protocols.multi_raft.messages import Absorb, BetweenReplicas, Move, Rest, Resting, Room, ToGroups
 from splitbrain.actors.protocols.multi_raft.moves import next_holder, next_leader
 from splitbrain.actors.protocols.multi_raft.neighbours import Load, Neighbours
 from splitbrain.actors.protocols.multi_raft.ranges import first_ranges
 from splitbrain.actors.protocols.multi_raft.replica import Replica
-from splitbrain.actors.protocols.multi_raft.replica_node import GroupLogs, ReplicaNode, own, parted
+from splitbrain.actors.protocols.multi_raft.replica_node import GroupLogs, ReplicaNode, scoped, split_scoped
 from splitbrain.actors.protocols.multi_raft.router import Router
 from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.protocols.raft.messages import (
@@ -79,7 +79,7 @@ class MultiRaft(Router):
         super().__init__(node, settings, first)
         self.first = {key_range.group: key_range for key_range in first}
         self.neighbours = Neighbours(node, settings)
-        self.alarms = Alarms(node)
+        self.alarms = GroupTimers(node)
         self.snapshots: dict[int, Snapshot] = {}
         self.letters: dict[tuple[NodeId, bool], list[tuple[int, BetweenReplicas]]] = defaultdict(list)
         self.beating: set[int] = set()  # groups whose heartbeat goes out with the server's next one
@@ -105,7 +105,7 @@ class MultiRaft(Router):
         parts: dict[int, Stored] = defaultdict(Stored)
         for kind in ("facts", "logs", "rotten"):
             for name, value in getattr(stored, kind).items():
-                local_name, group = parted(name)
+                local_name, group = split_scoped(name)
                 getattr(parts[group], kind)[local_name] = value
         for group, snapshot in self.snapshots.items():
             parts[group].snapshot = snapshot
@@ -137,8 +137,8 @@ class MultiRaft(Router):
         facts = {"term": 1, "voted_for": None}
         if existing is not None and existing.term > 1:
             facts = {"term": existing.term, "voted_for": existing.voted_for}
-        self.node.save(**{own(name, group): value for name, value in facts.items()})
-        self.node.append(own("log", group), entries)
+        self.node.save(**{scoped(name, group): value for name, value in facts.items()})
+        self.node.append(scoped("log", group), entries)
         replica = self.open(group, Stored(facts, {"log": entries}))
         if leads:
             replica.become_candidate()
@@ -284,7 +284,7 @@ class MultiRaft(Router):
         return changed
 
     def state(self) -> dict[str, Any]:
-        return {own("group", group): replica.state() for group, replica in self.replicas.items()}
+        return {scoped("group", group): replica.state() for group, replica in self.replicas.items()}
 
     handlers: ClassVar[Mapping[type[Message], Any]] = {Request: Router.on_request, ToGroups: on_groups}
     timers: ClassVar = {"beat": on_beat, TIMER: on_alarm}

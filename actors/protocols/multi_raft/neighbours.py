@@ -17,7 +17,7 @@ class Load(Message, frozen=True):
     leads: int = 0  # groups that it leads
 
 
-class Heard(msgspec.Struct):
+class LivePeer(msgspec.Struct):
     """A server that is alive. Times are by this server's monotonic clock."""
 
     incarnation: int
@@ -33,7 +33,7 @@ class Neighbours:
         self.node = node
         self.notice_ns = settings.election_timeout_ns[0]
         self.steady_ns = STEADY * settings.election_timeout_ns[1]
-        self.heard: dict[NodeId, Heard] = {}
+        self.heard: dict[NodeId, LivePeer] = {}
         now_ns = node.monotonic_ns()
         self.missing = {server: now_ns for server in node.peers if server != node.id}  # silent since when
 
@@ -46,7 +46,7 @@ class Neighbours:
         if peer is not None and peer.incarnation == incarnation:
             peer.last_ns, peer.load = now_ns, load
             return False
-        self.heard[server] = Heard(incarnation, now_ns, now_ns, load)
+        self.heard[server] = LivePeer(incarnation, now_ns, now_ns, load)
         return peer is not None
 
     def fallen_silent(self) -> list[NodeId]:

@@ -12,7 +12,7 @@ import msgspec
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.state.ring import hash_of
 
-PLACES = 1 << 32
+HASH_SPACE = 1 << 32
 
 UNKNOWN = 0
 """The group number in a directory entry whose group is not known."""
@@ -29,7 +29,7 @@ class Range(Message, frozen=True):
     serial: int = 0  # the serial number of its `Configuration`
 
 
-def place_of(key: str) -> int:
+def key_hash(key: str) -> int:
     """The hash of a key, 0..2^32-1."""
     return hash_of(key) >> 32
 
@@ -43,7 +43,7 @@ def first_ranges(groups: int, replicas: int, servers: Sequence[NodeId], regions:
         regions: the region of every node, by id.
     """
     order = by_turns(servers, regions)
-    ends = [number * PLACES // groups for number in range(groups + 1)]
+    ends = [number * HASH_SPACE // groups for number in range(groups + 1)]
     return [
         Range(
             number + 1,
@@ -96,7 +96,7 @@ class Directory:
                 self.ranges[bisect_right(self.firsts, news.first) - 1] = news
             return
         kept = [part for entry in self.ranges for part in _remainder(entry, news)]
-        gaps = [0, *(entry.end for entry in kept)], [*(entry.first for entry in kept), PLACES]
+        gaps = [0, *(entry.end for entry in kept)], [*(entry.first for entry in kept), HASH_SPACE]
         taken = [_cut(news, first, end) for first, end in zip(*gaps, strict=True) if first < end]
         self.ranges = sorted((*kept, *taken), key=lambda entry: entry.first)
         self.firsts = [entry.first for entry in self.ranges]

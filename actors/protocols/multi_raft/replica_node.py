@@ -10,7 +10,7 @@ from splitbrain.actors.events.logs import MembersChanged
 from splitbrain.actors.inner_node import InnerNode
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Node, Stored
-from splitbrain.actors.protocols.multi_raft.alarms import Alarms
+from splitbrain.actors.protocols.multi_raft.group_timers import GroupTimers
 from splitbrain.actors.request import Redirect, Reply
 
 TO_CLIENTS = (Reply, Redirect)
@@ -21,7 +21,7 @@ class Host(Protocol):
     """What a replica's node needs of the server."""
 
     node: Node
-    alarms: Alarms
+    alarms: GroupTimers
     beating: set[int]  # groups whose heartbeat goes out with the server's next one
     touched: set[int]  # groups whose replicas may have changed since the last check
     load_changed: bool  # whether the server's load may have changed since the last heartbeat
@@ -44,7 +44,7 @@ class ReplicaNode(InnerNode):
         self.stored = stored
 
     def random(self, name: str) -> Random:
-        return self.node.random(own(name, self.group))
+        return self.node.random(scoped(name, self.group))
 
     def emit(self, event: Event) -> None:
         self.server.touched.add(self.group)
@@ -82,25 +82,25 @@ class ReplicaNode(InnerNode):
 
     def save(self, **facts: Any) -> None:
         self.server.touched.add(self.group)
-        self.node.save(**{own(name, self.group): value for name, value in facts.items()})
+        self.node.save(**{scoped(name, self.group): value for name, value in facts.items()})
 
     def append(self, log: str, items: Sequence[Any]) -> None:
         self.server.touched.add(self.group)
-        self.node.append(own(log, self.group), items)
+        self.node.append(scoped(log, self.group), items)
 
     def cut(self, log: str, length: int) -> None:
-        self.node.cut(own(log, self.group), length)
+        self.node.cut(scoped(log, self.group), length)
 
     def snapshot(self, state: Any, *, log: str, drop: int) -> None:
-        self.server.save_snapshot(self.group, state, log=own(log, self.group), drop=drop)
+        self.server.save_snapshot(self.group, state, log=scoped(log, self.group), drop=drop)
 
 
-def own(name: str, group: int) -> str:
+def scoped(name: str, group: int) -> str:
     """The name of a group's log, fact or random stream on its server."""
     return f"{name}/{group}"
 
 
-def parted(name: str) -> tuple[str, int]:
+def split_scoped(name: str) -> tuple[str, int]:
     """Split a name that `scoped` made into the plain name and the group."""
     local_name, _, group = name.rpartition("/")
     return local_name, int(group)

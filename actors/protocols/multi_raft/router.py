@@ -16,7 +16,7 @@ from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.protocols.multi_raft.machine import RangeMachine
 from splitbrain.actors.protocols.multi_raft.messages import Absorb, BetweenReplicas, Room
 from splitbrain.actors.protocols.multi_raft.neighbours import Neighbours
-from splitbrain.actors.protocols.multi_raft.ranges import UNKNOWN, Directory, Range, place_of
+from splitbrain.actors.protocols.multi_raft.ranges import UNKNOWN, Directory, Range, key_hash
 from splitbrain.actors.protocols.multi_raft.replica import Replica
 from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.protocols.raft.messages import Forwarded, NotTaken
@@ -72,7 +72,7 @@ class Router(Actor):
 
     def route(self, client: NodeId, command: Command) -> None:
         """Handle a command if this server leads the key's group, else forward it."""
-        hashed = place_of(command.key)
+        hashed = key_hash(command.key)
         key_range = self.directory.find(hashed)
         replica = self.replicas.get(key_range.group)
         if replica is None or not replica.is_member:
@@ -104,7 +104,7 @@ class Router(Actor):
 
     def forwarded(self, group: int, server: NodeId, asked: Forwarded) -> None:
         """Handle a command that another server forwarded, perhaps to the wrong group."""
-        replica = self.replicas.get(self.set_right(server, group, place_of(asked.command.key)).group)
+        replica = self.replicas.get(self.set_right(server, group, key_hash(asked.command.key)).group)
         if replica is None:
             self.post(group, server, NotTaken(asked.client, asked.command, None))
         elif replica.role == "leader":

@@ -5,7 +5,7 @@ from typing import Annotated
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import SECOND, DurationNs, Most, Rate
 
-ALIKE = ("voters", "learners", "witnesses", "preferred", "upgrade")
+UNSUPPORTED_SETTINGS = ("voters", "learners", "witnesses", "preferred", "upgrade")
 
 
 class MultiRaftSettings(RaftSettings, frozen=True):
@@ -29,7 +29,7 @@ class MultiRaftSettings(RaftSettings, frozen=True):
         plain = RaftSettings()
         return problems + [
             (name, "all replicas of a group are alike: leave it out")
-            for name in ALIKE
+            for name in UNSUPPORTED_SETTINGS
             if getattr(self, name) != getattr(plain, name)
         ]
 

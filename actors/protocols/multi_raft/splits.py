@@ -15,7 +15,7 @@ from splitbrain.actors.client import Command
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.protocols.multi_raft.machine import Part
 from splitbrain.actors.protocols.multi_raft.messages import Absorb, Absorbed, HasRoom, Room
-from splitbrain.actors.protocols.multi_raft.ranges import Range, place_of
+from splitbrain.actors.protocols.multi_raft.ranges import Range, key_hash
 from splitbrain.actors.protocols.multi_raft.replica_base import ReplicaBase
 
 SAMPLED = 256
@@ -40,7 +40,7 @@ class Splits(ReplicaBase):
     def propose(self, client: NodeId, command: Command) -> None:
         if self.settings.split_rate is not None:
             self.asked_count += 1
-            self.asked_places.append(place_of(command.key))
+            self.asked_places.append(key_hash(command.key))
         super().propose(client, command)
 
     def tend_range(self) -> None:
@@ -50,7 +50,7 @@ class Splits(ReplicaBase):
         if machine.is_closed:
             return
         if settings.split_keys is not None and len(machine.values) > settings.split_keys:
-            self.split_at(middle([place_of(key) for key in machine.values]))
+            self.split_at(middle([key_hash(key) for key in machine.values]))
         elif settings.split_rate is not None and requests > settings.split_rate:
             self.split_at(middle(self.asked_places))
         else:

@@ -182,9 +182,9 @@ class Commands(RaftBase):
             case LeaveJoint():
                 return not (committed.is_joint or self.configuration.is_joint)
             case Reconfigure(leave=False):
-                return are_as_asked(committed, request)
+                return has_requested_members(committed, request)
             case _:
-                return not committed.is_joint and are_as_asked(committed, request)
+                return not committed.is_joint and has_requested_members(committed, request)
 
     def is_under_way(self, request: OperatorsCommand) -> bool:
         """Whether a command that isn't done yet is still being carried out."""
@@ -197,7 +197,7 @@ class Commands(RaftBase):
                 return self.leaving or not self.configuration.is_joint
             case _:
                 aims = (None if self.stays_joint_against(request) else self.configuration, self.goal)
-                return any(aim is not None and are_as_asked(aim, request) for aim in aims)
+                return any(aim is not None and has_requested_members(aim, request) for aim in aims)
 
     def stays_joint_against(self, request: Reconfigure | ChangeMembers) -> bool:
         """Whether a change needs the joint configuration to be left, which no leader will do without a command."""
@@ -205,7 +205,7 @@ class Commands(RaftBase):
         return stays and (isinstance(request, ChangeMembers) or request.leave)
 
 
-def are_as_asked(members: Configuration | Reconfigure, request: Reconfigure | ChangeMembers) -> bool:
+def has_requested_members(members: Configuration | Reconfigure, request: Reconfigure | ChangeMembers) -> bool:
     """Whether a configuration has the requested members; the outgoing voters of a joint one are ignored."""
     voters, learners = set(members.voters), set(members.learners)
     if isinstance(request, ChangeMembers):

@@ -336,6 +336,6 @@ class Replication(RaftBase):
             self.machine.apply(command, at)
 
 
-def place_of(id_: LogId) -> tuple[int, int]:
+def as_pair(id_: LogId) -> tuple[int, int]:
     """A log id in the form in which it is saved on disk."""
     return id_.term, id_.index

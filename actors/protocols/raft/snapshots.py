@@ -10,7 +10,7 @@ from splitbrain.actors.events.logs import Compacted, LogChanged, StateSummed
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.protocols.raft.base import INCOMING, RaftBase, first_configuration
 from splitbrain.actors.protocols.raft.messages import Appended, InstallSnapshot, Rejected, SnapshotTaken
-from splitbrain.actors.protocols.raft.replication import place_of
+from splitbrain.actors.protocols.raft.replication import as_pair
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.actors.state.log import BEFORE_FIRST
 from splitbrain.actors.state.progress import Progress
@@ -53,7 +53,7 @@ class Snapshots(RaftBase):
 
     def write_snapshot(self, snapshot: Snapshot, dropped: int) -> None:
         """Save as one record: the snapshot, the shortened log, and its first index."""
-        self.node.save(base=place_of(self.log.base))
+        self.node.save(base=as_pair(self.log.base))
         self.node.snapshot(snapshot, log="log", drop=dropped)
 
     def configuration_at(self, index: int) -> Configuration:
@@ -114,7 +114,7 @@ class Snapshots(RaftBase):
         incoming = self.incoming
         if incoming is None or incoming.last != request.last:
             incoming = Incoming(request.last)
-            self.node.save(incoming=place_of(request.last))
+            self.node.save(incoming=as_pair(request.last))
             self.node.cut(INCOMING, 0)
         if request.offset == len(incoming.items):
             incoming = Incoming(request.last, incoming.items + request.items)

@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.fabrics.fake_node import FakeNode
 
-from splitbrain.actors.clocks.interval import LOOK_AGAIN_NS, IntervalClock
+from splitbrain.actors.clocks.interval import MIN_SLEEP_NS, IntervalClock
 
 MOST_OFF_NS = 5_000_000
 ERRORS = st.integers(-MOST_OFF_NS, MOST_OFF_NS)
@@ -43,7 +43,7 @@ def test_a_write_after_a_commit_wait_has_a_later_stamp_anywhere(first_off_ns, ne
     stamp = first.tick()
     ended_ns = START_NS + passed_by(first, stamp)
     assert clock_at(ended_ns, next_off_ns).tick() > stamp
-    assert ended_ns - START_NS <= 2 * MOST_OFF_NS + LOOK_AGAIN_NS, "and it waits no longer than it must"
+    assert ended_ns - START_NS <= 2 * MOST_OFF_NS + MIN_SLEEP_NS, "and it waits no longer than it must"
 
 
 def test_two_stamps_of_one_moment_differ():

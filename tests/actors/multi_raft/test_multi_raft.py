@@ -12,7 +12,7 @@ import splitbrain
 from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.events.logs import MembersChanged
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
-from splitbrain.actors.protocols.multi_raft.ranges import PLACES, first_ranges
+from splitbrain.actors.protocols.multi_raft.ranges import HASH_SPACE, first_ranges
 from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.recording import of_kinds
@@ -35,7 +35,7 @@ def test_ranges_cover_every_place_once_and_give_each_server_its_share(groups, re
     places = [f"region {server * regions // servers}" for server in range(servers)]
     ranges = first_ranges(groups, replicas, range(servers), places)
     assert [one.first for one in ranges] == [0, *(one.end for one in ranges[:-1])]
-    assert ranges[-1].end == PLACES
+    assert ranges[-1].end == HASH_SPACE
     assert all(len(set(one.members)) == replicas for one in ranges)
     led = Counter(one.members[0] for one in ranges)
     held = Counter(member for one in ranges for member in one.members)

@@ -6,7 +6,7 @@ from hypothesis import Phase, find, given, settings
 from hypothesis import strategies as st
 
 from splitbrain.actors.protocols.multi_raft.machine import ELSEWHERE, OWN, Part, RangeMachine
-from splitbrain.actors.protocols.multi_raft.ranges import PLACES, Directory, Range, place_of
+from splitbrain.actors.protocols.multi_raft.ranges import HASH_SPACE, Directory, Range, key_hash
 from splitbrain.actors.request import Command
 from splitbrain.actors.state.key_value import KeyValue
 from splitbrain.chaos.zoo import MUTANTS
@@ -35,7 +35,7 @@ class Groups:
 
     def __init__(self, kind=RangeMachine):
         self.kind = kind
-        self.machines = [kind(group=1, first=0, end=PLACES)]
+        self.machines = [kind(group=1, first=0, end=HASH_SPACE)]
         self.made = 1
         self.offers = []
 
@@ -88,9 +88,9 @@ def check_steps(steps, kind=RangeMachine):
         if what in ("append", "copy"):
             if process in last:  # a copy may come after its key has moved
                 command = last[process]
-                assert groups.at(place_of(command.key)).apply(command, 3) == store.apply(command, 3)
+                assert groups.at(key_hash(command.key)).apply(command, 3) == store.apply(command, 3)
         else:
-            getattr(groups, what)(place_of(key))
+            getattr(groups, what)(key_hash(key))
     assert {key: value for one in groups.machines for key, value in one.values.items()} == store.values
     held = sorted((one.first, one.end) for one in groups.machines if one.first < one.end)
     assert [first for first, _ in held] == [0, *(end for _, end in held[:-1])]
@@ -123,8 +123,8 @@ def test_a_wrong_one_is_caught(mutant):
 
 def test_a_group_refuses_what_it_has_passed_on():
     groups = Groups()
-    keys = sorted(KEYS, key=place_of)
-    groups.split(place_of(keys[6]))
+    keys = sorted(KEYS, key=key_hash)
+    groups.split(key_hash(keys[6]))
     assert groups.machines[0].apply(Command(1, 1, "write", keys[6], 1), 2) == (ELSEWHERE, None)
     assert groups.machines[0].apply(Command(1, 1, "write", keys[5], 1), 3) == (None, 1)
 
@@ -132,21 +132,21 @@ def test_a_group_refuses_what_it_has_passed_on():
 def test_what_was_split_off_again_is_not_taken_over_twice():
     """A late copy of the offer comes when the ranges are again as they were before."""
     groups = Groups()
-    groups.split(PLACES // 2)
+    groups.split(HASH_SPACE // 2)
     left, right = groups.machines
     right.apply(own("close"), 2)
     offer = text(right.whole(()))
     left.apply(own("absorb", offer), 3)
-    groups.split(PLACES // 2)
-    assert left.end == PLACES // 2
+    groups.split(HASH_SPACE // 2)
+    assert left.end == HASH_SPACE // 2
     left.apply(own("absorb", offer), 9)
-    assert left.end == PLACES // 2
+    assert left.end == HASH_SPACE // 2
 
 
 @st.composite
 def histories(draw):
     """Some splits and mergers: what each group says it holds, in the order of time, and who holds what in the end."""
-    truth = [Range(1, 0, PLACES, ())]
+    truth = [Range(1, 0, HASH_SPACE, ())]
     news, made = list(truth), 1
     for splits in draw(st.lists(st.booleans(), max_size=9)):
         place = draw(st.integers(0, len(truth) - 1))
@@ -175,7 +175,7 @@ def test_a_server_that_hears_some_news_in_any_order_believes_no_refuted_one(hist
     for one in heard:
         directory.learn(one)
     assert [one.first for one in directory.ranges] == [0, *(one.end for one in directory.ranges[:-1])]
-    assert directory.ranges[-1].end == PLACES
+    assert directory.ranges[-1].end == HASH_SPACE
     for one in truth:
         if one in heard:
             found = [part.group for part in directory.ranges if one.first < part.end and part.first < one.end]

@@ -12,7 +12,7 @@ Timer: TypeAlias = tuple[int, str]
 TIMER = "alarm"
 
 
-class Alarms:
+class GroupTimers:
     """When the timers of each group are due. Times are by the server's monotonic clock."""
 
     def __init__(self, node: Node) -> None:
