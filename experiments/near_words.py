@@ -4,7 +4,7 @@ import re
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 
-PARTLY = 3  # at most this many suggestions contain the word
+MAX_PARTIAL_MATCHES = 3  # at most this many suggestions contain the word
 SHORTEST_BEGINNING = 4  # characters that a word needs to count as an abbreviation, such as avail
 LISTED = 9  # names listed in a message if none is similar
 
@@ -12,10 +12,10 @@ LISTED = 9  # names listed in a message if none is similar
 def comes_near(word: str, names: Collection[str]) -> list[str]:
     """The names that may have been meant: those that have the word as a part, and those that are spelt alike."""
     lower = [name.lower() for name in names]
-    near = [name for name in names if word.lower() in re.split(r"[-_ ]", name.lower())][:PARTLY]
+    near = [name for name in names if word.lower() in re.split(r"[-_ ]", name.lower())][:MAX_PARTIAL_MATCHES]
     near += [name for low in get_close_matches(word.lower(), lower, n=2) for name in names if name.lower() == low]
     if not near and len(word) >= SHORTEST_BEGINNING:
-        near = [name for name in names if name.lower().startswith(word.lower())][:PARTLY]
+        near = [name for name in names if name.lower().startswith(word.lower())][:MAX_PARTIAL_MATCHES]
     return list(dict.fromkeys(near))
 
 

@@ -112,9 +112,9 @@ class Runs(NamedTuple):
 
     def metrics(self) -> list[dict[str, Any]]:
         """One row per run: its variant, seed, parameters and all its metrics."""
-        from splitbrain.experiments.notebook.frames import figures
+        from splitbrain.experiments.notebook.frames import summary_rows
 
-        return figures([run.stored for run in self.runs])
+        return summary_rows([run.stored for run in self.runs])
 
     def verdicts(self) -> list[dict[str, Verdict]]:
         """The checkers' verdicts on each run."""

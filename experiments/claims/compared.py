@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from splitbrain.experiments.claims.runs import Runs, stored
-from splitbrain.experiments.claims.statement import own_statement
+from splitbrain.experiments.claims.statement import custom_statement
 from splitbrain.experiments.compare import Comparison, by_point, compare_sides
 from splitbrain.experiments.compare.comparison import CHANGES, MetricRow
 from splitbrain.experiments.compare.words import assessment
@@ -41,25 +41,25 @@ def _compared(runs: Runs, variant: str) -> Comparison | None:
 def _setting(claim: str, says: str, comparison: Comparison | None) -> JudgedClaim:
     expected = f"only {SETTING}"
     if comparison is None:
-        return own_statement(claim, says, figure=expected, found="no runs", holds=None, runs=0)
+        return custom_statement(claim, says, figure=expected, found="no runs", holds=None, runs=0)
     paths = [
         difference.path
         for difference in comparison.differs
         if difference.kind == "parameter" and difference.path not in OF_A_RUN
     ]
     runs = sum(len(side.runs) for side in comparison.sides)
-    return own_statement(claim, says, figure=expected, found=", ".join(paths), holds=paths == [SETTING], runs=runs)
+    return custom_statement(claim, says, figure=expected, found=", ".join(paths), holds=paths == [SETTING], runs=runs)
 
 
 def _change(claim: str, says: str, comparison: Comparison | None, *, is_real: bool) -> JudgedClaim:
     expected = "worse" if is_real else "not worse"
     if comparison is None:
-        return own_statement(claim, says, figure=expected, found="no runs", holds=None, runs=0)
+        return custom_statement(claim, says, figure=expected, found="no runs", holds=None, runs=0)
     (row,) = comparison.shown
     lacks_runs = row.word == "too few runs to say" and any(side.too_small for side in comparison.sides)
     is_as_expected = row.word == "worse" if is_real else row.word not in CHANGES
     holds = None if lacks_runs or row.word in UNJUDGED else is_as_expected
-    return own_statement(claim, says, figure=expected, found=_text(row), holds=holds, runs=row.runs_a + row.runs_b)
+    return custom_statement(claim, says, figure=expected, found=_text(row), holds=holds, runs=row.runs_a + row.runs_b)
 
 
 def _text(row: MetricRow) -> str:

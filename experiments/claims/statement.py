@@ -6,7 +6,7 @@ from splitbrain.experiments.report import claim_words
 BOUNDS = claim_words.BOUNDS  # kept for programs that import it from here
 
 
-def own_statement(
+def custom_statement(
     claim: str, says: str, *, figure: str, found: str, holds: bool | None, runs: int, measured: float | None = None
 ) -> JudgedClaim:
     """A statement that no metric can judge.

@@ -6,7 +6,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from splitbrain.experiments.claims.runs import Runs
-from splitbrain.experiments.claims.statement import own_statement
+from splitbrain.experiments.claims.statement import custom_statement
 from splitbrain.experiments.diagnosis.why import why
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.plan import Plan
@@ -41,4 +41,4 @@ def _judged(claim: str, says: str, right: Sequence[bool]) -> JudgedClaim:
     holds = None if share is None else share >= ENOUGH
     tally = f"{sum(right)} of {len(right)} runs"
     expected = f"{ENOUGH:.0%} or more"
-    return own_statement(claim, says, figure=expected, found=tally, holds=holds, runs=len(right), measured=share)
+    return custom_statement(claim, says, figure=expected, found=tally, holds=holds, runs=len(right), measured=share)

@@ -21,7 +21,7 @@ from splitbrain.experiments.cli.output import (
 )
 from splitbrain.experiments.cli.run_view import GREEN, RED, YELLOW
 from splitbrain.experiments.short_path import near
-from splitbrain.experiments.size.sizing import Held, Sizing, Sum, sizing_of
+from splitbrain.experiments.size.sizing import MeasuredSum, Sizing, Sum, sizing_of
 from splitbrain.experiments.size.units import Quantity, number_text, text_of, unit_text
 from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.store.origin import commit
@@ -112,7 +112,7 @@ def _times(sizing: Sizing, name: str) -> str:
     return f" (1:{number_text(scale)})" if scale >= 1 else f" ({number_text(1 / scale)}:1)"
 
 
-def _verdict(one: Held) -> Text:
+def _verdict(one: MeasuredSum) -> Text:
     if one.measured is None:
         return Text("not measured", style=YELLOW)
     off = f", {(one.measured / one.expected).m_as('') - 1:+.1%}" if one.expected else ""

@@ -16,7 +16,7 @@ from splitbrain.experiments.cli.output import Answer, answering, file_or_termina
 from splitbrain.experiments.exporters import chrome_trace, otlp
 from splitbrain.experiments.exporters.entries import count_events, count_operations, outline
 from splitbrain.experiments.exporters.files import write_lines
-from splitbrain.experiments.exporters.spans import Happened, Span, check_recorded, happenings
+from splitbrain.experiments.exporters.spans import Span, TraceItem, check_recorded, trace_items
 from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.store import StoredRun, find_run, tabled
 from splitbrain.experiments.store.lost import lost_runs
@@ -113,7 +113,7 @@ class Export:
         self.stored, self.form = stored, form
         self._from_ns, self._to_ns = from_ns, to_ns
         self._recording = outline(stored)
-        self.counted = Counted(happenings(stored, from_ns=from_ns, to_ns=to_ns))
+        self.counted = Counted(trace_items(stored, from_ns=from_ns, to_ns=to_ns))
         self.writer = otlp.Writer(self._recording.topology, stored.origin.run, start_ns=stored.origin.created_ns)
 
     def lines(self) -> Iterator[str]:
@@ -152,11 +152,11 @@ class Export:
 class Counted:
     """An iterator over trace items that counts them."""
 
-    def __init__(self, found: Iterator[Happened]) -> None:
+    def __init__(self, found: Iterator[TraceItem]) -> None:
         self._found = found
         self.operations = self.whole = self.calls = self.steps = self.lost = 0
 
-    def __iter__(self) -> Iterator[Happened]:
+    def __iter__(self) -> Iterator[TraceItem]:
         for happened in self._found:
             self.steps += happened.step is not None
             self.lost += happened.lost is not None

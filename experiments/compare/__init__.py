@@ -1,6 +1,6 @@
-"""Compare runs: what differs, by how much, and whether it is more than noise. Start with whole.py.
+"""Compare runs: what differs, by how much, and whether it is more than noise. Start with builder.py.
 
-whole.py        the entry point: sides -> Comparison (defined in comparison.py)
+builder.py      the entry point: sides -> Comparison (defined in comparison.py)
 sides.py        assigns runs to sides, and finds their partners (titles.py names the sides)
 seeds.py        reduces a side's runs to one value for each seed
 parameters.py   the settings that differ between the sides
@@ -11,8 +11,8 @@ shift.py        the change at each percentile of the latency
 words.py        formats values for view.py (the terminal, with picture.py), markdown.py and junit.py
 """
 
+from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides import Runs, by_point, grouped
-from splitbrain.experiments.compare.whole import compare_sides
 
 __all__ = ["Comparison", "Runs", "by_point", "compare_sides", "grouped"]

@@ -40,7 +40,9 @@ def _judged(suite: ElementTree.Element, row: JudgedRow, titles: tuple[str, str])
 
 def _metric(suite: ElementTree.Element, row: MetricRow, titles: tuple[str, str]) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_text(row.name))
-    values = f"{words.figure(row.a, row.unit)} on {titles[0]}, {words.figure(row.b, row.unit)} on {titles[1]}"
+    values = (
+        f"{words.format_value(row.a, row.unit)} on {titles[0]}, {words.format_value(row.b, row.unit)} on {titles[1]}"
+    )
     message = ", ".join(filter(None, (values, words.change(row), words.interval(row), words.remark(row))))
     _ended(case, words.assessment(row), message)
 

@@ -59,7 +59,7 @@ def _table(comparison: Comparison, of: str) -> Iterator[str]:
             yield _row(row.name, *cells, "", "", _strong(words.verdict_word(row)))
     for metric in comparison.shown:
         if metric.of == of:
-            values = (words.figure(metric.a, metric.unit), words.figure(metric.b, metric.unit))
+            values = (words.format_value(metric.a, metric.unit), words.format_value(metric.b, metric.unit))
             assessment = "; ".join(filter(None, (_strong(words.assessment(metric)), _text(words.remark(metric)))))
             yield _row(metric.name, *values, words.change(metric), words.interval(metric), assessment)
 

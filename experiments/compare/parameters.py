@@ -13,7 +13,7 @@ NO_SETTINGS = ("seed", "variant", "experiment")  # paths that identify runs, but
 def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, ...]:
     """The settings that differ between sides. Where the runs of one side differ too, its value is a list."""
     differing = []
-    for kind, settings_of in TELLING.items():
+    for kind, settings_of in SETTINGS_BY_KIND.items():
         by_side = {letter: [settings_of(run) for run in runs] for letter, runs in sides.items()}
         everywhere = set.intersection(*(set(map(_part_of, run)) for runs in by_side.values() for run in runs))
         for path in dict.fromkeys(path for runs in by_side.values() for run in runs for path in run):
@@ -47,7 +47,7 @@ def code(run: StoredRun) -> dict[str, Any]:
     return {"commit": run.origin.commit}
 
 
-TELLING: Mapping[Kind, Callable[[StoredRun], dict[str, Any]]] = {
+SETTINGS_BY_KIND: Mapping[Kind, Callable[[StoredRun], dict[str, Any]]] = {
     "parameter": parameters,
     "environment": environment,
     "code": code,

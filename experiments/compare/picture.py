@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from math import exp, log
 
 from splitbrain.experiments.compare.comparison import ShiftRow
-from splitbrain.experiments.compare.words import figure, relative
+from splitbrain.experiments.compare.words import format_value, relative
 
 COLUMNS = 36  # width of the scale in characters
 TITLE_WIDTH = 11  # of a side's column; longer titles get a line of their own
@@ -27,7 +27,7 @@ def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a") -> Iterat
     yield f"{'latency':<8} {baseline:>{TITLE_WIDTH}} {of:>{TITLE_WIDTH}} {'change':>8}  {axis}"
     for row in rows:
         name = "median" if row.per_mille == 500 else f"p{row.per_mille / 10:g}"
-        values = " ".join(figure(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
+        values = " ".join(format_value(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
         yield f"{name:<8} {values} {relative(row.ratio):>8}  {_bar(row, span)}".rstrip()
 
 

@@ -18,9 +18,9 @@ from statistics import fmean
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.estimate import FEWEST, MOST_LOG, Method, Values
-from splitbrain.experiments.compare.sides import Matched, Place, place_of
+from splitbrain.experiments.compare.sides import Matched, MatrixPoint, matrix_point_of
 
-Table = dict[Place, dict[int, list[float]]]
+Table = dict[MatrixPoint, dict[int, list[float]]]
 """A side's values: matrix point -> seed -> the value of each run."""
 
 
@@ -38,7 +38,7 @@ class BySeed:
     def __init__(self, matched: Matched) -> None:
         self.paired = matched.paired
         self.cells = [
-            [(place_of(run, matched.shared), run.plan.seed) for run in runs] for runs in (matched.a, matched.b)
+            [(matrix_point_of(run, matched.shared), run.plan.seed) for run in runs] for runs in (matched.a, matched.b)
         ]
 
     def reduce(self, a: Sequence[float | None], b: Sequence[float | None], *, method: Method) -> Reduced:
@@ -67,7 +67,7 @@ class BySeed:
                 return kept
             tables = kept
 
-    def _key(self, point: Place, seed: int) -> object:
+    def _key(self, point: MatrixPoint, seed: int) -> object:
         return (point.shared, seed) if self.paired else point.shared
 
     def _among(self, table: Table, keys: set[object]) -> Table:

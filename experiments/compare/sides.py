@@ -24,14 +24,14 @@ class Runs(NamedTuple):
     runs: Sequence[StoredRun]
 
 
-class Ready(NamedTuple):
+class ComparableSide(NamedTuple):
     """A side whose runs can all be compared."""
 
     side: Side
     runs: Sequence[StoredRun]
 
 
-def ready(sides: Sequence[Runs]) -> list[Ready]:
+def ready(sides: Sequence[Runs]) -> list[ComparableSide]:
     """Assign letters to the sides. Runs that ended early, and exact duplicates of other runs, are left out.
 
     Raises: BadRequest if there are fewer than two sides or more than MOST_SIDES, or a side is left without a run.
@@ -46,7 +46,7 @@ def ready(sides: Sequence[Runs]) -> list[Ready]:
     return [_ready(letter, given) for letter, given in zip(ascii_lowercase, sides, strict=False)]
 
 
-def _ready(letter: str, given: Runs) -> Ready:
+def _ready(letter: str, given: Runs) -> ComparableSide:
     kept: list[StoredRun] = []
     left_out = []
     digests: set[tuple[str, str]] = set()
@@ -71,7 +71,7 @@ def _ready(letter: str, given: Runs) -> Ready:
         left_out=tuple(left_out),
         too_small=sum(run.summary is not None and run.summary.too_small for run in kept),
     )
-    return Ready(side, kept)
+    return ComparableSide(side, kept)
 
 
 def grouped(runs: Iterable[StoredRun], path: str) -> list[Runs]:
@@ -136,18 +136,20 @@ class Matched(NamedTuple):
     shared: tuple[str, ...] = ()  # the coordinates in which partners agree
 
 
-class Place(NamedTuple):
+class MatrixPoint(NamedTuple):
     """A variant and a point of the matrix: what a run has in common with the runs that differ only in their seed."""
 
     shared: tuple[str, ...]  # the coordinates that its partners on the other side have too
     own: str  # all the settings that distinguish it from the other points of its side
 
 
-def place_of(run: StoredRun, shared: Sequence[str]) -> Place:
+def matrix_point_of(run: StoredRun, shared: Sequence[str]) -> MatrixPoint:
     """A run's matrix point, given the names of the coordinates that partners share."""
     coordinates = _coordinates(run)
     changed = {path: plain_text(value) for path, value in run.plan.params.items() if path not in OF_SEEDS}
-    return Place(tuple(coordinates.get(name, "") for name in shared), repr(sorted((changed | coordinates).items())))
+    return MatrixPoint(
+        tuple(coordinates.get(name, "") for name in shared), repr(sorted((changed | coordinates).items()))
+    )
 
 
 def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
@@ -157,7 +159,7 @@ def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
     common: that is what is being compared. They have the same seed too, unless the sides share few seeds or none.
     """
     shared = _shared(a, b)
-    left, right = ([(run.plan.seed, place_of(run, shared).shared, run) for run in runs] for runs in (a, b))
+    left, right = ([(run.plan.seed, matrix_point_of(run, shared).shared, run) for run in runs] for runs in (a, b))
     cells = {entry[:2] for entry in left} & {entry[:2] for entry in right}
     seeds = {seed for seed, _ in cells}
     unshared = [[entry for entry in side if entry[0] not in seeds] for side in (left, right)]

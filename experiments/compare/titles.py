@@ -6,14 +6,14 @@ import msgspec
 
 from splitbrain.experiments.compare.comparison import Difference, Side
 from splitbrain.experiments.compare.parameters import NO_SETTINGS
-from splitbrain.experiments.compare.sides import Ready
+from splitbrain.experiments.compare.sides import ComparableSide
 from splitbrain.experiments.compare.words import seeds_text, value_text
 from splitbrain.experiments.plan.plan import last_word
 
 LONGEST = 32  # the most characters of a generated title, which heads a column
 
 
-def titled(sides: Sequence[Ready], differs: Sequence[Difference]) -> tuple[Side, ...]:
+def titled(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> tuple[Side, ...]:
     """The sides with distinct titles. A variant, a tag, an experiment or a value of --group-by keeps its name."""
     fitting = (
         candidate
@@ -26,12 +26,12 @@ def titled(sides: Sequence[Ready], differs: Sequence[Difference]) -> tuple[Side,
     return tuple(msgspec.structs.replace(entry.side, title=title) for entry, title in zip(sides, titles, strict=True))
 
 
-def _short_name(ready: Ready) -> str:
+def _short_name(ready: ComparableSide) -> str:
     """The name as requested, except that a run's folder is shortened to its id."""
     return ready.side.runs[0] if ready.runs[0].path.name in ready.side.name else ready.side.name
 
 
-def _is_reference(ready: Ready) -> bool:
+def _is_reference(ready: ComparableSide) -> bool:
     """Whether the side was named by @last, an id, the prefix of an id or a folder."""
     name, run = ready.side.name, ready.runs[0]
     is_id = len(name) > 3 and any(full_id.startswith(name) for full_id in (run.origin.run, run.origin.group))

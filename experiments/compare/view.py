@@ -77,7 +77,7 @@ def _metrics(rows: Sequence[MetricRow], titles: tuple[str, str]) -> Table:
     for word, members in words.by_word(rows):
         table.add_row(Text(word, style=f"bold {STYLES.get(word, '')}".strip()))
         for row in members:
-            values = (words.figure(row.a, row.unit), words.figure(row.b, row.unit))
+            values = (words.format_value(row.a, row.unit), words.format_value(row.b, row.unit))
             table.add_row(f"  {row.name}", *values, words.change(row), words.interval(row))
     return table
 

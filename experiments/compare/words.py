@@ -21,7 +21,7 @@ def assessment(row: MetricRow) -> str:
     return SMALL if differs and row.word == "no detectable change" else row.word
 
 
-def figure(value: float | None, unit: str) -> str:
+def format_value(value: float | None, unit: str) -> str:
     """A metric's value with its unit."""
     if value is None:
         return "-"
@@ -74,7 +74,7 @@ def _difference(value: float | None, unit: str) -> str:
         return ""
     if unit == "share":
         return f"{_signed(value * 100, '.2f')} pt"
-    return ("+" if value > 0 else "") + figure(value or 0.0, unit)
+    return ("+" if value > 0 else "") + format_value(value or 0.0, unit)
 
 
 def remark(row: MetricRow) -> str:

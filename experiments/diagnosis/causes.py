@@ -12,10 +12,10 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.diagnosis import words
-from splitbrain.experiments.diagnosis.inquiry import MORE, Ends, Growth, Rise, SpikeInquiry, growths
+from splitbrain.experiments.diagnosis.inquiry import MIN_RISE_RATIO, Ends, Growth, Rise, SpikeInquiry, growths
 from splitbrain.experiments.diagnosis.losses import FEW_LOSSES, count_lost, longest_cut, scattered_share
 from splitbrain.experiments.diagnosis.message_log import Change
-from splitbrain.experiments.diagnosis.portions import CLIENTS, OUTAGES, Place, Portion, Spent
+from splitbrain.experiments.diagnosis.portions import CLIENTS, OUTAGES, Breakdown, Portion, WaitSite
 
 Cause: TypeAlias = Literal[
     "none",
@@ -61,9 +61,9 @@ ANYWHERE = (*OF_LINKS, "traffic-surge", "hot-key")  # causes that show in severa
 OF_CODE = ("slow-queries", "slow-processor", "slow-code", "memory-pressure", "more-calls", *SHARED.values())
 """Causes that a new version or setting can introduce."""
 
-MUCH = 1.7  # with this many times the requests, load may well explain why a device takes longer
+HEAVY_LOAD_RATIO = 1.7  # with this many times the requests, load may well explain why a device takes longer
 LONGER = 0.25  # share of the baseline's holding time; a smaller increase explains no queue
-PART = 0.05  # share of the slow operations' additional time; smaller parts are ignored
+MIN_SHARE = 0.05  # share of the slow operations' additional time; smaller parts are ignored
 BEYOND_CHANCE = 3.0  # times the baseline's p99; a busy queue does not reach this by chance
 
 
@@ -107,13 +107,13 @@ class Attribution:
                 at[ends] += time_ns
         return top._replace(at=dict(at))
 
-    def _of_all(self, increases: Iterable[Growth], seen: frozenset[Place]) -> Iterator[Finding]:
+    def _of_all(self, increases: Iterable[Growth], seen: frozenset[WaitSite]) -> Iterator[Finding]:
         for growth in increases:
             if growth.more_ns > 0:
                 growth = growth._replace(at=_scaled_to(growth.at, growth.more_ns))
                 yield from (self._or_change(finding, growth) for finding in self._of(growth, seen))
 
-    def _of(self, growth: Growth, seen: frozenset[Place]) -> Iterator[Finding]:
+    def _of(self, growth: Growth, seen: frozenset[WaitSite]) -> Iterator[Finding]:
         """The causes of the additional time at one site; their waits add up to that time."""
         what = growth.place.what
         if what in OUTAGES:
@@ -174,7 +174,7 @@ class Attribution:
     @cached_property
     def _outages(self) -> list[Growth]:
         """The outages that slow operations waited for. Each leaves a backlog that needs no other cause."""
-        least_ns = PART * self._inquiry.excess_ns
+        least_ns = MIN_SHARE * self._inquiry.excess_ns
         return [
             growth for growth in self._inquiry.excess if growth.place.what in OUTAGES and growth.more_ns >= least_ns
         ]
@@ -196,8 +196,12 @@ class Attribution:
                 continue
             # The time on a link includes its queue, which more messages lengthen.
             load = self._inquiry.traffic(ends) if device == "network" else None
-            if load is not None and (load.times >= MUCH or slower.times < MORE * load.times or not slower.steady):
-                if (slower.steady or load.times < MUCH) and slower.times >= load.times**2:  # either may be the cause
+            if load is not None and (
+                load.times >= HEAVY_LOAD_RATIO or slower.times < MIN_RISE_RATIO * load.times or not slower.steady
+            ):
+                if (
+                    slower.steady or load.times < HEAVY_LOAD_RATIO
+                ) and slower.times >= load.times**2:  # either may be the cause
                     yield _unexplained(growth._replace(at={ends: rest.pop(ends)}))
                 continue
             slower_ns = growth.spike_ns * max(0, 1 - 1 / max(slower.times, 1e-9))  # the rest is due to more visits
@@ -209,7 +213,7 @@ class Attribution:
             growth = growth._replace(at=left)
             yield self._of_load(growth) or self._of_backlog(growth)
 
-    def _of_shared(self, growth: Growth, seen: frozenset[Place]) -> Iterator[Finding]:
+    def _of_shared(self, growth: Growth, seen: frozenset[WaitSite]) -> Iterator[Finding]:
         site = growth.place
         held, load = self.held(site, seen), self._load_of(growth)
         longer = sum(part.spike_ns for part in held) / max(1, sum(part.calm_ns for part in held))
@@ -233,7 +237,7 @@ class Attribution:
         is_deployed = any(item.deployed is not None and item.node in growth.nodes for item in self._changes)
         return is_deployed or inquiry.spike.p99_ns >= BEYOND_CHANCE * inquiry.spike.calm_p99_ns
 
-    def held(self, place: Place, seen: frozenset[Place]) -> list[Growth]:
+    def held(self, place: WaitSite, seen: frozenset[WaitSite]) -> list[Growth]:
         """Where the requests that acquired a shared resource spend their time while they hold it."""
         holder = place.detail if place.what == "connection" else place.service
         waits = {(item.what, item.service) for item in (place, *seen)}
@@ -245,7 +249,7 @@ class Attribution:
             )
             return is_inside and (at.what, at.service) not in waits
 
-        def has_held(item: Spent) -> bool:
+        def has_held(item: Breakdown) -> bool:
             got_ns = max((portion.end_ns for portion in item.portions if portion.place == place), default=0)
             return any(is_held(portion) and portion.begin_ns >= got_ns for portion in item.portions)
 
@@ -255,7 +259,7 @@ class Attribution:
     def _of_timers(self, growth: Growth) -> Finding | None:
         """Blame a slow processor, if there is one: it also delays the timers that end a wait."""
         inquiry, service = self._inquiry, growth.place.service
-        sites = (Place("queue", service), Place("handling", service))
+        sites = (WaitSite("queue", service), WaitSite("handling", service))
         if sum(excess.more_ns for excess in inquiry.excess if excess.place in sites) < growth.more_ns / 3:
             return None
         for node in growth.nodes:
@@ -266,25 +270,25 @@ class Attribution:
     def _of_work(self, growth: Growth) -> Finding:
         """Explain time in queries, reads or code. Wait and work are reported as one, so more load hides a slowdown."""
         load, (what, service, _) = self._load_of(growth), growth.place
-        is_longer = growth.spike_ns * growth.calm_visits >= MORE * growth.calm_ns * growth.spike_visits
+        is_longer = growth.spike_ns * growth.calm_visits >= MIN_RISE_RATIO * growth.calm_ns * growth.spike_visits
         if load is not None and not is_longer and load.times**2 * growth.calm_visits >= growth.spike_visits:
             return self._of_load(growth) or self._of_backlog(growth)
         if what == "time":
             return Finding(self._queue_in(service), service, growth.at, words.changed(growth))
         if load is not None:
-            return (load.times >= MUCH and self._of_load(growth)) or self._of_backlog(growth)
+            return (load.times >= HEAVY_LOAD_RATIO and self._of_load(growth)) or self._of_backlog(growth)
         if what == "cpu":
             if self._outages or not is_longer:
                 return self._of_backlog(growth)
             return Finding("slow-queries", service, growth.at, words.changed(growth))
-        cause: Cause = "memory-pressure" if growth.spike_visits >= MORE * growth.calm_visits else "slow-disk"
+        cause: Cause = "memory-pressure" if growth.spike_visits >= MIN_RISE_RATIO * growth.calm_visits else "slow-disk"
         return Finding(cause, service, growth.at, words.changed(growth))
 
     def _queue_in(self, service: str) -> Cause:
         """The cause if a service's code waits longer: the queue that forms behind it, or else `slow-code`."""
         for growth in self._inquiry.excess:
             is_queue = growth.place.service == service and SHARED.get(growth.place.what, "unclear") != "unclear"
-            if is_queue and growth.more_ns >= PART * self._inquiry.excess_ns:
+            if is_queue and growth.more_ns >= MIN_SHARE * self._inquiry.excess_ns:
                 return SHARED[growth.place.what]
         return "slow-code"
 
@@ -313,7 +317,7 @@ class Attribution:
             return None
         service = self._topology.service_of(servers[0]) if servers else None
         if self._surge is not None and self._surge.times**2 >= load.times:
-            if self._outages and self._surge.times < MUCH:
+            if self._outages and self._surge.times < HEAVY_LOAD_RATIO:
                 return None
             return Finding("traffic-surge", service, growth.at, words.on_rate(inquiry, "clients have", self._surge))
         if finding := self._of_key(growth):

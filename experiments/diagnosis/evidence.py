@@ -18,11 +18,11 @@ from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import Deployed, Entry, NodeStarted, NodeStopped, Waited
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.diagnosis.message_log import Change, MessageLog, changes, find_standstills
-from splitbrain.experiments.diagnosis.portions import CLIENTS, Name, Notes, Place, Portion, Spent, Standstills
+from splitbrain.experiments.diagnosis.portions import CLIENTS, Breakdown, Name, Notes, Portion, Standstills, WaitSite
 from splitbrain.experiments.diagnosis.splitter import Splitter, name_of, parsed, with_calls
 from splitbrain.experiments.exporters.causes import Message, Step, Sync
 from splitbrain.experiments.exporters.entries import entries, operations
-from splitbrain.experiments.exporters.spans import Span, Traced, happenings
+from splitbrain.experiments.exporters.spans import Span, Traced, trace_items
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.store import StoredRun
 
@@ -54,7 +54,7 @@ class Evidence(msgspec.Struct, frozen=True, kw_only=True):
     topology: Topology
     from_ns: int  # the end of the warm-up
     to_ns: int  # when clients stopped sending
-    operations: Sequence[Spent]  # the clients' operations, answered or not, in order of their start
+    operations: Sequence[Breakdown]  # the clients' operations, answered or not, in order of their start
     arrivals: Mapping[NodeId, Sequence[Arrival]]
     uses: Mapping[Device, Sequence[Use]]
     syncs_take_time: bool  # whether the disk model has a sync time; if not, a healthy disk records no syncs
@@ -82,7 +82,7 @@ def gather(stored: StoredRun) -> Evidence:
     """Read a run. Raises BadRequest if it was recorded without its messages, StoreError if it can't be read."""
     topology, steps = topology_of(stored.plan), list[tuple[Step, Message | None]]()
     traced, lost, syncs = list[Traced](), list[Message](), list[Sync]()
-    for happened in happenings(stored):
+    for happened in trace_items(stored):
         if happened.step is not None:
             steps.append((happened.step, happened.step.message))  # `Causes.forget` clears `step.message` later
         elif happened.traced is not None:
@@ -97,7 +97,7 @@ def gather(stored: StoredRun) -> Evidence:
         topology, log, notes=Notes(events), standstills=Standstills(still), changes=stops, calls=_calls(traced)
     )
     spent = [
-        Spent(record.operation, span.start_ns, span.end_ns, splitter.split(span))
+        Breakdown(record.operation, span.start_ns, span.end_ns, splitter.split(span))
         for record in traced
         if (span := record.span).kind == "operation"
     ]
@@ -119,11 +119,11 @@ def gather(stored: StoredRun) -> Evidence:
     )
 
 
-def _untraced(stored: StoredRun, events: Iterable[Entry], end_ns: int) -> Iterator[Spent]:
+def _untraced(stored: StoredRun, events: Iterable[Entry], end_ns: int) -> Iterator[Breakdown]:
     """The operations that found no free client, and those that were still open at the end."""
 
-    def spent(what: str, node: NodeId, times_ns: tuple[int, int], operation: Operation | None) -> Spent:
-        return Spent(operation, *times_ns, (Portion(Place(what, CLIENTS), node, *times_ns, (), node),))
+    def spent(what: str, node: NodeId, times_ns: tuple[int, int], operation: Operation | None) -> Breakdown:
+        return Breakdown(operation, *times_ns, (Portion(WaitSite(what, CLIENTS), node, *times_ns, (), node),))
 
     for time_ns, node, item in events:
         if isinstance(item, Abandoned):

@@ -12,14 +12,14 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.diagnosis.evidence import Arrival, Device, Evidence
-from splitbrain.experiments.diagnosis.portions import Place, Portion, Spent
+from splitbrain.experiments.diagnosis.portions import Breakdown, Portion, WaitSite
 from splitbrain.experiments.diagnosis.spike import Spike, surprise_of
 from splitbrain.experiments.exporters.causes import Message
 
-MORE = 1.3  # times the baseline's request rate; a smaller rise explains no spike
+MIN_RISE_RATIO = 1.3  # times the baseline's request rate; a smaller rise explains no spike
 SLOWER = 1.15  # times a device's baseline time per use; near its capacity that is enough for a queue
 SIGMAS = 4.0  # standard errors: a smaller rise may be chance
-AS_WELL = 0.8  # share of a spike's `surprise`; another start time that reaches it is equally plausible
+PLAUSIBLE_SHARE = 0.8  # share of a spike's `surprise`; another start time that reaches it is equally plausible
 STEADY = 0.6  # least ratio of the lower quartile to the upper one; times in a queue vary more
 
 Counts: TypeAlias = Callable[[Portion], bool]
@@ -30,7 +30,7 @@ Ends: TypeAlias = tuple[NodeId, NodeId]
 class Growth(NamedTuple):
     """The time per operation that is spent at one wait site, during the spike and in the baseline."""
 
-    place: Place
+    place: WaitSite
     spike_ns: float
     calm_ns: float
     spike_visits: float
@@ -173,7 +173,7 @@ class SpikeInquiry:
             )  # the square root of a Poisson count has a standard deviation of 1/2
 
         clearest = max((self.rate(arrivals, until_ns) for until_ns in self._ends_ns(self.spike.end_ns)), key=sigmas)
-        return clearest if clearest.times >= MORE and sigmas(clearest) >= SIGMAS else None
+        return clearest if clearest.times >= MIN_RISE_RATIO and sigmas(clearest) >= SIGMAS else None
 
     def traffic(self, link: Ends) -> Rise | None:
         """The rise in the rate of a link's messages; None if there is none."""
@@ -190,7 +190,7 @@ class SpikeInquiry:
             for key, count in now.most_common(1):
                 share = Rise(count / now.total(), before[key] / max(1, before.total()), until_ns)
                 is_clear = 2 * (sqrt(count) - sqrt(share.before * now.total())) >= SIGMAS
-                if is_clear and share.times >= MORE and share.now - share.before >= 0.1:
+                if is_clear and share.times >= MIN_RISE_RATIO and share.now - share.before >= 0.1:
                     return key, share
         return None
 
@@ -209,7 +209,7 @@ class SpikeInquiry:
         end = bisect_right(self.counted, self.spike.end_ns, key=attrgetter("begin_ns"))
         slow = self._slow_counts
         surprise = surprise_of(slow[end] - slow[begin], end - begin, total=slow[-1], count=len(self.counted))
-        return surprise >= AS_WELL * self.spike.surprise
+        return surprise >= PLAUSIBLE_SHARE * self.spike.surprise
 
     @cached_property
     def _slow_counts(self) -> list[int]:
@@ -218,7 +218,7 @@ class SpikeInquiry:
 
 
 def growths(
-    spike: Sequence[Spent], calm: Sequence[Spent], counts: Counts = lambda _: True, *, of: str = "an operation"
+    spike: Sequence[Breakdown], calm: Sequence[Breakdown], counts: Counts = lambda _: True, *, of: str = "an operation"
 ) -> list[Growth]:
     """The time per operation at each wait site, in two sets of operations; the largest difference first."""
     (spike_ns, spike_visits), (calm_ns, calm_visits) = (_spent(operations, counts) for operations in (spike, calm))
@@ -232,9 +232,11 @@ def growths(
     return sorted(by_site, key=lambda growth: -growth.more_ns)
 
 
-def _spent(operations: Sequence[Spent], counts: Counts) -> tuple[dict[Place, dict[Ends, float]], dict[Place, float]]:
-    times_ns: dict[Place, dict[Ends, float]] = defaultdict(lambda: defaultdict(float))
-    visits: dict[Place, float] = defaultdict(float)
+def _spent(
+    operations: Sequence[Breakdown], counts: Counts
+) -> tuple[dict[WaitSite, dict[Ends, float]], dict[WaitSite, float]]:
+    times_ns: dict[WaitSite, dict[Ends, float]] = defaultdict(lambda: defaultdict(float))
+    visits: dict[WaitSite, float] = defaultdict(float)
     for operation in operations:
         for portion in filter(counts, operation.portions):
             times_ns[portion.place][portion.node, portion.target] += (portion.end_ns - portion.begin_ns) / len(

@@ -17,7 +17,7 @@ Name: TypeAlias = tuple[int, int]
 """The id of a request: its process, and its serial number in that process."""
 
 
-class Place(NamedTuple):
+class WaitSite(NamedTuple):
     """A wait site: the resource that was waited for, and the service that it belongs to."""
 
     what: str  # what was waited for: `network`, `disk write`, `worker`, `lock`, `cpu`, ...
@@ -28,7 +28,7 @@ class Place(NamedTuple):
 class Portion(NamedTuple):
     """An interval of an operation's time that was spent at one site."""
 
-    place: Place
+    place: WaitSite
     node: NodeId
     begin_ns: int
     end_ns: int
@@ -36,7 +36,7 @@ class Portion(NamedTuple):
     target: NodeId = -1  # the other end of a link; elsewhere `node` again
 
 
-class Spent(NamedTuple):
+class Breakdown(NamedTuple):
     """An operation of a client, with a breakdown of its time."""
 
     operation: Operation | None  # None if no client was free to send it

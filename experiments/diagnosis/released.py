@@ -5,12 +5,12 @@ from collections.abc import Iterable, Sequence
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.diagnosis import splitter, words
-from splitbrain.experiments.diagnosis.causes import DEVICES, LONGER, PART, SHARED, Attribution, Cause, Finding
+from splitbrain.experiments.diagnosis.causes import DEVICES, LONGER, MIN_SHARE, SHARED, Attribution, Cause, Finding
 from splitbrain.experiments.diagnosis.evidence import REPORTS
 from splitbrain.experiments.diagnosis.inquiry import Ends, Growth, SpikeInquiry
 from splitbrain.experiments.diagnosis.location import locate
 from splitbrain.experiments.diagnosis.message_log import Change, MessageLog, find_standstills
-from splitbrain.experiments.diagnosis.portions import CLIENTS, Notes, Place, Spent, Standstills
+from splitbrain.experiments.diagnosis.portions import CLIENTS, Breakdown, Notes, Standstills, WaitSite
 from splitbrain.experiments.diagnosis.why import explain
 from splitbrain.experiments.exporters.causes import Step
 from splitbrain.experiments.exporters.spans import Traced
@@ -50,14 +50,14 @@ class Inquiry(SpikeInquiry):
             chain.append(held[0])
         return chain
 
-    def queue_behind(self, place: Place) -> Growth | None:
+    def queue_behind(self, place: WaitSite) -> Growth | None:
         """The queue that forms because requests take longer at a site; None if that delays no other request."""
         queues = (
             growth for growth in self.excess if growth.place.what in SHARED and growth.place.service == place.service
         )
-        return next((growth for growth in queues if growth.more_ns >= PART * self.excess_ns), None)
+        return next((growth for growth in queues if growth.more_ns >= MIN_SHARE * self.excess_ns), None)
 
-    def servers(self, place: Place) -> tuple[str, ...]:
+    def servers(self, place: WaitSite) -> tuple[str, ...]:
         """The servers of a service at which its additional time is spent; () if that is all of them."""
         topology = self.evidence.topology
         hit = next((growth.nodes for growth in self.excess if growth.place == place), ())
@@ -97,9 +97,9 @@ class Splitter:
         log = MessageLog(topology, (), ())
         self._splitter = splitter.Splitter(topology, log, notes=notes, standstills=standstills, changes=(), calls={})
 
-    def split(self, traced: Traced) -> Spent:
+    def split(self, traced: Traced) -> Breakdown:
         """The breakdown of an operation's time."""
-        return Spent(traced.operation, traced.span.start_ns, traced.span.end_ns, self._splitter.split(traced.span))
+        return Breakdown(traced.operation, traced.span.start_ns, traced.span.end_ns, self._splitter.split(traced.span))
 
 
 def standstills(steps: Iterable[Step]) -> dict[NodeId, list[tuple[int, int]]]:

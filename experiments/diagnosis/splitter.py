@@ -14,7 +14,7 @@ from typing import NamedTuple
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.diagnosis.message_log import NEVER, REDIRECTS, STILL_NS, Change, MessageLog, end_ns
-from splitbrain.experiments.diagnosis.portions import CLIENTS, OUTAGES, Name, Notes, Place, Portion, Standstills
+from splitbrain.experiments.diagnosis.portions import CLIENTS, OUTAGES, Name, Notes, Portion, Standstills, WaitSite
 from splitbrain.experiments.exporters.causes import Message, Step
 from splitbrain.experiments.exporters.spans import Span
 from splitbrain.experiments.recording.intervals import Intervals
@@ -212,12 +212,12 @@ class Splitter:
         service = self._services[node]
         if what in ("network", "lost"):
             assert target is not None
-            place = Place(what, service, self._services[target])
+            place = WaitSite(what, service, self._services[target])
             yield Portion(place, node, wait.begin_ns, wait.end_ns, wait.within, target)
             return
         within = self._at(node, wait).within
         for begin_ns, until_ns, still in self._standstills.within(node, wait.begin_ns, wait.end_ns):
-            place = Place("standstill", service) if still else Place(what, service, detail)
+            place = WaitSite("standstill", service) if still else WaitSite(what, service, detail)
             yield Portion(place, node, begin_ns, until_ns, within, node)
 
     def _at(self, node: NodeId, wait: Wait) -> Wait:

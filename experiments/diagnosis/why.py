@@ -7,7 +7,7 @@ import msgspec
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.diagnosis import spike as spikes
 from splitbrain.experiments.diagnosis import words
-from splitbrain.experiments.diagnosis.causes import PART, Attribution, Cause
+from splitbrain.experiments.diagnosis.causes import MIN_SHARE, Attribution, Cause
 from splitbrain.experiments.diagnosis.evidence import Evidence, gather
 from splitbrain.experiments.diagnosis.inquiry import SpikeInquiry
 from splitbrain.experiments.diagnosis.location import locate
@@ -116,10 +116,10 @@ def _of_spike(inquiry: SpikeInquiry) -> Diagnosis:
     total_ns = sum(item.more_ns for item in findings)
     for item in findings:
         shares[item.cause] += item.more_ns / total_ns
-    best = next((item for item in findings if item.cause != "unclear" and item.more_ns >= PART * total_ns), None)
+    best = next((item for item in findings if item.cause != "unclear" and item.more_ns >= MIN_SHARE * total_ns), None)
     is_named = best is not None and best.more_ns >= MOST * total_ns
     service, servers = locate(inquiry, best) if best is not None and is_named else (None, ())
-    because = [f"No cause that the traces show explains even {PART:.0%} of the added wait."]
+    because = [f"No cause that the traces show explains even {MIN_SHARE:.0%} of the added wait."]
     if best is not None:
         share = f"{int(100 * best.more_ns / total_ns + 1e-6)}%"
         too_little = f"No cause explains {MOST:.0%} of the added wait; the largest, {best.cause}, explains {share}."

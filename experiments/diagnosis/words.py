@@ -7,7 +7,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.diagnosis.evidence import Device
 from splitbrain.experiments.diagnosis.inquiry import Growth, Rise, SpikeInquiry
 from splitbrain.experiments.diagnosis.message_log import NEVER, Change
-from splitbrain.experiments.diagnosis.portions import Place, Spent
+from splitbrain.experiments.diagnosis.portions import Breakdown, WaitSite
 from splitbrain.experiments.exporters.causes import Message
 
 SPENT = {
@@ -62,7 +62,7 @@ def _sentence(text: str) -> str:
     return f"{text[0].upper()}{text[1:]}."
 
 
-def spent_on(place: Place) -> str:
+def spent_on(place: WaitSite) -> str:
     """The phrase for time spent at a wait site, such as "waiting for a lock in db"."""
     what, service, detail = place
     between = f" between the servers of {service}" if service == detail else f" from {service} to {detail}"
@@ -70,7 +70,7 @@ def spent_on(place: Place) -> str:
     return words.format(what=what, service=service, detail=detail, between=between)
 
 
-def for_resource(place: Place) -> str:
+def for_resource(place: WaitSite) -> str:
     """The phrase for the object of a wait, such as "for a lock in db"."""
     return spent_on(place).removeprefix("waiting ")
 
@@ -85,7 +85,7 @@ def on_spike(inquiry: SpikeInquiry) -> str:
     )
 
 
-def on_unanswered(operations: Sequence[Spent]) -> list[str]:
+def on_unanswered(operations: Sequence[Breakdown]) -> list[str]:
     """A sentence on the operations that got no answer, if there are any."""
     count = sum(not operation.answered for operation in operations)
     total = f"{count:,} of the {len(operations):,} operations of that time"

@@ -16,7 +16,7 @@ from typing import Any, TypeAlias
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.exporters.causes import Message, Step, Sync
-from splitbrain.experiments.exporters.spans import Happened, Span
+from splitbrain.experiments.exporters.spans import Span, TraceItem
 from splitbrain.experiments.recording import FaultRecord
 
 FAULTS = 1  # pid of the process that shows faults; the pids of regions follow
@@ -25,7 +25,7 @@ LEAST_NS = 1  # drawn length of a handler that took no time, since flows must en
 Fields: TypeAlias = dict[str, Any]
 
 
-class Places:
+class Tracks:
     """Assigns each node its process and thread in the trace."""
 
     def __init__(self, topology: Topology) -> None:
@@ -55,14 +55,14 @@ class Places:
 
 
 def events(
-    happenings: Iterable[Happened], *, topology: Topology, faults: Iterable[FaultRecord], end_ns: int
+    happenings: Iterable[TraceItem], *, topology: Topology, faults: Iterable[FaultRecord], end_ns: int
 ) -> Iterator[Fields]:
     """The events of a trace, one after another.
 
     Args:
         end_ns: the end time for faults that were never healed.
     """
-    places = Places(topology)
+    places = Tracks(topology)
     yield from places.names()
     for fault in faults:
         yield from _fault(fault, topology, end_ns)
@@ -79,7 +79,7 @@ def events(
         elif happened.lost is not None:
             yield _lost(happened.lost, topology, places)
         elif happened.traced is not None:
-            for span in apart(happened.traced.span):
+            for span in top_level_spans(happened.traced.span):
                 operations += 1
                 yield from _operation(operations, span, topology, places=places, whole=happened.traced.whole)
 
@@ -99,7 +99,7 @@ def micros(time_ns: int) -> float:
     return time_ns / 1000
 
 
-def _slice(step: Step, places: Places) -> Fields:
+def _slice(step: Step, places: Tracks) -> Fields:
     """The slice of a handler run: the modelled CPU time for its message, then the handler's real time."""
     length_ns = max(LEAST_NS, step.end_ns - step.served_ns)
     args: Fields = {"step": step.number, "queued_us": micros(step.served_ns - step.arrived_ns)}
@@ -117,20 +117,20 @@ def _slice(step: Step, places: Places) -> Fields:
     }
 
 
-def _flow(number: int, sender: Step, after: Step, *, places: Places) -> Iterator[Fields]:
+def _flow(number: int, sender: Step, after: Step, *, places: Tracks) -> Iterator[Fields]:
     """An arrow from the slice that sent a message to the slice that handled it."""
     about = {"name": after.kind, "cat": "message", "id": number}
     yield {**about, "ph": "s", "ts": micros(sender.served_ns), **places.of(sender.node)}
     yield {**about, "ph": "f", "bp": "e", "ts": micros(after.served_ns), **places.of(after.node)}
 
 
-def _sync(sync: Sync, places: Places) -> Fields:
+def _sync(sync: Sync, places: Tracks) -> Fields:
     length_ns = max(LEAST_NS, sync.end_ns - sync.start_ns)
     about = {"name": "sync", "cat": "disk", "ph": "X", "ts": micros(sync.start_ns), "dur": micros(length_ns)}
     return {**about, **places.of_disk(sync.node)}
 
 
-def _lost(message: Message, topology: Topology, places: Places) -> Fields:
+def _lost(message: Message, topology: Topology, places: Tracks) -> Fields:
     """A message that was not handled, marked where it was sent."""
     outcome = (
         "dropped by its link" if message.due_ns is None else "not handled: its receiver was down, or the run ended"
@@ -146,7 +146,7 @@ def _lost(message: Message, topology: Topology, places: Places) -> Fields:
     }
 
 
-def apart(span: Span) -> Iterator[Span]:
+def top_level_spans(span: Span) -> Iterator[Span]:
     """Yield an operation and its calls off the critical path. They overlap the path, so each needs its own slice."""
     if span.operation is not None:
         yield span
@@ -154,12 +154,12 @@ def apart(span: Span) -> Iterator[Span]:
     while waiting:
         child = waiting.pop(0)
         if child.kind == "call" and not child.on_path:
-            yield from apart(child)
+            yield from top_level_spans(child)
         else:
             waiting += child.children
 
 
-def _operation(number: int, span: Span, topology: Topology, *, places: Places, whole: bool) -> Iterator[Fields]:
+def _operation(number: int, span: Span, topology: Topology, *, places: Tracks, whole: bool) -> Iterator[Fields]:
     """An operation with the hops of its critical path and their parts, as nested asynchronous slices with one id."""
     operation = span.operation
     assert operation is not None

@@ -21,7 +21,7 @@ LEAST_STEP_NS = 1_000_000
 HEAD_NS = 3 * 3600 * SECOND
 """Prometheus's head block covers the last 3 hours. A backfill into it hides scraped samples, and ends its scraping."""
 MOST_SAMPLES = 2_000_000  # per run; a longer run is sampled less often
-ENOUGH_NODES = 20  # rough upper bound on the samples per node and step
+SAMPLES_PER_NODE = 20  # rough upper bound on the samples per node and step
 
 Key: TypeAlias = tuple[str, Labels]
 Change: TypeAlias = tuple[int, tuple[float, ...]]
@@ -39,7 +39,7 @@ class Series(NamedTuple):
 
 def step_of(recording: Recording) -> int:
     """A step in whole seconds that keeps a run's samples bounded."""
-    samples = ENOUGH_NODES * (recording.topology.server_count + 10) * (recording.end_ns / SECOND)
+    samples = SAMPLES_PER_NODE * (recording.topology.server_count + 10) * (recording.end_ns / SECOND)
     return max(1, round(samples / MOST_SAMPLES)) * SECOND
 
 

@@ -44,7 +44,7 @@ class Traced(msgspec.Struct, frozen=True, kw_only=True):
     root: str = ""  # the id of its root cause; its own id if it has no parent
 
 
-class Made(NamedTuple):
+class TracedCall(NamedTuple):
     """A call that was made for an operation and has ended, with the steps in which it began and ended."""
 
     traced: Traced
@@ -57,7 +57,7 @@ def _end(operation: Operation) -> int:
     return operation.ended_ns
 
 
-class Way(NamedTuple):
+class Bounds(NamedTuple):
     """The bounds of an operation: its first and last step, and its start and end time."""
 
     process: int
@@ -67,7 +67,7 @@ class Way(NamedTuple):
     end_ns: int
 
 
-def trace(operation: Operation, causes: Causes, made: Sequence[Made] = (), *, name: str = "") -> Traced:
+def trace(operation: Operation, causes: Causes, made: Sequence[TracedCall] = (), *, name: str = "") -> Traced:
     """The span of an operation that has ended, as far as its causes are known.
 
     Args:
@@ -75,7 +75,7 @@ def trace(operation: Operation, causes: Causes, made: Sequence[Made] = (), *, na
         name: the operation's id, which becomes `Span.id`.
     """
     begin, last = _steps(operation, causes)
-    way = Way(operation.process, begin, last, operation.invoke_ns, _end(operation))
+    way = Bounds(operation.process, begin, last, operation.invoke_ns, _end(operation))
     children, whole = _children(way, causes, made)
     start_ns = min(operation.intended_ns, operation.invoke_ns)
     if start_ns < operation.invoke_ns:
@@ -86,16 +86,20 @@ def trace(operation: Operation, causes: Causes, made: Sequence[Made] = (), *, na
     return Traced(operation=operation, span=_named(span, operation, name), whole=whole, root=name)
 
 
-def trace_call(operation: Operation, causes: Causes, made: Sequence[Made], *, service: str, name: str) -> Made:
+def trace_call(
+    operation: Operation, causes: Causes, made: Sequence[TracedCall], *, service: str, name: str
+) -> TracedCall:
     """Like `trace`, for a call. It lasts from step to step, so that it fits into the path of its parent."""
     begin, last = _steps(operation, causes)
     start_ns = operation.invoke_ns if begin is None else begin.time_ns
     end_ns = _end(operation) if last is None else last.time_ns
-    way = Way(operation.process, begin, last, start_ns, end_ns)
+    way = Bounds(operation.process, begin, last, start_ns, end_ns)
     children, whole = _children(way, causes, made)
     title = f"{service} {operation.function} {operation.key}".rstrip()
     span = _span("call", title, operation.node, start_ns=start_ns, end_ns=end_ns, children=children)
-    return Made(Traced(operation=operation, span=_named(span, operation, name), whole=whole, root=name), begin, last)
+    return TracedCall(
+        Traced(operation=operation, span=_named(span, operation, name), whole=whole, root=name), begin, last
+    )
 
 
 def _steps(operation: Operation, causes: Causes) -> tuple[Step | None, Step | None]:
@@ -108,7 +112,7 @@ def _named(span: Span, operation: Operation, name: str) -> Span:
     return msgspec.structs.replace(span, operation=operation, id=name)
 
 
-def _children(bounds: Way, causes: Causes, made: Sequence[Made]) -> tuple[list[Span], bool]:
+def _children(bounds: Bounds, causes: Causes, made: Sequence[TracedCall]) -> tuple[list[Span], bool]:
     """The spans on and off the critical path, and whether the path is known from end to end."""
     hops, complete = Path(bounds, causes, made).hops()
     children = [hop.span(causes) for hop in hops]
@@ -128,7 +132,13 @@ class Hop:
     """One leg of an operation's path, from one step to another: a message, a call or a wait."""
 
     def __init__(
-        self, before: Step | None, after: Step, message: Message | None, *, start_ns: int, call: Made | None = None
+        self,
+        before: Step | None,
+        after: Step,
+        message: Message | None,
+        *,
+        start_ns: int,
+        call: TracedCall | None = None,
     ) -> None:
         self.before = before
         self.call = call
@@ -155,7 +165,7 @@ class Hop:
 class Path:
     """The path of one operation, traced back from its end to its start."""
 
-    def __init__(self, way: Way, causes: Causes, made: Sequence[Made] = ()) -> None:
+    def __init__(self, way: Bounds, causes: Causes, made: Sequence[TracedCall] = ()) -> None:
         self._bounds = way
         self._causes = causes
         self._begin = way.begin
@@ -287,7 +297,7 @@ def message_span(message: Message, after: Step, start_ns: int, *, causes: Causes
     )
 
 
-def _off_path(hops: list[Hop], causes: Causes, bounds: Way) -> list[Span]:
+def _off_path(hops: list[Hop], causes: Causes, bounds: Bounds) -> list[Span]:
     """The spans of other messages that steps on the path sent, if they were handled before the operation ended.
 
     Messages of calls are left out, since they have their own spans; so are requests for other operations.

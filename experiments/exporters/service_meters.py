@@ -11,7 +11,7 @@ from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.exporters.families import BOUNDS_NS
 from splitbrain.experiments.recording.open_calls import OpenCalls
 
-Asks = tuple[str, str]
+Route = tuple[str, str]
 """A service and its caller: a workload of clients, or another service."""
 
 
@@ -19,11 +19,11 @@ class ServiceMeters:
     """Counts requests of clients and of services alike. Times are ns."""
 
     def __init__(self) -> None:
-        self._open: dict[int, tuple[Asks, int]] = {}  # client process -> its route, and when its latency began
-        self._calls = OpenCalls[tuple[Asks, int]]()  # the same for the calls of services
-        self._ended: Counter[tuple[Asks, str]] = Counter()  # by route and outcome
-        self._latencies: dict[Asks, list[int]] = defaultdict(lambda: [0] * (len(BOUNDS_NS) + 1))
-        self._latency_ns: Counter[Asks] = Counter()
+        self._open: dict[int, tuple[Route, int]] = {}  # client process -> its route, and when its latency began
+        self._calls = OpenCalls[tuple[Route, int]]()  # the same for the calls of services
+        self._ended: Counter[tuple[Route, str]] = Counter()  # by route and outcome
+        self._latencies: dict[Route, list[int]] = defaultdict(lambda: [0] * (len(BOUNDS_NS) + 1))
+        self._latency_ns: Counter[Route] = Counter()
 
     def asked(self, event: Invoke, service: str) -> None:
         """Record the start of a client's request."""
@@ -43,7 +43,7 @@ class ServiceMeters:
         for pending, end in self._calls.ended_by(node, event):
             self._complete(pending, Return(end.process, end.outcome, end.value, end.error), time_ns)
 
-    def _complete(self, pending: tuple[Asks, int], event: Return, time_ns: int) -> None:
+    def _complete(self, pending: tuple[Route, int], event: Return, time_ns: int) -> None:
         route, since_ns = pending
         self._end(route, event.outcome, time_ns - since_ns if is_answered(event) else None)
 
@@ -53,17 +53,17 @@ class ServiceMeters:
         took_ns = (operation.return_ns or 0) - operation.intended_ns if answered else None
         self._end((service, operation.workload), operation.outcome, took_ns)
 
-    def _end(self, route: Asks, outcome: str, took_ns: int | None) -> None:
+    def _end(self, route: Route, outcome: str, took_ns: int | None) -> None:
         self._ended[route, outcome] += 1
         if took_ns is not None:
             self._latencies[route][bisect_left(BOUNDS_NS, took_ns)] += 1
             self._latency_ns[route] += took_ns
 
-    def requests(self) -> Iterator[tuple[Asks, str, int]]:
+    def requests(self) -> Iterator[tuple[Route, str, int]]:
         """The number of requests that have ended, by route and outcome."""
         return ((route, outcome, count) for (route, outcome), count in self._ended.items())
 
-    def latencies(self) -> Iterator[tuple[Asks, tuple[float, ...]]]:
+    def latencies(self) -> Iterator[tuple[Route, tuple[float, ...]]]:
         """The latency histogram of each route, in the form of `Metric.values`."""
         for route, counts in self._latencies.items():
             yield route, histogram(counts, self._latency_ns[route])

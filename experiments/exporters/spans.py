@@ -28,15 +28,36 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.exporters.calls import KINDS, Calls, Name
 from splitbrain.experiments.exporters.causes import Causes, Message, Step, Sync
 from splitbrain.experiments.exporters.entries import begun_before, entries, longest_ns, operations
-from splitbrain.experiments.exporters.paths import Hop, Kind, Made, Path, Span, Traced, message_span, trace, trace_call
+from splitbrain.experiments.exporters.paths import (
+    Hop,
+    Kind,
+    Path,
+    Span,
+    Traced,
+    TracedCall,
+    message_span,
+    trace,
+    trace_call,
+)
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.spec.catalogue import names_of_experiments
 from splitbrain.experiments.store import StoredRun
 
-__all__ = ["Happened", "Hop", "Kind", "Path", "Span", "Traced", "check_recorded", "happenings", "message_span", "trace"]
+__all__ = [
+    "Hop",
+    "Kind",
+    "Path",
+    "Span",
+    "TraceItem",
+    "Traced",
+    "check_recorded",
+    "message_span",
+    "trace",
+    "trace_items",
+]
 
 
-class Happened(msgspec.Struct, frozen=True, kw_only=True):
+class TraceItem(msgspec.Struct, frozen=True, kw_only=True):
     """One item in the stream of a run; exactly one field is set."""
 
     step: Step | None = None
@@ -57,7 +78,7 @@ def check_recorded(stored: StoredRun) -> None:
         )
 
 
-def happenings(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None) -> Iterator[Happened]:
+def trace_items(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None) -> Iterator[TraceItem]:
     """All steps and lost messages of a run and the operations that began and ended within a period.
 
     Steps come in order of time, and each operation after all that happened up to its end.
@@ -75,7 +96,7 @@ def happenings(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None)
     kinds: tuple[type[Event], ...] = (*WITNESSED, NodeStopped, *KINDS)
     for entry in entries(stored, kinds, from_ns=from_ns, to_ns=to_ns):
         for traced in tracer.ended_before(entry.time_ns, waiting):
-            yield Happened(traced=traced)
+            yield TraceItem(traced=traced)
         if causes.is_time_to_forget():
             before_ns = min(entry.time_ns - horizon_ns, calls.oldest_ns(entry.time_ns))
             causes.forget(before_ns)
@@ -83,17 +104,17 @@ def happenings(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None)
         calls.take(entry)
         seen = causes.take(entry)
         if isinstance(seen, Step):
-            yield Happened(step=seen)
+            yield TraceItem(step=seen)
         elif isinstance(seen, Sync):
-            yield Happened(sync=seen)
+            yield TraceItem(sync=seen)
         else:
             for message in seen or ():
                 if message.due_ns is None:
-                    yield Happened(lost=message)
+                    yield TraceItem(lost=message)
     for traced in (*tracer.ended_before(None, waiting), *tracer.rest()):
-        yield Happened(traced=traced)
+        yield TraceItem(traced=traced)
     for message in causes.unhandled():
-        yield Happened(lost=message)
+        yield TraceItem(lost=message)
 
 
 class Upcoming:
@@ -120,7 +141,7 @@ class Tracer:
         self._causes = causes
         self._calls = calls
         self._serials = Counter(begun)
-        self._made: dict[Name, list[Made]] = defaultdict(list)
+        self._made: dict[Name, list[TracedCall]] = defaultdict(list)
 
     def ended_before(self, time_ns: int | None, waiting: Upcoming) -> Iterator[Traced]:
         """Trace everything that ended before `time_ns` (None: no limit), except calls whose parent is still open."""

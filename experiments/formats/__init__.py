@@ -16,10 +16,10 @@ from splitbrain.experiments.formats.building import HistoryBuilder, Rows
 from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.independence import keyed
 from splitbrain.experiments.formats.notes import Notes
-from splitbrain.experiments.formats.recognition import look_at
+from splitbrain.experiments.formats.recognition import recognise_head
 from splitbrain.experiments.formats.source import FENCE, Source, Unfenced, opened
 
-__all__ = ["FORMATS", "Foreign", "HistoryError", "read_history"]
+__all__ = ["FORMATS", "HistoryError", "ImportedHistory", "read_history"]
 
 
 class Format(NamedTuple):
@@ -38,7 +38,7 @@ FORMATS: dict[str, Format] = {
 }
 
 
-class Foreign(NamedTuple):
+class ImportedHistory(NamedTuple):
     """A history imported from a file, with notes on how it was read."""
 
     history: Columns
@@ -60,7 +60,7 @@ def read_history(
     lenient: bool = False,
     failed: str | None = None,
     independent: bool | None = None,
-) -> Foreign:
+) -> ImportedHistory:
     """Read a history in any format, compressed or not, in any encoding that can be detected; `-` is standard input.
 
     Args:
@@ -95,7 +95,7 @@ def read_history(
         notes.add(f"times have fractions, and were taken as {builder.unit}")
     if history.timed and len(history) > 1 and _is_instant(history):
         notes.add("all operations have the same time, so only the order of each client's own operations counts")
-    return Foreign(
+    return ImportedHistory(
         keyed(history, independent),
         name,
         failed or FORMATS[name].failed,
@@ -112,7 +112,7 @@ def _is_fenced(head: bytes) -> bool:
     if fence is None:
         return False
     try:
-        look_at(head[: fence.start()])
+        recognise_head(head[: fence.start()])
     except HistoryError:
         return True
     return False
@@ -126,7 +126,7 @@ def _is_instant(history: Columns) -> bool:
 
 def _detect_format(file: Source, notes: Notes) -> str:
     """Detect a file's format and return its name. Skips the lines above the first record."""
-    recognised = look_at(file.head)
+    recognised = recognise_head(file.head)
     if recognised.title:
         shown = recognised.title[0][:60].decode(errors="replace")
         notes.add(f"left out above the first record: {shown}{', ...' if len(recognised.title) > 1 else ''}")

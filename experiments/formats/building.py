@@ -12,7 +12,7 @@ from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
 from splitbrain.experiments.formats.errors import HistoryError, skip_or_raise
 from splitbrain.experiments.formats.times import LIMIT_NS, to_ns, unit_of
 from splitbrain.experiments.formats.times import column as times_column
-from splitbrain.experiments.formats.values import as_python_has_it
+from splitbrain.experiments.formats.values import with_python_booleans
 
 CAS = COMPARES
 TIMES = ("called", "ended")
@@ -125,7 +125,7 @@ class HistoryBuilder:
         called, ended, outcome = column["called"], column["ended"], column["outcome"]
         values, results = self._values.build("value"), self._values.build("result")
         for built in (values, results):
-            built.table = as_python_has_it(built.table) if isinstance(built.table, list) else built.table
+            built.table = with_python_booleans(built.table) if isinstance(built.table, list) else built.table
         if len(called) < len(values.codes):
             kept = column["at"]
             values, results = values.take(kept), results.take(kept)

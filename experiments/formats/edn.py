@@ -42,7 +42,7 @@ CLOSING = {"{": "}", "#{": "}", "[": "]", "(": ")"}
 ESCAPES = {"n": "\n", "t": "\t", "r": "\r", '"': '"', "\\": "\\", "b": "\b", "f": "\f"}
 CHARACTERS = {"newline": "\n", "space": " ", "tab": "\t", "return": "\r", "backspace": "\b", "formfeed": "\f"}
 SPACE = re.compile(r"(?:[\s,]|;[^\n]*+\n)*+")
-UNDOUBTED = 4096  # characters; only a string token can be longer
+MAX_TOKEN_CHARACTERS = 4096  # characters; only a string token can be longer
 INTEGER = re.compile(r"[+-]?\d{1,400}N?")
 HEXADECIMAL = re.compile(r"0[xX][0-9a-fA-F]{1,400}")
 FLOAT = re.compile(r"[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?")
@@ -187,7 +187,7 @@ class Reader:
                 self._at = match.end()
                 kind = match.lastgroup or ""
                 return kind, match[kind]
-            if match is None and len(self._text) - self._at > UNDOUBTED:
+            if match is None and len(self._text) - self._at > MAX_TOKEN_CHARACTERS:
                 self._raise_unless_in_string()
             if len(self._text) - self._at > FORM_CHARACTERS:
                 raise HistoryError("a form of more than 16 MiB", line=self.line())

@@ -18,7 +18,9 @@ Skip = Callable[[HistoryError], None] | None
 ROWS = 65_536
 NEMESIS = ("nemesis", ":nemesis")
 NO_TIME = -1  # the time that Jepsen writes in histories made without a clock
-LITTLE = 0.1  # share of the history's duration; a smaller step back is clock error, a larger one a different order
+MAX_STEP_BACK_SHARE = (
+    0.1  # share of the history's duration; a smaller step back is clock error, a larger one a different order
+)
 TOUCHING = (
     "some operations begin at the time at which another process's ends, and were taken as concurrent with it; "
     "without times the order of the file counts"
@@ -52,7 +54,7 @@ class Unnamed(str):
     """A generated name for a process that the history leaves unnamed."""
 
 
-class Back(NamedTuple):
+class StepBack(NamedTuple):
     """A step backwards in the file's times, with the error to report for it."""
 
     by: int | float
@@ -69,7 +71,7 @@ class Pairing:
         self._first_ns: int | float = 0
         self._last_ns: int | float | None = None
         self._late = False  # whether the last event's time was moved forward to preserve the file's order
-        self._back: Back | None = None  # the largest step back
+        self._back: StepBack | None = None  # the largest step back
         self._ended: Event | None = None  # the last event that ended an operation
         self._timed: bool | None = None
         self._count = 0
@@ -180,7 +182,7 @@ class Pairing:
         if last is not None and (time_ns < last or (time_ns == last and self._late)):
             if last - time_ns > (self._back.by if self._back else 0):
                 message = f"time goes backwards, from {last} to {time_ns}; --lenient takes the file's order"
-                self._back = Back(last - time_ns, HistoryError(message, line=event.line))
+                self._back = StepBack(last - time_ns, HistoryError(message, line=event.line))
             time_ns = last + (1 if isinstance(last, int) else 1e-6)
             self._late = True
         else:
@@ -192,7 +194,7 @@ class Pairing:
         """Keep the file's order if times go back a little. Raises HistoryError if they go back far."""
         if self._back is None or self._last_ns is None:
             return
-        if self._back.by > LITTLE * (self._last_ns - self._first_ns):
+        if self._back.by > MAX_STEP_BACK_SHARE * (self._last_ns - self._first_ns):
             skip_or_raise(self._back.error, self._skip)
         self._notes.add(f"times go back, first or most in line {self._back.error.line}: the file's order counts")
 

@@ -28,7 +28,7 @@ NAMES: dict[str, tuple[str, ...]] = {
 }
 """Meaning of a field -> its names in order of precedence, in lower case and without punctuation."""
 MEANING = {name: meaning for meaning, names in NAMES.items() for name in names}
-SAYING_NOTHING = frozenset(
+IGNORED_FIELDS = frozenset(
     ("index", "id", "node", "region", "workload", "intendedns", "answered", "endedns", "place", "link", "")
 )
 """Names of fields that are recognised but ignored, since no verdict depends on them."""
@@ -43,7 +43,7 @@ def meaning_of(name: str) -> str | None:
 
 def unknown(names: Iterable[str]) -> list[str]:
     """The names with an unknown meaning."""
-    return [name for name in names if _bare(name) not in MEANING and _bare(name) not in SAYING_NOTHING]
+    return [name for name in names if _bare(name) not in MEANING and _bare(name) not in IGNORED_FIELDS]
 
 
 def _bare(name: str) -> str:

@@ -21,7 +21,7 @@ from splitbrain.experiments.formats.times import LIMIT_NS, as_floats, column, kn
 from splitbrain.experiments.formats.values import SIMPLE, TooDeep, freeze, frozen
 
 NUMBER = re.compile(r"0|[1-9][0-9]{0,17}")  # a client number that is written as a string
-SAYS = {
+FIELD_HINTS = {
     "f": "which says what was asked: read, write, ...",
     "client": "which says who asked, one operation at a time",
     "call": "which says when it was asked",
@@ -34,7 +34,7 @@ def rows_of(table: Table, skip: Skip, notes: Notes) -> Rows:
     rows = Rows()
     if not len(table):
         return rows
-    spread(table, notes)
+    flatten_objects(table, notes)
     need(table, "f", "client", "call")
     rows.line, rows.key = table.lines, keys_of(table)
     rows.client, rows.function = clients(table), functions(table)
@@ -82,11 +82,11 @@ def need(table: Table, *meanings: str) -> None:
     """Raise HistoryError if one of these fields occurs in no record."""
     for meaning in meanings:
         if meaning not in table:
-            message = f"it has no `{meaning}`, {SAYS[meaning]}; its fields are {', '.join(table.names)}"
+            message = f"it has no `{meaning}`, {FIELD_HINTS[meaning]}; its fields are {', '.join(table.names)}"
             raise HistoryError(message, line=table.lines[0])
 
 
-def spread(table: Table, notes: Notes) -> None:
+def flatten_objects(table: Table, notes: Notes) -> None:
     """Flatten `input` and `output` into columns if they are objects, as in Porcupine's histories."""
     if not any(isinstance(item, dict) for item in (*table["input"][:1], *table["result"][:1])):
         return
@@ -125,7 +125,7 @@ def _client(given: Any) -> Any:
     if type(given) in (int, str):
         return given
     if given is None:
-        raise ValueError(f"it has no `client`, {SAYS['client']}")
+        raise ValueError(f"it has no `client`, {FIELD_HINTS['client']}")
     raise ValueError(f"{given!r} is neither a number nor a text")
 
 
@@ -144,7 +144,7 @@ def _function(given: Any) -> str:
     if isinstance(given, str) and given.strip():
         return given.strip()
     if given in (None, ""):
-        raise ValueError(f"it has no `f`, {SAYS['f']}")
+        raise ValueError(f"it has no `f`, {FIELD_HINTS['f']}")
     raise ValueError(f"{given!r} is not a name such as read or write")
 
 

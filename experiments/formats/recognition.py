@@ -32,10 +32,10 @@ def recognise(file: BinaryIO) -> str:
     """
     head = file.read(SEEN_BYTES)
     file.seek(0)
-    return look_at(head).format
+    return recognise_head(head).format
 
 
-def look_at(head: bytes) -> Recognised:
+def recognise_head(head: bytes) -> Recognised:
     """Recognise a file by its first bytes. Raises HistoryError if it is not a history."""
     if not head.strip():
         raise HistoryError("the file is empty")

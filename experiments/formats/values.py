@@ -61,7 +61,7 @@ def frozen(values: Sequence[Any]) -> Sequence[Any]:
     return [freeze(value) for value in values]
 
 
-def as_python_has_it(table: list[Any]) -> list[Any]:
+def with_python_booleans(table: list[Any]) -> list[Any]:
     """The values with Python's booleans, which a user's model expects; unchanged if a 0 or 1 occurs among them."""
     return table if any(map(_has_zero_or_one, table)) else [_thawed(value) for value in table]
 

@@ -13,7 +13,7 @@ from typing import Any
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.formats.building import CAS
 from splitbrain.experiments.formats.outcomes import OBSERVED
-from splitbrain.experiments.printable import STEERING
+from splitbrain.experiments.printable import CONTROL_CHARACTERS
 
 ESCAPES = {"\\": "\\\\", '"': '\\"', "\n": "\\n", "\t": "\\t", "\r": "\\r"}
 
@@ -37,7 +37,7 @@ def _fields(operation: Operation) -> dict[str, Any]:
     if operation.return_ns is not None:
         fields["return"] = operation.return_ns
     fields["type"] = operation.outcome
-    if operation.outcome == "ok" and operation.value is not None and told(operation) != operation.value:
+    if operation.outcome == "ok" and operation.value is not None and completion_value(operation) != operation.value:
         fields["result"] = operation.result
     if operation.outcome == "fail" and operation.error in OBSERVED:
         fields |= {"error": operation.error, "result": operation.result}
@@ -50,7 +50,7 @@ def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
     unended: dict[int, tuple[int, Operation]] = {}  # by process; each must end before its process invokes again
 
     def end(number: int, operation: Operation, end_ns: int) -> None:
-        events.append((end_ns, number, 1, _event(operation, operation.outcome, end_ns, told(operation))))
+        events.append((end_ns, number, 1, _event(operation, operation.outcome, end_ns, completion_value(operation))))
 
     for number, operation in enumerate(history):
         if operation.process in unended:
@@ -68,7 +68,7 @@ def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
         yield line
 
 
-def told(one: Operation) -> Any:
+def completion_value(one: Operation) -> Any:
     """The value of a completion event: the operation's result, or its argument if it has none or is a compare."""
     answers = one.outcome == "ok" and one.result is not None and one.function not in CAS
     return one.result if answers else one.value
@@ -93,7 +93,7 @@ def edn(value: Any) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, str):
-        return '"' + STEERING.sub(_code, "".join(ESCAPES.get(mark, mark) for mark in value)) + '"'
+        return '"' + CONTROL_CHARACTERS.sub(_code, "".join(ESCAPES.get(mark, mark) for mark in value)) + '"'
     if isinstance(value, float) and not math.isfinite(value):
         return "##NaN" if math.isnan(value) else "##Inf" if value > 0 else "##-Inf"
     if isinstance(value, Mapping):

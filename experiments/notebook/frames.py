@@ -30,7 +30,7 @@ def relation(runs: Sequence[StoredRun], table: str) -> duckdb.DuckDBPyRelation:
     return duckdb.connect().sql(" UNION ALL ".join(parts), params=values)
 
 
-def figures(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
+def summary_rows(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
     """One row per run: its identity, whether it is ok, its parameters and all its metrics."""
     rows = []
     for run in runs:

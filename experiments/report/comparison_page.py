@@ -99,8 +99,8 @@ def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str) -> Mar
         [
             row.name,
             [_word(said.assessment(row)), h("span", said.remark(row), cls="more") if said.remark(row) else None],
-            said.figure(row.a, row.unit),
-            said.figure(row.b, row.unit),
+            said.format_value(row.a, row.unit),
+            said.format_value(row.b, row.unit),
             said.change(row),
             said.interval(row),
             _forest(row, edge),

@@ -5,7 +5,7 @@ from typing import Annotated, Any, TypeAlias
 
 from splitbrain.experiments.expect import MalformedExpectation
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.size.units import Quantity, figure
+from splitbrain.experiments.size.units import Quantity, parse_quantity
 from splitbrain.experiments.spec.document import read_tree
 from splitbrain.experiments.spec.fields import reading
 from splitbrain.experiments.spec.file_model import FileModel, Unreadable, key
@@ -19,7 +19,7 @@ def _price(value: Any) -> str:
     """Validate a price in a file, and return its text unchanged."""
     if not isinstance(value, str):
         raise ValueError(f"{value!r} is not a price; write one such as 0.02 USD/GB")
-    figure(value)
+    parse_quantity(value)
     return value
 
 
@@ -36,7 +36,7 @@ class PriceFile(FileModel):
 
     def figures(self) -> dict[str, Quantity]:
         """The prices by their names."""
-        return {name: figure(price) for name, price in self.prices.items()}
+        return {name: parse_quantity(price) for name, price in self.prices.items()}
 
 
 def price_list(name: str) -> PriceFile:

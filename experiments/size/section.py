@@ -10,8 +10,8 @@ from splitbrain.experiments.expect.grammar import Expression
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.size.measured import unit_of
 from splitbrain.experiments.size.price_list import PriceFile, price_list
-from splitbrain.experiments.size.sums import NAME, work_out
-from splitbrain.experiments.size.units import Quantity, figure, readable, text_of
+from splitbrain.experiments.size.sums import NAME, evaluate_sums
+from splitbrain.experiments.size.units import Quantity, parse_quantity, readable, text_of
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.file_model import Unreadable
 from splitbrain.experiments.spec.points import variant_names
@@ -19,11 +19,11 @@ from splitbrain.experiments.spec.problem import InvalidFile
 from splitbrain.experiments.spec.sizing import SizeFile
 
 SECTION = "size"
-Figures = Mapping[str, Quantity]
+Quantities = Mapping[str, Quantity]
 Finding = tuple[tuple[str, ...], str]  # (path in the section, error message)
 
 
-class Said(NamedTuple):
+class ClaimedRange(NamedTuple):
     """The value that a source text claims for a sum, as a range; usually both ends are equal."""
 
     least: Quantity
@@ -39,10 +39,10 @@ class Section(NamedTuple):
 
     written: SizeFile
     prices: PriceFile | None
-    given: Figures  # including the prices
-    run: Figures  # the scaled-down run's replacements for given quantities
-    results: Figures  # the given quantities, and the sums computed from them
-    said: Mapping[str, Said]  # sum -> the value that the text claims
+    given: Quantities  # including the prices
+    run: Quantities  # the scaled-down run's replacements for given quantities
+    results: Quantities  # the given quantities, and the sums computed from them
+    said: Mapping[str, ClaimedRange]  # sum -> the value that the text claims
     measures: Mapping[str, Expression]  # sum -> the metrics that it is compared with
 
 
@@ -61,7 +61,9 @@ def section_of(tree: Tree) -> Section:
     priced = {} if prices is None else prices.figures()
     given = priced | _given(written.given, errors)
     run = replaced(given, written.run, lambda name, message: errors.append((("run", name), message)))
-    results = work_out({name: item.sum for name, item in written.sums.items()}, given, written.given.keys() - given)
+    results = evaluate_sums(
+        {name: item.sum for name, item in written.sums.items()}, given, written.given.keys() - given
+    )
     errors += [(("sums", name), message) for name, message in results.wrong.items()]
     claimed = _claimed(written, results.figures, errors)
     measures = _measures(written, results.figures, variant_names(tree), errors)
@@ -93,13 +95,13 @@ def _given(written: Mapping[str, str], errors: list[Finding]) -> dict[str, Quant
     quantities = {}
     for name, text in written.items():
         try:
-            quantities[name] = figure(text)
+            quantities[name] = parse_quantity(text)
         except MalformedExpectation as error:
             errors.append((("given", name), str(error)))
     return quantities
 
 
-def replaced(given: Figures, texts: Mapping[str, str], refuse: Callable[[str, str], None]) -> Figures:
+def replaced(given: Quantities, texts: Mapping[str, str], refuse: Callable[[str, str], None]) -> Quantities:
     """Parse quantities that replace given ones.
 
     Args:
@@ -111,7 +113,7 @@ def replaced(given: Figures, texts: Mapping[str, str], refuse: Callable[[str, st
             refuse(name, f"no figure {name!r} is given; {did_you_mean(name, given)}")
             continue
         try:
-            value = figure(text)
+            value = parse_quantity(text)
         except MalformedExpectation as error:
             refuse(name, str(error))
             continue
@@ -122,7 +124,7 @@ def replaced(given: Figures, texts: Mapping[str, str], refuse: Callable[[str, st
     return quantities
 
 
-def _claimed(written: SizeFile, results: Figures, errors: list[Finding]) -> Mapping[str, Said]:
+def _claimed(written: SizeFile, results: Quantities, errors: list[Finding]) -> Mapping[str, ClaimedRange]:
     """The values that the text claims, by sum. One that differs from its sum needs a `because`."""
     ranges = {}
     for name, formula in written.sums.items():
@@ -130,7 +132,7 @@ def _claimed(written: SizeFile, results: Figures, errors: list[Finding]) -> Mapp
             continue
         least, _, most = formula.says.partition("..")
         try:
-            claimed = Said(figure(least), figure(most or least))
+            claimed = ClaimedRange(parse_quantity(least), parse_quantity(most or least))
         except MalformedExpectation as error:
             errors.append((("sums", name, "says"), str(error)))
             continue
@@ -149,7 +151,7 @@ def _claimed(written: SizeFile, results: Figures, errors: list[Finding]) -> Mapp
 
 
 def _measures(
-    written: SizeFile, results: Figures, variants: tuple[str, ...], errors: list[Finding]
+    written: SizeFile, results: Quantities, variants: tuple[str, ...], errors: list[Finding]
 ) -> Mapping[str, Expression]:
     """The metrics that each sum is compared with."""
     expressions = {}

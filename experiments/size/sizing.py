@@ -9,8 +9,8 @@ from splitbrain.experiments.plan import words_of_place
 from splitbrain.experiments.size.current import Current, current_runs
 from splitbrain.experiments.size.measured import measured
 from splitbrain.experiments.size.price_list import PriceFile, price_list
-from splitbrain.experiments.size.section import SECTION, Figures, Section, replaced, section_of
-from splitbrain.experiments.size.sums import work_out
+from splitbrain.experiments.size.section import SECTION, Quantities, Section, replaced, section_of
+from splitbrain.experiments.size.sums import evaluate_sums
 from splitbrain.experiments.size.units import Quantity, readable
 from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.spec.points import variant_names
@@ -29,7 +29,7 @@ class Sum(NamedTuple):
     is_as_said: bool | None  # whether the text's value is right for the file's inputs; None if it gives none
 
 
-class Held(NamedTuple):
+class MeasuredSum(NamedTuple):
     """One sum, computed for the scaled-down run's inputs, with that run's measurement."""
 
     name: str
@@ -51,11 +51,11 @@ class Sizing(NamedTuple):
 
     experiment: str
     prices: PriceFile | None
-    given: Figures  # including the prices
+    given: Quantities  # including the prices
     sums: Sequence[Sum]
-    run: Figures  # the scaled-down run's replacements for given quantities
+    run: Quantities  # the scaled-down run's replacements for given quantities
     scale: Mapping[str, float]  # the file's quantity divided by the run's
-    held: Sequence[Held]
+    held: Sequence[MeasuredSum]
     runs: Sequence[StoredRun]  # the runs that the measurements come from
     lost: Sequence[str] = ()  # runs that their group lacks; then nothing counts as measured
     outdated: Sequence[str] = ()  # see `Current`
@@ -97,7 +97,7 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
     )
 
 
-def _sums(section: Section, given: Figures) -> Iterator[Sum]:
+def _sums(section: Section, given: Quantities) -> Iterator[Sum]:
     results = _results(section, given, "with these figures")
     for name, written in section.written.sums.items():
         claimed, quantity = section.said.get(name), results[name]
@@ -108,7 +108,7 @@ def _sums(section: Section, given: Figures) -> Iterator[Sum]:
             yield Sum(name, written, quantity.to(claimed.least.units), is_as_said)
 
 
-def _held(section: Section, runs: Sequence[StoredRun]) -> Iterator[Held]:
+def _held(section: Section, runs: Sequence[StoredRun]) -> Iterator[MeasuredSum]:
     results = _results(section, {**section.given, **section.run}, f"{SECTION}.run")
     by_point: dict[str, list[StoredRun]] = {}
     for run in runs:
@@ -121,14 +121,14 @@ def _held(section: Section, runs: Sequence[StoredRun]) -> Iterator[Held]:
         }
         if converted and len(converted) == len(measurements):
             _, farthest = max((abs(quantity - expected), point) for point, quantity in converted.items())
-            yield Held(name, written, expected, converted[farthest], farthest)
+            yield MeasuredSum(name, written, expected, converted[farthest], farthest)
         else:
-            yield Held(name, written, expected, None)
+            yield MeasuredSum(name, written, expected, None)
 
 
-def _results(section: Section, given: Figures, whose: str) -> Figures:
+def _results(section: Section, given: Quantities, whose: str) -> Quantities:
     """The sums for inputs other than the file's. Raises InvalidFile, for example on a division by 0."""
-    results = work_out({name: formula.sum for name, formula in section.written.sums.items()}, given)
+    results = evaluate_sums({name: formula.sum for name, formula in section.written.sums.items()}, given)
     if results.wrong:
         raise InvalidFile(Problem(whose, 0, name, message) for name, message in results.wrong.items())
     return results.figures
@@ -144,7 +144,7 @@ def _priced(section: Section, prices: str) -> Section:
     return section._replace(prices=listed, given=listed.figures() | given)
 
 
-def _set(section: Section, sets: Mapping[str, str]) -> Figures:
+def _set(section: Section, sets: Mapping[str, str]) -> Quantities:
     """Parse the user's `--set` replacements for given quantities. Raises InvalidFile."""
     problems: list[Problem] = []
     quantities = replaced(

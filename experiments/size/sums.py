@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.expect import ArithmeticReader, MalformedExpectation
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.size.units import FIGURE, Quantity, amount, is_unit, readable, text_of
+from splitbrain.experiments.size.units import QUANTITY, Quantity, amount, is_unit, readable, text_of
 from splitbrain.experiments.spec.sizing import MAX_POWER
 
 NAME = r"[A-Za-z][A-Za-z0-9_]{0,79}"
@@ -24,7 +24,7 @@ class Results(NamedTuple):
     wrong: dict[str, str]  # name of a sum -> why it could not be computed
 
 
-def work_out(lines: Mapping[str, str], given: Mapping[str, Quantity], unknown: Collection[str] = ()) -> Results:
+def evaluate_sums(lines: Mapping[str, str], given: Mapping[str, Quantity], unknown: Collection[str] = ()) -> Results:
     """Evaluate sums in dependency order. A sum that depends on an invalid one is left out.
 
     Args:
@@ -63,7 +63,7 @@ def work_out(lines: Mapping[str, str], given: Mapping[str, Quantity], unknown: C
 class _Reader(ArithmeticReader[Quantity]):
     """Evaluates a formula while parsing it."""
 
-    token = re.compile(rf"\s*(?:{FIGURE.pattern}|(?P<name>{NAME})|(?P<sign>[+\-*/()]))")
+    token = re.compile(rf"\s*(?:{QUANTITY.pattern}|(?P<name>{NAME})|(?P<sign>[+\-*/()]))")
     example = "writes * record"
 
     known: Mapping[str, Quantity] = {}

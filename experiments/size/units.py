@@ -20,7 +20,7 @@ CURRENCIES = ("USD", "EUR", "GBP", "CHF", "CNY", "INR", "JPY")
 """Currencies are never converted, because exchange rates change."""
 
 UNIT = r"(?:[A-Za-z\u00b5\u03bc%]+(?:/[A-Za-z\u00b5\u03bc]+)*|(?:/[A-Za-z\u00b5\u03bc]+)+)"
-FIGURE = re.compile(rf"(?P<number>[0-9]{{1,30}}(?:\.[0-9]{{1,30}})?)\s*(?P<unit>{UNIT})?")
+QUANTITY = re.compile(rf"(?P<number>[0-9]{{1,30}}(?:\.[0-9]{{1,30}})?)\s*(?P<unit>{UNIT})?")
 SHOWN_IN = (
     ("ns", "us", "ms", "s", "min", "h", "day"),
     ("B", "kB", "MB", "GB", "TB", "PB"),
@@ -55,9 +55,9 @@ def registry() -> "UnitRegistry[Any]":
     return units
 
 
-def figure(text: str) -> Quantity:
+def parse_quantity(text: str) -> Quantity:
     """A number with or without a unit, such as 20000/s, 200 B or 0.02 USD/GB. Raises MalformedExpectation."""
-    match = FIGURE.fullmatch(text.strip())
+    match = QUANTITY.fullmatch(text.strip())
     if match is None:
         raise MalformedExpectation(f"{text!r} is not a figure; write one such as 20000/s, 200 B or 0.02 USD/GB")
     return amount(match["number"], match["unit"] or "")

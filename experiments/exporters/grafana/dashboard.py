@@ -6,7 +6,7 @@ from hashlib import blake2b
 from html import escape
 from typing import Any, TypeAlias
 
-from splitbrain.experiments.exporters.grafana.panels import Panel, panels_of, written
+from splitbrain.experiments.exporters.grafana.panels import Panel, panel_json, panels_of
 from splitbrain.experiments.exporters.openmetrics import escaped
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.printable import printable
@@ -58,7 +58,7 @@ def dashboard(plans: Sequence[Plan], *, from_ms: int, to_ms: int, panels: Sequen
     """
     margin_ms = max(MARGIN_MS, round(MARGIN_SHARE * (to_ms - from_ms)))
     placed = [
-        written(panel, number + 1, source=SOURCE_UID, at=(12 * (number % 2), 8 * (number // 2)))
+        panel_json(panel, number + 1, source=SOURCE_UID, at=(12 * (number % 2), 8 * (number // 2)))
         for number, panel in enumerate(panels_of(plans) if panels is None else panels)
     ]
     return {

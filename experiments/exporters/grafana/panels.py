@@ -221,7 +221,7 @@ def panels_with(families: Collection[str]) -> list[Panel]:
     return [panel for panel in PANELS if panel.family in families]
 
 
-def written(panel: Panel, number: int, *, source: str, at: tuple[int, int]) -> dict[str, Any]:
+def panel_json(panel: Panel, number: int, *, source: str, at: tuple[int, int]) -> dict[str, Any]:
     """A panel in the JSON form of a dashboard.
 
     Args:

@@ -139,7 +139,7 @@ class TestFigures:
          (None, "ms", "-"), (2_000_000, "bytes", "2,000,000 B"), (0.00123, "ms", "0.00123 ms")],
     )  # fmt: skip
     def test_a_figure_has_its_unit(self, value: float | None, unit: str, text: str) -> None:
-        assert told.figure(value, unit) == text
+        assert told.format_value(value, unit) == text
 
     @pytest.mark.parametrize(
         ("ratio", "text"), [(1.25, "+25.0%"), (0.5, "-50.0%"), (1.0, "0.0%"), (0.9999, "0.0%"), (3.14, "x3.14")]

@@ -11,8 +11,8 @@ import pytest
 from support.stores.compare_pool import slim
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
+from splitbrain.experiments.compare.builder import COMPARED
 from splitbrain.experiments.compare.estimate import ALPHA
-from splitbrain.experiments.compare.whole import COMPARED
 from splitbrain.experiments.compare.words import SMALL, assessment
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.execute import execute

@@ -23,7 +23,7 @@ from support.waiting import PATIENCE_S
 import splitbrain as door
 from splitbrain.actors.history import CallBegan, CallEnded
 from splitbrain.experiments.exporters import otlp
-from splitbrain.experiments.exporters.spans import Traced, happenings
+from splitbrain.experiments.exporters.spans import Traced, trace_items
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
@@ -265,5 +265,5 @@ def test_a_run_that_was_cut_off_tells_what_its_journals_hold(tmp_path: Path) -> 
     stored = open_run(folder.path)
     assert stored.state == "cut off"
     with tabled(stored) as whole:
-        found = list(traced(list(happenings(whole))))
+        found = list(traced(list(trace_items(whole))))
     assert found == list(traced(simulated(1, False, ())[1]))

@@ -16,7 +16,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Entry, OperationSeen
 from splitbrain.experiments.exporters import chrome_trace, spans
 from splitbrain.experiments.exporters import entries as exporter_entries
-from splitbrain.experiments.exporters.spans import Happened, Span, happenings
+from splitbrain.experiments.exporters.spans import Span, TraceItem, trace_items
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.store import StoredRun, open_run
 
@@ -150,7 +150,7 @@ def test_asynchronous_slices_close_in_the_reverse_order_of_opening(run: Run) -> 
     assert not any(stacks.values())
 
 
-def chrome_events(stored: StoredRun, found: list[Happened]) -> list[dict[str, Any]]:
+def chrome_events(stored: StoredRun, found: list[TraceItem]) -> list[dict[str, Any]]:
     return list(chrome_trace.events(found, topology=topology_of(stored.plan), faults=[], end_ns=0))
 
 
@@ -185,7 +185,7 @@ def test_all_of_this_holds_whatever_the_seed_and_the_faults(seed: int, cpu: bool
 @pytest.mark.usefixtures("ray_session")
 def test_all_of_this_holds_on_ray_but_for_what_a_killed_host_had_counted(tmp_path: Path) -> None:
     stored = door.run({**RAFT, "chaos": [FAULTS[0], FAULTS[4]]}, fabric="ray", store=tmp_path).runs[0].stored
-    run = stored, list(happenings(stored))
+    run = stored, list(trace_items(stored))
     for holds in PROPERTIES:
         if holds is not test_every_message_that_was_sent_is_handled_or_marked_lost:
             holds(run)
@@ -215,7 +215,7 @@ class Web(Service):
         "duration": "2s",
         "record": "messages",
     }
-    found = list(happenings(door.run(slow, store=tmp_path).runs[0].stored))
+    found = list(trace_items(door.run(slow, store=tmp_path).runs[0].stored))
     calls = [span for one in traced(found) for span in walk(one.span) if span.kind == "call"]
     assert len(calls) > 50
     for call in calls:
@@ -224,7 +224,7 @@ class Web(Service):
 
 def test_a_run_that_was_recorded_with_its_inputs_has_its_messages_too() -> None:
     (flight,) = (Path(__file__).parents[2] / "released" / "4558870c" / "store").glob("*-ray-*")
-    found = [one for one in traced(list(happenings(open_run(flight)))) if one.span.kind == "operation"]
+    found = [one for one in traced(list(trace_items(open_run(flight)))) if one.span.kind == "operation"]
     assert len(found) > 50
     assert all(one.whole for one in found)
 

@@ -11,7 +11,7 @@ import pytest
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
-from splitbrain.experiments.formats import Foreign, HistoryError, read_history
+from splitbrain.experiments.formats import HistoryError, ImportedHistory, read_history
 
 LINES = """{"client": 1, "key": "zwölf", "f": "write", "value": 7, "call": 100, "return": 200}
 {"client": 2, "key": "zwölf", "f": "read", "value": 7, "call": 300, "return": 400}
@@ -26,7 +26,7 @@ SAME = [
 CSV = "client,key,f,value,call,return\n1,zwölf,write,7,100,200\n2,zwölf,read,7,300,400\n2,zwölf,write,8,500,\n"
 
 
-def read(tmp_path: Path, text: str | bytes, **options: Any) -> Foreign:
+def read(tmp_path: Path, text: str | bytes, **options: Any) -> ImportedHistory:
     path = tmp_path / "history"
     path.write_bytes(text.encode() if isinstance(text, str) else text)
     return read_history(path, **options)

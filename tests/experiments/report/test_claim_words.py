@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from splitbrain.experiments.claims.statement import own_statement
+from splitbrain.experiments.claims.statement import custom_statement
 from splitbrain.experiments.judge.claims import JudgedClaim, Measured
 from splitbrain.experiments.report.claim_words import condition_text, measured_text, subject_text
 
@@ -27,7 +27,7 @@ def test_a_measurement_is_worded(fields, text):
 
 
 def test_an_own_statement_shows_its_finding_and_has_the_json_of_any_other():
-    own = own_statement("C1", "so", figure="", found="7 of 8 runs", holds=True, runs=8)
+    own = custom_statement("C1", "so", figure="", found="7 of 8 runs", holds=True, runs=8)
     assert measured_text(own) == "7 of 8 runs"
     assert msgspec.to_builtins(own).keys() == msgspec.to_builtins(JudgedClaim(**HOLDS)).keys()
 

@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as some
 
 from splitbrain.experiments.expect import MalformedExpectation
-from splitbrain.experiments.size.sums import work_out
-from splitbrain.experiments.size.units import figure, readable, text_of
+from splitbrain.experiments.size.sums import evaluate_sums
+from splitbrain.experiments.size.units import parse_quantity, readable, text_of
 
 UNITS = {"": (1, (0, 0, 0)), "%": (Fraction(1, 100), (0, 0, 0)), "ms": (Fraction(1, 1000), (1, 0, 0)),
          "day": (86400, (1, 0, 0)), "/s": (1, (-1, 0, 0)), "B": (1, (0, 1, 0)), "Gbit/s": (125_000_000, (-1, 1, 0)),
@@ -44,13 +44,13 @@ lines = some.recursive(numbers, lambda parts: some.builds(joined, some.sampled_f
 
 
 def sum_of(line, **known):
-    found = work_out({"it": line}, {name: figure(text) for name, text in known.items()})
+    found = evaluate_sums({"it": line}, {name: parse_quantity(text) for name, text in known.items()})
     return found.wrong.get("it") or text_of(readable(found.figures["it"]))
 
 
 @given(lines)
 def test_a_sum_comes_to_what_fractions_say_and_is_refused_where_units_differ_in_kind(known):
-    found = work_out({"it": known.text}, {})
+    found = evaluate_sums({"it": known.text}, {})
     assert ("it" in found.figures) == (known.powers is not None)
     if known.powers is not None:
         base = found.figures["it"].to_base_units()
@@ -61,7 +61,7 @@ def test_a_sum_comes_to_what_fractions_say_and_is_refused_where_units_differ_in_
 @given(some.permutations([f"sum{place}" for place in range(6)]))
 def test_sums_may_stand_in_any_order(names):
     written = {name: f"{int(name[-1])} + {f'sum{int(name[-1]) - 1}' if name != 'sum0' else 'given'}" for name in names}
-    found = work_out(written, {"given": figure("10")})
+    found = evaluate_sums(written, {"given": parse_quantity("10")})
     assert not found.wrong
     assert [found.figures[f"sum{place}"].magnitude for place in range(6)] == [10, 11, 13, 16, 20, 25]
 
@@ -113,15 +113,15 @@ def test_a_sum_that_means_nothing_says_why(line, wrong):
 
 
 def test_sums_that_need_themselves_are_named():
-    found = work_out({"a": "b", "b": "c + 1", "c": "2 * a", "d": "1"}, {})
+    found = evaluate_sums({"a": "b", "b": "c + 1", "c": "2 * a", "d": "1"}, {})
     assert "needs" in "".join(found.wrong.values())
 
 
 def test_a_sum_that_uses_a_wrong_one_is_not_wrong_itself():
-    assert set(work_out({"a": "nothing", "b": "a", "c": "b * 2"}, {}).wrong) == {"a"}
+    assert set(evaluate_sums({"a": "nothing", "b": "a", "c": "b * 2"}, {}).wrong) == {"a"}
 
 
 @pytest.mark.parametrize("text", ["", "fast", "3 4", "-3/s", "1e5", "3 USD/", "3//s"])
 def test_what_is_no_figure_is_refused(text):
     with pytest.raises(MalformedExpectation):
-        figure(text)
+        parse_quantity(text)

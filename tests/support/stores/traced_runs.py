@@ -6,7 +6,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, TypeAlias
 
 import splitbrain as door
-from splitbrain.experiments.exporters.spans import Happened, Traced, happenings
+from splitbrain.experiments.exporters.spans import Traced, TraceItem, trace_items
 from splitbrain.experiments.store import StoredRun
 
 FAULTS = (
@@ -28,7 +28,7 @@ RAFT = {
 }
 
 
-Run: TypeAlias = tuple[StoredRun, list[Happened]]
+Run: TypeAlias = tuple[StoredRun, list[TraceItem]]
 
 
 @lru_cache(maxsize=8)
@@ -41,8 +41,8 @@ def simulated(seed: int, cpu: bool, chaos: tuple[int, ...], system: str = "raft"
         experiment |= {"system": "dynamo"}
     with TemporaryDirectory() as folder:
         stored = door.run(experiment, store=folder).runs[0].stored
-        return stored, list(happenings(stored))
+        return stored, list(trace_items(stored))
 
 
-def traced(found: list[Happened]) -> Iterator[Traced]:
+def traced(found: list[TraceItem]) -> Iterator[Traced]:
     return (one.traced for one in found if one.traced is not None)

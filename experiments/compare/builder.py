@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.parameters import differences
 from splitbrain.experiments.compare.rows import is_identical, metric_rows
 from splitbrain.experiments.compare.shift import shift_rows
-from splitbrain.experiments.compare.sides import Matched, Ready, Runs, by_point, match, ready, unmatched
+from splitbrain.experiments.compare.sides import ComparableSide, Matched, Runs, by_point, match, ready, unmatched
 from splitbrain.experiments.compare.titles import titled
 from splitbrain.experiments.compare.verdicts import matched_rows
 from splitbrain.experiments.metrics import METRICS, measure
@@ -64,12 +64,12 @@ def compare_sides(
         shift=shift_rows(matched) if with_shift else (),
         notes=(
             *release_notes,
-            *_notes([Ready(side, entry.runs) for side, entry in zip(named, checked, strict=True)], matched),
+            *_notes([ComparableSide(side, entry.runs) for side, entry in zip(named, checked, strict=True)], matched),
         ),
     )
 
 
-def _measured_alike(sides: Sequence[Ready]) -> tuple[list[Ready], list[str]]:
+def _measured_alike(sides: Sequence[ComparableSide]) -> tuple[list[ComparableSide], list[str]]:
     """If several releases recorded the runs, recompute the metrics of other releases, whose definitions may differ.
 
     Returns: the sides, and notes on what was done. Raises: StoreError if a run can't be read.
@@ -122,7 +122,7 @@ def _waits(run: StoredRun) -> bool:
     return not all(workload.is_open for workload in workloads_of(run.plan))
 
 
-def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]:
+def _notes(sides: Sequence[ComparableSide], matched: dict[str, Matched]) -> Iterator[str]:
     """Notes on the limits of the comparison."""
     for side, _ in sides:
         yield from (f"left out of {side.title}: {reason}" for reason in side.left_out)
@@ -139,7 +139,7 @@ def _notes(sides: Sequence[Ready], matched: dict[str, Matched]) -> Iterator[str]
         yield "a run's code had uncommitted changes, so equal commits need not mean equal code"
 
 
-def _notes_on_pair(a: Ready, b: Ready, matched: Matched) -> Iterator[str]:
+def _notes_on_pair(a: ComparableSide, b: ComparableSide, matched: Matched) -> Iterator[str]:
     both = f"{a.side.title} and {b.side.title}"
     if not matched.paired and max(len(set(entry.side.seeds)) for entry in (a, b)) > 1:
         shared = "no seed" if set(a.side.seeds).isdisjoint(b.side.seeds) else "too few seeds"
