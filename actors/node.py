@@ -144,6 +144,9 @@ class Actor:
     logs: ClassVar[Mapping[str, Any]] = {}  # the item type of each log on disk
     beyond_model: ClassVar[tuple[str, ...]] = ("bit_rot", "lost_writes", "misdirected_read", "wipe")
     """Faults that this system does not claim to survive: named mixes leave them out unless a file asks for them."""
+    supported_faults: ClassVar[tuple[str, ...] | None] = None
+    """The only faults that can be injected into it, by their names in files; None: all. Others are refused."""
+    is_repeatable: ClassVar[bool] = True  # whether the seed alone determines what it does on the simulator
     retried_calls: ClassVar[tuple[str, ...]] = ()
     """Functions of other services that it calls until they answer; meanwhile a last read proves no loss."""
     client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if `Client` does not fit
@@ -190,6 +193,13 @@ class Actor:
     def needs_services(cls, settings: Any) -> tuple[str, ...]:
         """The services that it calls by these names: a file must have them."""
         return ()
+
+    @classmethod
+    def why_unsupported(cls, fault: str, settings: Any) -> str | None:
+        """Why the named fault can't be injected into it; None if it can. By default `supported_faults` decides."""
+        if cls.supported_faults is None or fault in cls.supported_faults:
+            return None
+        return f"it supports {', '.join(cls.supported_faults) or 'no fault'}"
 
     @classmethod
     def bounds(cls, settings: Any) -> tuple[Bound, ...]:

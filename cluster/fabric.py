@@ -1,4 +1,4 @@
-"""The interface of a fabric, which runs nodes: its input, its result, and the table of fabrics."""
+"""The interface of a fabric, which runs nodes: its input and its result. `fabric_table.py` lists the fabrics."""
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
@@ -11,6 +11,7 @@ import msgspec
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.director import Director
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.failures import FabricError as FabricError
 from splitbrain.cluster.failures import NodeFailed as NodeFailed
 from splitbrain.cluster.models.capacity import MachineModel
@@ -111,25 +112,22 @@ class Fabric(Protocol):
     ) -> FabricResult: ...
 
 
-SESSIONS = {"ray": "splitbrain.cluster.live.cluster_start:ray_cluster"}  # what several runs of a fabric can share
 MAP_TASKS = "splitbrain.cluster.live.tasks:map_tasks"
-FABRICS = {
-    "sim": "splitbrain.cluster.sim.fabric:run",
-    "ray": "splitbrain.cluster.live.fabric:run",
-}  # as texts: no ray at import
+FABRICS = {name: row.run for name, row in FABRIC_TABLE.items()}  # this and the next: for programs of earlier releases
+SESSIONS = {name: row.session for name, row in FABRIC_TABLE.items() if row.session}
 
 
 def load_fabric(name: str) -> Fabric:
     """The fabric of this name, imported now. Raises KeyError."""
-    fabric: Fabric = _imported(FABRICS[name])
+    fabric: Fabric = _imported(FABRIC_TABLE[name].run)
     return fabric
 
 
 def fabric_session(name: str, address: str | None) -> AbstractContextManager[None]:
     """Resources that several runs of a fabric can share, such as a Ray cluster. Raises FabricError if unavailable."""
-    if name not in SESSIONS:
+    if (shared := FABRIC_TABLE[name].session) is None:
         return nullcontext()
-    session: AbstractContextManager[None] = _imported(SESSIONS[name])(address)
+    session: AbstractContextManager[None] = _imported(shared)(address)
     return session
 
 

@@ -5,6 +5,7 @@ from importlib import import_module
 
 import msgspec
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.claims.runs import Lost, Runs
 from splitbrain.experiments.claims.table import Claim
 from splitbrain.experiments.judge import judge_group, named_checkers
@@ -168,7 +169,7 @@ def document_of(row: JudgedRow) -> dict[str, object]:
         "experiment": row.experiment,
         "says": row.says,
         "figure": statement and (statement.figure or statement.shown_by),
-        "measured": {fabric: _measured(first.get(fabric)) for fabric in ("sim", "ray")},
+        "measured": {fabric: _measured(first.get(fabric)) for fabric in FABRIC_TABLE},
         "headline_verdict": row.headline_verdict,
         "verdict": row.verdict,
         "because": row.because,

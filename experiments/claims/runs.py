@@ -7,6 +7,7 @@ from typing import NamedTuple, TypeAlias
 import msgspec
 
 from splitbrain.cluster.fabric import FabricError, unwatched
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.claims.table import Claim
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.claims import variants_claimed
@@ -52,7 +53,7 @@ def plans_for(claim: Claim, scope: Scope) -> dict[str, list[Plan]]:
     Without `full`, only the variants that statements name are run on Ray, where runs take real time, and in the claim's
     further experiments.
     """
-    is_short = scope.fabric == "ray" and not scope.full
+    is_short = FABRIC_TABLE[scope.fabric].is_real_time and not scope.full
     repeat = FULL_SEEDS if scope.full else claim.ray_seeds if is_short else None
     changes = Changes(fabric=scope.fabric, seed=scope.seed, repeat=repeat)
     by_experiment = {}

@@ -26,6 +26,7 @@ from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.formats import FORMATS
 from splitbrain.experiments.formats.values import TOO_DEEP, TooDeep, freeze
+from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.run.checking import (
     TIMEOUT_S,
     Read,
@@ -222,7 +223,7 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
         for note in judged.notes:
             out.print(f"note: {note}", soft_wrap=True)
         out.print()
-        if not print_broken(out, stored.path, judged, fabric=stored.plan.fabric):
+        if not print_broken(out, stored.path, judged, fabric=stored.plan.fabric, repeats=is_repeatable(stored.plan)):
             out.print("ok" if judged.ok else "NOT OK" if stored.state == "complete" else stored.state)
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}

@@ -12,6 +12,7 @@ from pathlib import Path
 import click
 
 from splitbrain.cluster.fabric import fabric_session
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY, SIMULATOR
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.judged import JudgedRow, document_of, judge_row
 from splitbrain.experiments.claims.runs import Lost, Runs, Scope, finished, plans_for, run, stored
@@ -34,12 +35,12 @@ from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.summary import Summary
 
 COURSE = "Write a course there, as pages to read: a chapter for each claim, with pictures of its runs."
-FABRICS = {"sim": ("sim",), "ray": ("ray",), "both": ("sim", "ray")}
+FABRICS = {**{name: (name,) for name in FABRIC_TABLE}, "both": (SIMULATOR, RAY)}
 
 
 @click.command
 @click.option("--only", metavar="CLAIMS", help="Judge only these claims, by number or by a word: C03,stampede.")
-@click.option("--fabric", type=click.Choice(tuple(FABRICS)), default="sim", show_default=True)
+@click.option("--fabric", type=click.Choice(tuple(FABRICS)), default=SIMULATOR, show_default=True)
 @click.option("--seed", type=click.IntRange(min=0), help="The first run's seed; default: the file's.")
 @click.option("--full", is_flag=True, help="All experiments of each claim, every variant, with 8 seeds: hours.")
 @click.option("--report", metavar="FOLDER", type=click.Path(path_type=Path, file_okay=False), help=COURSE)

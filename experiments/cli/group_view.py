@@ -26,6 +26,7 @@ from splitbrain.experiments.cli.run_view import (
 )
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.plan import last_word
+from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.report.surfaces import surfaces
 from splitbrain.experiments.report.words import all_broken, broken_lines, figure, metrics_named
 from splitbrain.experiments.run.execute import Finished
@@ -88,7 +89,7 @@ def print_broken_of(out: Console, done: Sequence[Finished], group: str) -> None:
         out.print(_outcomes(done))
         out.print()
         first = min(broken, key=lambda one: one.summary.ok)
-        out.print(replay_of(first.path, fabric=first.plan.fabric), soft_wrap=True)
+        out.print(replay_of(first.path, fabric=first.plan.fabric, repeats=is_repeatable(first.plan)), soft_wrap=True)
     for store in {one.path.parent for one in done}:
         elsewhere = "" if is_default_store(store) else f" --store {shlex.quote(near(store))}"
         out.print(f"look:   splitbrain report {group} --open{elsewhere}", soft_wrap=True)

@@ -168,7 +168,8 @@ def _view(out: Console, outcome: Outcome) -> None:
         if one.note:
             out.print(f"  {one.note}", soft_wrap=True)
         out.print(f"  explained at the top of {near(Path(one.file))}", soft_wrap=True)
-        out.print(f"  replay: splitbrain replay {near(Path(one.file))}", soft_wrap=True)
+        again = "replay: splitbrain replay" if one.is_repeatable else "rerun:  splitbrain run"
+        out.print(f"  {again} {near(Path(one.file))}", soft_wrap=True)
     if len(outcome.found) > SHOWN:
         out.print(
             f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}", soft_wrap=True

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 import click
 from rich.console import Console
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.list_groups import groups_of, when
 from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
@@ -68,7 +69,7 @@ class Wanted(NamedTuple):
 @click.argument("what", type=click.Choice(WHAT), default="runs", metavar="[WHAT]")
 @click.option("--experiment", help="Only runs of this experiment.")
 @click.option("--variant", help="Only runs of this variant.")
-@click.option("--fabric", type=click.Choice(("sim", "ray")), help="Only runs on this fabric.")
+@click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), help="Only runs on this fabric.")
 @click.option("--group", help="Only runs of this group; @last-group works too.")
 @click.option("--state", type=click.Choice(STATES), help="Only runs in this state.")
 @click.option("--tag", "tags", multiple=True, help="Only runs with this tag; may be repeated.")

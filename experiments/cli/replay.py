@@ -10,6 +10,7 @@ from rich.console import Console
 
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.director import Director
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY, SIMULATOR
 from splitbrain.cluster.sim.fabric import code_that_failed
 from splitbrain.cluster.sim.flight_replay import FlightLoop
 from splitbrain.cluster.sim.replay import (
@@ -30,11 +31,18 @@ from splitbrain.experiments.cli.durations import option_ns
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option, warn
 from splitbrain.experiments.cli.replay_counterexample import counterexample_again, marks_in
-from splitbrain.experiments.cli.replay_flight import fly_again, recorded_flight, recorded_run, same_flight, was_on_ray
+from splitbrain.experiments.cli.replay_flight import (
+    fabric_of,
+    fly_again,
+    recorded_flight,
+    recorded_run,
+    same_flight,
+)
 from splitbrain.experiments.cli.replay_steered import Steer, steer_options, steered_again
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of
@@ -83,17 +91,16 @@ def replay_command(
         raise BadRequest("--watch names its node itself; leave out --node")
     use_kept_code(target, store)
     flight = recorded_flight(target, store)
-    plan = flight.plan if flight else plans_of(target, store, Changes(fabric="sim")).plans[0]
+    plan = flight.plan if flight else plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
     marks, looks = marks_in(target), (until, node, around, watch) != (None,) * 4
     if (asked := Steer(fabric, steer, address)).is_asked:
         return steered_again(plan, asked, looks=looks)
-    if marks is not None and not looks:
+    if not flight and (reason := why_not_repeatable(plan)) is not None:
+        warn(f"{reason}: this is another run of its plan, whose times, states and verdicts may differ")
+    elif marks is not None and not looks:
         return counterexample_again(marks, try_plan(plan))
-    if looks and not flight and was_on_ray(target, store):
-        warn(
-            f"{target} ran on Ray and its inputs were not recorded: this shows its plan on the simulator, another run "
-            "with other times and states; to look into a run on Ray, make it with --set record=inputs"
-        )
+    if looks and not flight:
+        _warn_of_other_fabric(target, fabric_of(target, store))
     topology = plan_actors.topology_of(plan)
     nodes = range(len(topology.regions)) if node is None else [node_of(node, topology)]
     until_ns = None if until is None else option_ns("--until", until)
@@ -124,6 +131,15 @@ def replay_command(
         return _same(loop, recorded_run(target, store))
     at_ns = loop.now_ns if until_ns is None else min(until_ns, loop.now_ns)
     return _glimpses(loop, at_ns, nodes, whole=node is not None)
+
+
+def _warn_of_other_fabric(target: str, fabric: str) -> None:
+    shown = "this shows its plan on the simulator, another run with other times and states"
+    if fabric == RAY:
+        remedy = "to look into a run on Ray, make it with --set record=inputs"
+        warn(f"{target} ran on Ray and its inputs were not recorded: {shown}; {remedy}")
+    elif fabric != SIMULATOR:
+        warn(f"{target} ran on {FABRIC_TABLE[fabric].title}: {shown}")
 
 
 def _failure_in_replay(loop: ReplayLoop, director: Director, until_ns: int | None) -> str | None:
@@ -167,16 +183,25 @@ def _same(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
     """The digest of the replay, compared with that of the run, if a run is replayed."""
     digest = loop.hexdigest()
     recorded = None if stored is None or stored.summary is None else stored.summary.digest
-    same = None if recorded is None else digest == recorded
+    another = None if stored is None else _why_another(stored.plan)
+    same = None if recorded is None or another else digest == recorded
     result = {None: "there is no recorded digest to compare with", True: "the same run", False: f"not {recorded}"}[same]
-    if stored is not None and stored.plan.fabric == "ray":
-        result = "its plan on the simulator, another run; one on Ray can be replayed if made with --set record=inputs"
+    result = another or result
 
     def view(out: Console) -> None:
         out.print(f"{loop.reel.count:,} events, {loop.delivered:,} messages, digest {digest}: {result}", soft_wrap=True)
 
     document = {"digest": digest, "recorded": recorded, "same": same, "events": loop.reel.count}
     return Answer(document, view, NOT_OK if same is False else OK)
+
+
+def _why_another(plan: Plan) -> str | None:
+    """Why the simulator does not repeat the run of a stored plan; None if it does."""
+    if plan.fabric != SIMULATOR:
+        remedy = "; one on Ray can be replayed if made with --set record=inputs" if plan.fabric == RAY else ""
+        return f"its plan on the simulator, another run{remedy}"
+    reason = why_not_repeatable(plan)
+    return reason and f"another run of its plan, since {reason}"
 
 
 def _window(loop: Rerun, around: str) -> Answer:

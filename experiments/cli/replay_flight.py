@@ -8,6 +8,7 @@ from rich.console import Console
 
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.engine.flight import FOLDER, DamagedFlight, flights_of, merged
+from splitbrain.cluster.fabric_table import RAY, SIMULATOR
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted
 from splitbrain.experiments.bad_request import BadRequest
@@ -42,8 +43,13 @@ def recorded_run(target: str, store: Path) -> StoredRun | None:
 
 def was_on_ray(target: str, store: Path) -> bool:
     """Whether a target names a run of the store that was made on Ray."""
+    return fabric_of(target, store) == RAY
+
+
+def fabric_of(target: str, store: Path) -> str:
+    """The fabric of the run that a target names; the simulator if it names a file."""
     stored = recorded_run(target, store)
-    return stored is not None and stored.plan.fabric == "ray"
+    return SIMULATOR if stored is None else stored.plan.fabric
 
 
 def recorded_flight(target: str, store: Path) -> Flight | None:

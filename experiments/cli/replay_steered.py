@@ -7,6 +7,7 @@ import click
 import msgspec
 from rich.console import Console
 
+from splitbrain.cluster.fabric_table import RAY, SIMULATOR
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
 from splitbrain.experiments.counterexample.steer import Steering, run_steered
@@ -24,7 +25,7 @@ class Steer(msgspec.Struct, frozen=True):
 
     @property
     def is_asked(self) -> bool:
-        return self.steer or self.fabric == "ray"
+        return self.steer or self.fabric == RAY
 
 
 def steer_options(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -32,7 +33,7 @@ def steer_options(command: Callable[..., Any]) -> Callable[..., Any]:
     for option in (
         click.option("--address", metavar="HOST:PORT", help="Use this running Ray cluster, not a new one."),
         click.option("--steer", is_flag=True, help="With --fabric ray: keep to the order that the simulator finds."),
-        click.option("--fabric", type=click.Choice(["sim", "ray"]), default="sim", show_default=True),
+        click.option("--fabric", type=click.Choice([SIMULATOR, RAY]), default=SIMULATOR, show_default=True),
     ):
         command = option(command)
     return command
@@ -48,7 +49,7 @@ def steered_again(plan: Plan, asked: Steer, *, looks: bool) -> Answer:
     """
     if not asked.steer:
         raise BadRequest("--fabric ray: real clocks repeat no run by themselves; add --steer, or use `splitbrain run`")
-    if asked.fabric != "ray":
+    if asked.fabric != RAY:
         raise BadRequest("--steer: the simulator keeps its order by itself; add --fabric ray")
     if looks:
         raise BadRequest("--steer: --until, --node, --around and --watch look into the simulator; leave them out")

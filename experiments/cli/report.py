@@ -11,11 +11,13 @@ from urllib.parse import quote
 import click
 from rich.console import Console
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.own_class import file_ending_in
 from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.exporters.files import writing
+from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.report.comparison_page import comparison_page
 from splitbrain.experiments.report.group_page import group_page
 from splitbrain.experiments.report.page import Page
@@ -138,9 +140,10 @@ def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
 def _commands(stored: StoredRun) -> Commands:
     """Follow-up commands for a run, with paths relative to the current folder."""
     folder, plan = near(stored.path), stored.plan
-    again = "Run it again, exactly" if plan.fabric == "sim" else "Run its plan again; real timing will differ"
+    differs = "real timing will differ" if FABRIC_TABLE[plan.fabric].is_real_time else "the result may differ"
+    again = "Run it again, exactly" if is_repeatable(plan) else f"Run its plan again; {differs}"
     shown = {again: shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
-    if plan.fabric == "sim":
+    if plan.fabric == SIMULATOR and is_repeatable(plan):
         middle = f"{plan.duration_ns // 2_000_000}ms"
         shown["Look into its nodes at a moment"] = shlex.join(["splitbrain", "replay", folder, "--until", middle])
         if plan.chaos:

@@ -11,6 +11,7 @@ import click
 import msgspec
 
 from splitbrain.cluster.fabric import FabricError, unwatched
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.group_answer import group_document, judged_together
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
@@ -28,6 +29,7 @@ from splitbrain.experiments.cli.output import (
     text,
 )
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.run.batch import Batch, is_last_word, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.request import Changes, Wanted, plans_of
@@ -43,7 +45,7 @@ if TYPE_CHECKING:
 
 @click.command
 @click.argument("file", shell_complete=experiments_like)
-@click.option("--fabric", type=click.Choice(["sim", "ray"]), help="Where to run it; default: sim.")
+@click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), help="Where to run it; default: sim.")
 @click.option("--seed", type=click.IntRange(min=0), help="The first run's seed.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value, as the file would.")
 @click.option("--repeat", type=click.IntRange(min=1), help="How many runs, with seeds that count up.")
@@ -61,7 +63,8 @@ def run(
 ) -> Answer:
     """Run an experiment, record it and judge it.
 
-    FILE is an experiment file, a run's plan.json or the name of a run. On the simulator a plan is repeated exactly.
+    FILE is an experiment file, a run's plan.json or the name of a run. The simulator repeats a plan exactly,
+    unless its system declares that it is not repeatable.
 
     \b
     splitbrain run leader-election
@@ -70,9 +73,11 @@ def run(
     """
     use_kept_code(file, store)
     wanted = plans_of(file, store, Changes(**changes))
-    if twice and any(plan.fabric != "sim" for plan in wanted.plans):
+    if twice and any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in wanted.plans):
         raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
-    if metrics_port is not None and any(plan.fabric != "ray" for plan in wanted.plans):
+    if twice and (reason := next(filter(None, map(why_not_repeatable, wanted.plans)), None)):
+        raise BadRequest(f"--twice compares runs bit for bit, but {reason}; leave it out")
+    if metrics_port is not None and not all(FABRIC_TABLE[plan.fabric].is_real_time for plan in wanted.plans):
         raise BadRequest(
             "--metrics-port serves runs on Ray, which run in real time; a simulated run is over before it is "
             "scraped: `splitbrain prometheus RUN` writes its metrics for a backfill"

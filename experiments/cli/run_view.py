@@ -8,6 +8,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.cli.output import plain_table
 from splitbrain.experiments.cli.services_table import services_table
@@ -19,6 +20,7 @@ from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curv
 from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.claim_words import measured_text, notes, statement_text, subject_text, verdict_text
@@ -74,7 +76,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
         out.print()
         out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics))
     out.print()
-    if not print_broken(out, path, summary, fabric=plan.fabric):
+    if not print_broken(out, path, summary, fabric=plan.fabric, repeats=is_repeatable(plan)):
         out.print(look_at(path), soft_wrap=True)
 
 
@@ -102,7 +104,9 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
     out.print()
 
 
-def print_broken(out: Console, path: Path, judged: Summary | Judged, *, fabric: str = "sim") -> bool:
+def print_broken(
+    out: Console, path: Path, judged: Summary | Judged, *, fabric: str = SIMULATOR, repeats: bool = True
+) -> bool:
     """Print three lines on what broke: the failure, the command that repeats the run, the one that opens its page.
 
     Returns: False if nothing broke, and nothing was printed.
@@ -110,17 +114,17 @@ def print_broken(out: Console, path: Path, judged: Summary | Judged, *, fabric: 
     broken = what_broke(judged)
     if broken:
         out.print(Text(f"broke:  {broken}", style=YELLOW if judged.ok else RED), soft_wrap=True)
-        out.print(replay_of(path, fabric=fabric), soft_wrap=True)
+        out.print(replay_of(path, fabric=fabric, repeats=repeats), soft_wrap=True)
         out.print(look_at(path), soft_wrap=True)
     return bool(broken)
 
 
-def replay_of(path: Path, *, fabric: str = "sim") -> str:
-    """The command that repeats a run. Only the simulator repeats it exactly; on Ray the plan gives a new run."""
+def replay_of(path: Path, *, fabric: str = SIMULATOR, repeats: bool = True) -> str:
+    """The command that runs a plan again: a replay if both it and its fabric repeat, else a new run."""
     command = f"splitbrain run {shlex.quote(near(path / 'plan.json'))}"
-    if fabric == "sim":
+    if repeats and FABRIC_TABLE[fabric].is_repeatable:
         return f"replay: {command}"
-    return f"rerun:  {command}  # a new run on Ray: timing and result may differ"
+    return f"rerun:  {command}  # a new run on {FABRIC_TABLE[fabric].title}: timing and result may differ"
 
 
 def look_at(path: Path) -> str:

@@ -10,6 +10,7 @@ import click
 import msgspec
 from rich.console import Console
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments import expect
 from splitbrain.experiments.cli.curves import curves, lines
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
@@ -55,7 +56,7 @@ LOST_SHOWN = 5
 @click.option("--seeds", type=click.IntRange(min=1), help="Runs at each point, with seeds that count up.")
 @click.option("--seed", type=click.IntRange(min=0), help="The first seed.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value at every point.")
-@click.option("--fabric", type=click.Choice(["sim", "ray"]), default="sim", show_default=True)
+@click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), default=SIMULATOR, show_default=True)
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @current_code_option
 @store_option

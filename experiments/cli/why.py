@@ -7,11 +7,13 @@ import click
 import msgspec
 from rich.console import Console
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import Answer, answering, console, store_option, warn
-from splitbrain.experiments.cli.replay_flight import was_on_ray
+from splitbrain.experiments.cli.replay_flight import fabric_of
 from splitbrain.experiments.counterexample.why import why as find_why
+from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.run.request import Changes, plans_of
 
 
@@ -26,11 +28,14 @@ def why(target: str, store: Path) -> Answer:
     RUN is the name of a run, a plan.json or an experiment file (its first run). All runs are simulated.
     """
     use_kept_code(target, store)
-    plan = plans_of(target, store, Changes(fabric="sim")).plans[0]
+    plan = plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
     if not plan.chaos:
         raise BadRequest(f"{target} has no fault in its schedule; there is nothing to leave out")
-    if was_on_ray(target, store):
-        warn(f"{target} ran on Ray: these runs of its plan are simulated, so figures and verdicts may differ")
+    if (reason := why_not_repeatable(plan)) is not None:
+        raise BadRequest(f"{reason}, so two runs differ by chance too; use `splitbrain compare` on many runs of each")
+    if (fabric := fabric_of(target, store)) != SIMULATOR:
+        title = FABRIC_TABLE[fabric].title
+        warn(f"{target} ran on {title}: these runs of its plan are simulated, so figures and verdicts may differ")
     stderr = console(sys.stderr)
     found = find_why(plan, lambda line: stderr.print(f"running {line}"))
 

@@ -5,6 +5,7 @@ from math import isfinite
 
 import msgspec
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments import expect
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.comparison import Comparison
@@ -154,6 +155,8 @@ def _notes_on_pair(a: ComparableSide, b: ComparableSide, matched: Matched) -> It
     if matched.alone > named:
         why = "no partner of their seed and variant" if matched.paired else "a shared seed or no partner"
         yield f"left out of {both}: {counted(matched.alone - named, 'run')} with {why}"
-    groups = [{run.origin.group for run in runs if run.plan.fabric == "ray"} for runs in (matched.a, matched.b)]
+    real = [[run for run in runs if FABRIC_TABLE[run.plan.fabric].is_real_time] for runs in (matched.a, matched.b)]
+    groups = [{run.origin.group for run in runs} for runs in real]
     if all(groups) and groups[0].isdisjoint(groups[1]):
-        yield f"{both} ran on Ray at different times; the intervals don't allow for a change in the machine's load"
+        where = " and ".join(dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for runs in real for run in runs))
+        yield f"{both} ran on {where} at different times; the intervals don't allow for a change in the machine's load"

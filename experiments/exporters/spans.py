@@ -23,6 +23,7 @@ import msgspec
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Event
 from splitbrain.actors.service_caller import FIRST_PROCESS
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.journal import WITH_MESSAGES, WITNESSED, NodeStopped
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.exporters.calls import KINDS, Calls, Name
@@ -70,7 +71,7 @@ def check_recorded(stored: StoredRun) -> None:
     """Raises BadRequest if a run was recorded without its messages."""
     if stored.plan.record not in WITH_MESSAGES:
         variant = f" --variant {stored.plan.variant}" if stored.plan.variant else ""
-        fabric = " --fabric ray" if stored.plan.fabric == "ray" else ""
+        fabric = "" if stored.plan.fabric == SIMULATOR else f" --fabric {stored.plan.fabric}"
         file = stored.plan.experiment if stored.plan.experiment in names_of_experiments() else "FILE"
         raise BadRequest(
             f"{stored.path.name} was recorded without its messages (record: {stored.plan.record}), which traces are "

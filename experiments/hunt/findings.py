@@ -14,7 +14,9 @@ from splitbrain.experiments.counterexample.shrink import DoesNotFail, Progress
 from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
 from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
 from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for
+from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.run.trial import plan_of_drawn
 from splitbrain.experiments.store import StoreError
 
 FOLDER = "found"
@@ -32,6 +34,7 @@ class Found(msgspec.Struct, frozen=True, kw_only=True):
     faults_after: int
     shrink_runs: int = 0
     note: str = ""  # why its steps were not made explicit, or why it was not shrunk
+    is_repeatable: bool = True  # whether its file gives the same run again
 
 
 def keep(
@@ -68,6 +71,9 @@ def keep(
         faults_after=0,
     )
     try:
+        if (reason := why_not_repeatable(plan_of_drawn(document))) is not None:
+            note = f"Not shrunk: {reason}, so another run of this file may pass."
+            return _write(replace(found, note=note, is_repeatable=False), document, f"{origin} {note}")
         found = _write(found, document, origin)
         resolved = resolve_document(document, violation=violation)
         found = _write(replace(found, note=resolved.note), resolved.document, origin)

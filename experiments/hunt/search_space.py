@@ -39,6 +39,7 @@ class SearchSpace(NamedTuple):
     own: tuple[dict[str, Any], ...] = ()  # steps with faults of the user's own, without their times
     is_bounded: bool = True  # whether faults are no stronger than the system claims to survive
     themes: tuple[tuple[str, ...], ...] = ()  # names of adversaries, if the file chooses them
+    restricts_faults: bool = False  # whether a system declares faults that it does not support
 
     @property
     def safe(self) -> tuple[Kind, ...]:

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.checker import parted
@@ -31,6 +32,7 @@ from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of
+from splitbrain.experiments.spec.fault_support import fault_support, restricts_faults
 from splitbrain.experiments.spec.fitted import bearing, fit, missing_target, schedule_of, why_left_out
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, validate
@@ -214,6 +216,7 @@ def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
         is_bounded=not _chaos(tree).get("beyond_fault_model"),
         answers=tuple(file.hunt.answers) or (ANSWERS if elects else ANSWERS[:1]),
         themes=tuple(map(names_in, file.hunt.themes)),
+        restricts_faults=any(restricts_faults(system.kind) for system in systems),
     )
 
 
@@ -334,7 +337,17 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     systems = [party.system for party in parties(document)] if space.is_bounded else []
     bounds = [bound for system in systems for bound in bounds_of(system)]
     document["chaos"] = [borne(step, bounds) for step in steps] if bounds else list(steps)
+    if space.restricts_faults:
+        document["chaos"] = _supported_steps(document)
     return document
+
+
+def _supported_steps(document: dict[str, Any]) -> list[dict[str, Any]]:
+    """The drawn steps without those that a system refuses: targets are drawn anew, and adversaries add faults."""
+    file = file_model().model_validate(document)
+    support = fault_support(file, SIMULATOR)
+    steps = zip(document["chaos"], schedule_of(file).steps, strict=True)
+    return [written for written, (path, step) in steps if support is None or not any(support.refusals(path, step))]
 
 
 def _without_minority(value: Any) -> Any:

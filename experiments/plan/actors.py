@@ -23,6 +23,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.checked_values import with_checked_values
 from splitbrain.cluster.fabric import ActorSpec
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import KEPT
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
@@ -57,7 +58,8 @@ def place_of_system(system: PartPlan) -> str:
     return mutant if ":" in mutant else system.name
 
 
-def _system_in(plan: Plan, system: PartPlan) -> type[Actor]:
+def system_in_plan(plan: Plan, system: PartPlan) -> type[Actor]:
+    """The class of one of a plan's systems, or its stand-in if the plan is a stored one."""
     if (kind := stand_in(plan, place_of_system(system), Actor)) is None:
         return class_of(system)
     from splitbrain.experiments.plan.imported_events import with_imported_events  # here: few runs have stand-ins
@@ -71,7 +73,7 @@ PARTS_TELL = (Evicted, Lagged, Missed, Replayed, EventsShown, ModelReplaced)
 
 def event_types(plan: Plan) -> tuple[type[Event], ...]:
     """The events that a run of this plan can record, besides the fabric's own."""
-    kinds = [_system_in(plan, part.system) for part in plan.parts]
+    kinds = [system_in_plan(plan, part.system) for part in plan.parts]
     servers = [event for kind in kinds for event in kind.events]
     return tuple(dict.fromkeys((*servers, *(event for kind in kinds for event in client_of(kind).events), *PARTS_TELL)))
 
@@ -95,8 +97,8 @@ def servers_of(plan: Plan) -> tuple[ActorSpec, ...]:
 
 
 def _on_fabric(kind: type[Actor], plan: Plan) -> type[Actor]:
-    """The class as the plan's fabric runs it: the simulator checks values whose types allow them to change."""
-    return with_checked_values(kind) if plan.fabric == "sim" else kind
+    """The class as the plan's fabric runs it: where nodes share memory, values that could change are checked."""
+    return with_checked_values(kind) if FABRIC_TABLE[plan.fabric].is_one_process else kind
 
 
 def workload_of(part: WorkloadPlan) -> Workload:
@@ -123,7 +125,7 @@ def models_of(plan: Plan) -> dict[str, str]:
 def with_plan(recording: Recording, plan: Plan) -> Recording:
     """A recording with the facts that checkers need and only the plan has."""
     within_ns = {name: options["within"] for name, options in plan.check_options.items() if "within" in options}
-    looked = plan.fabric == "sim" and looks_at_invariants(plan)
+    looked = FABRIC_TABLE[plan.fabric].is_one_process and looks_at_invariants(plan)
     known_of = known_of_services(plan)
     events = tuple(dict.fromkeys(event for known in known_of.values() for event in known.system_events))
     return msgspec.structs.replace(
@@ -144,7 +146,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
     found, first, workloads = {}, 0, workloads_of(plan)
     stored = plan.classes.services if isinstance(plan, StoredPlan) else {}
     for part in plan.parts:
-        kind = _system_in(plan, part.system)
+        kind = system_in_plan(plan, part.system)
         settings = settings_from(part.system.settings, kind.settings_type)
         events = recorded_events(kind, plan.record)
         facts = stored.get(part.name) or facts_of(plan, part, kind, workloads)

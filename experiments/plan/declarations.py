@@ -81,6 +81,10 @@ class Declarations:
         for name in () if is_client else ("settings_type", "client_type", "calls_model"):
             yield f"    {name} = {self._value(getattr(kind, name))}"
         yield f"    only_coordinates = {bool(kind.only_coordinates)}"
+        if not kind.is_repeatable:
+            yield "    is_repeatable = False"
+        if kind.supported_faults is not None:
+            yield f"    supported_faults = {self._value(tuple(kind.supported_faults))}"
 
     def _struct(self, kind: type[msgspec.Struct]) -> Iterator[str]:
         own = [field for field in msgspec.structs.fields(kind) if field.name in inspect.get_annotations(kind)]

@@ -10,6 +10,7 @@ from typing import Any, Literal
 import msgspec
 
 from splitbrain.chaos.schedule import Steady, Step
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.settings import ClusterSettings
@@ -76,7 +77,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     variant: str | None = None
     matrix: dict[str, Any] = {}  # its place in the file's matrix: dotted path -> value as written
     params: dict[str, Any] = {}  # what this run sets apart from the file's base: dotted path -> value as written
-    fabric: Literal["sim", "ray"] = "sim"
+    fabric: str = SIMULATOR  # its name in FABRIC_TABLE
     seed: int
     place: int = 0  # among all runs of its file: variants in the file's order, each with all its seeds
     duration_ns: int
@@ -118,6 +119,8 @@ def decode(data: bytes) -> Plan:
     plan = decode_json(data, Plan)
     if plan.format > FORMAT:
         raise msgspec.ValidationError(f"format {plan.format} is newer than this splitbrain's ({FORMAT})")
+    if plan.fabric not in FABRIC_TABLE:
+        raise msgspec.ValidationError(f"there is no fabric {plan.fabric!r}; there are {', '.join(FABRIC_TABLE)}")
     return plan
 
 

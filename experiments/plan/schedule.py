@@ -6,6 +6,7 @@ from typing import Any
 from splitbrain.actors.draws import one_of
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.own_class import place_of
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.plan import Steady, Step
@@ -16,9 +17,11 @@ from splitbrain.experiments.spec.parts import chosen, fault_of_step
 from splitbrain.experiments.spec.schedule import STEP_OTHERWISE, jitter_of, servers_of
 
 
-def planned(file: ExperimentFile, servers: int, seeds: Sequence[int]) -> Iterator[dict[str, Any]]:
+def planned(
+    file: ExperimentFile, servers: int, seeds: Sequence[int], fabric: str = SIMULATOR
+) -> Iterator[dict[str, Any]]:
     """The plan's fields that hold the chaos of a file, for each of these seeds."""
-    schedule = schedule_of(file)
+    schedule = schedule_of(file, fabric)
     drawn = any(step.one_of for _, step in every_step(schedule))
     fields = _fields(schedule, servers, seeds[0])
     for seed in seeds:

@@ -36,13 +36,19 @@ def _is_a(value: Any, base: Any) -> bool:
     return isinstance(value, type) and issubclass(value, base)
 
 
+def _are_names(value: Any) -> bool:
+    return isinstance(value, tuple | list) and all(isinstance(name, str) for name in value)
+
+
 CONSTANTS: dict[str, Callable[[Any], bool]] = {
     "events": lambda value: isinstance(value, tuple | list) and all(_is_a(one, Event) for one in value),
     "settings_type": lambda value: _is_a(value, Settings),
     "client_type": lambda value: value is None or _is_a(value, Client),
     "calls_model": lambda value: isinstance(value, str | None),
     "only_coordinates": lambda value: isinstance(value, bool),
-    "retried_calls": lambda value: isinstance(value, tuple | list) and all(isinstance(name, str) for name in value),
+    "is_repeatable": lambda value: isinstance(value, bool),
+    "supported_faults": lambda value: value is None or _are_names(value),
+    "retried_calls": _are_names,
     "model": lambda value: isinstance(value, str),
 }
 """The class attributes that readers of a run use -> whether a value fits."""

@@ -67,7 +67,7 @@ def conditional(step: Step, plan: Plan | None = None) -> str:
 
 def limits(plan: Plan) -> Iterator[str]:
     """Faults that were left out or clipped, since the system does not claim to survive them, and what ends the run."""
-    yield from why_left_out(plan.left_out, system_names(plan))
+    yield from why_left_out(plan.left_out, system_names(plan), plan.fabric)
     for text in plan.clipped:
         yield f"clipped for {system_names(plan)}: {text}"
     for text in plan.stop_when:

@@ -39,7 +39,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         variant=point.variant,
         matrix=point.matrix,
         params=point.params,
-        fabric=fabric,  # type: ignore[arg-type]
+        fabric=fabric,
         seed=0,
         duration_ns=file.duration,
         warm_up_ns=file.warm_up,
@@ -55,7 +55,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         expect=tuple(_expectations(file.expect, point.variant, of_group=False)),
         group_expect=tuple(_expectations(file.expect, point.variant, of_group=True)),
     )
-    chaos = schedule.planned(file, len(regions_of(file)), seeds(file))
+    chaos = schedule.planned(file, len(regions_of(file)), seeds(file), fabric)
     for seed, fields in zip(seeds(file), chaos, strict=True):
         yield msgspec.structs.replace(plan, seed=seed, **fields)
 

@@ -14,6 +14,7 @@ import msgspec
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import Progress, fabric_session, map_function, unwatched
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.store.archive import pack, unpack
@@ -66,7 +67,7 @@ def is_last_word(ended: Finished | Exception, *, keep_going: bool = False) -> bo
 
 
 def _all(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
-    simulated = all(plan.fabric == "sim" for plan in batch.plans)
+    simulated = not any(FABRIC_TABLE[plan.fabric].is_real_time for plan in batch.plans)
     workers = min(batch.workers or cores(), len(batch.plans))
     if simulated and batch.address is not None:
         return _as_tasks(batch)

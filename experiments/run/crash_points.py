@@ -5,6 +5,7 @@ from collections.abc import Callable
 import msgspec
 
 from splitbrain.cluster.fabric import Progress
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.journal import InvariantBroken, Journal
 from splitbrain.cluster.sim.checked_loop import WithInvariants
 from splitbrain.cluster.sim.crash_points import CrashPoint, Write, WritesLoop
@@ -13,6 +14,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.recording import Recording, of_kinds, record
 from splitbrain.experiments.run import runner
 
@@ -52,6 +54,14 @@ def explore(plan: Plan, watch: Callable[[str], None] = lambda _: None) -> Explor
             name = plan_actors.topology_of(plan).name(write.node)
             failed.append(CrashPointFailed(point=point, node=name, time_ms=write.time_ns / 1e6, reason=reason))
     return Explored(writes=len(writes), points=len(points), failed=tuple(failed))
+
+
+def why_no_crash_points(plan: Plan) -> str | None:
+    """Why a plan can't be run again with a crash at each disk write; None if it can."""
+    if plan.fabric != SIMULATOR:
+        return "only the simulator can crash at each disk write"
+    reason = why_not_repeatable(plan)
+    return reason and f"{reason}, so another run would not reach the same disk writes"
 
 
 def with_crash_points(plan: Plan, judged: Judged, watch: Callable[[Progress], None] = lambda _: None) -> Judged:

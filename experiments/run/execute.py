@@ -17,7 +17,7 @@ from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.collecting import seldom_collected
-from splitbrain.experiments.run.crash_points import with_crash_points
+from splitbrain.experiments.run.crash_points import why_no_crash_points, with_crash_points
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.run.recorder import RunRecorder
 from splitbrain.experiments.spec.systems import mistake_of_the_user
@@ -156,7 +156,7 @@ def _close(
             recording, known = recorder.finish()
             if not failed:
                 judged = judge_run(plan, recording, too_small=result.too_small, known=known)
-        if plan.crash_points and plan.fabric == "sim" and not failed and not interrupted:
+        if plan.crash_points and why_no_crash_points(plan) is None and not failed and not interrupted:
             judged = with_crash_points(plan, judged, watch)
     except KeyboardInterrupt:
         interrupted = True
@@ -179,8 +179,8 @@ def _close(
 
 def _left_out(plan: Plan) -> Iterator[str]:
     """The parts of a plan that its fabric can't carry out, as notes for the summary."""
-    if plan.crash_points and plan.fabric != "sim":
-        yield "crash_points: only the simulator can crash at each disk write"
+    if plan.crash_points and (reason := why_no_crash_points(plan)) is not None:
+        yield f"crash_points: {reason}"
 
 
 def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judged) -> Summary:

@@ -6,7 +6,7 @@ import msgspec
 
 from splitbrain.actors.settings import Settings, settings_from
 from splitbrain.chaos import conditions
-from splitbrain.chaos.schedule import Step, fault_of
+from splitbrain.chaos.schedule import Step, every_step, fault_of
 from splitbrain.cluster.models.latency import profile_names, profile_of
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
@@ -17,7 +17,9 @@ from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.spec import fields
+from splitbrain.experiments.spec.fault_support import FaultSupport
 from splitbrain.experiments.spec.models import MAX_NODES
+from splitbrain.experiments.spec.parts import ChosenSystem
 from splitbrain.experiments.spec.quantities import LONGEST_NS
 
 MAX_SEED = fields.MAX_SEED
@@ -28,6 +30,7 @@ def problems(plan: Plan) -> Iterator[str]:
     try:
         yield from _frame(plan)
         yield from _parts(plan)
+        yield from _unsupported(plan)
         yield from _judges(plan)
     except KeyError as error:
         yield f"{error} is not known here"
@@ -84,6 +87,18 @@ def _step(step: Step) -> Iterator[str]:
             conditions.parse(text)
     for inner in (*step.sequence, *step.together):
         yield from _step(inner)
+
+
+def _unsupported(plan: Plan) -> Iterator[str]:
+    """The faults that the plan's fabric or systems do not support, such as after a change of the fabric."""
+    systems = {}
+    for part in plan.parts:
+        kind = plan_actors.class_of(part.system)
+        settings = settings_from(part.system.settings, kind.settings_type)
+        systems[part.name] = ChosenSystem(part.system.name, kind, settings, ())
+    support = FaultSupport(plan.fabric, systems, plan_actors.topology_of(plan))
+    faults = ((step.name, fault) for step in every_step(plan.chaos) if (fault := fault_of(step)))
+    yield from dict.fromkeys(filter(None, (support.refusal(name, fault) for name, fault in faults)))
 
 
 def _wrong(name: str, settings: Settings) -> Iterator[str]:

@@ -10,7 +10,7 @@ from splitbrain.experiments.judge.judge import with_stored
 from splitbrain.experiments.judge.verdicts import stored_verdict
 from splitbrain.experiments.plan.stored import StoredPlan
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.run.crash_points import NAME, with_crash_points
+from splitbrain.experiments.run.crash_points import NAME, why_no_crash_points, with_crash_points
 from splitbrain.experiments.store import StoredRun
 
 CRASH_POINTS = "the crash points execute the Python files that the run names"
@@ -25,7 +25,7 @@ def recheck(stored: StoredRun, recording: Recording) -> Judged:
     if disputed := dict(_disputed(stored, recording, judged)):
         judged = judge_run(plan, recording, too_small=too_small, known=judged.verdicts | disputed)
         judged = with_stored(judged, disputed, INEXACT, recording)
-    if not plan.crash_points or plan.fabric != "sim" or stored.state != "complete":
+    if not plan.crash_points or why_no_crash_points(plan) is not None or stored.state != "complete":
         return judged
     models = (options.get("model") for options in plan.check_options.values())
     if stored.is_trusted or not (isinstance(plan, StoredPlan) or any(":" in str(model) for model in models)):

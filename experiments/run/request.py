@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.decoding import decode_json, decoded
@@ -52,6 +53,10 @@ class Changes(msgspec.Struct, frozen=True, kw_only=True):
     duration: str | None = None
     variant: str | None = None
 
+    def __post_init__(self) -> None:
+        if self.fabric and self.fabric not in FABRIC_TABLE:
+            raise BadRequest(f"there is no fabric {self.fabric!r}; there are {', '.join(FABRIC_TABLE)}")
+
 
 def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
     """The plans that a target stands for.
@@ -71,8 +76,10 @@ def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
 def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> Wanted:
     """The plans of an experiment that a Python program gives as a mapping, in the words of a file. Raises as above."""
     tree = tree_of(experiment, "<mapping>")
-    spec = spec_of(tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or "sim")
-    return Wanted(_of_variant(unfold(spec, fabric=changes.fabric or "sim"), changes, "the mapping"), None)
+    spec = spec_of(
+        tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR
+    )
+    return Wanted(_of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, "the mapping"), None)
 
 
 def _plan_file(target: str, store: Path) -> Path | None:
@@ -117,8 +124,8 @@ def _from_experiment(path: Path, changes: Changes) -> Wanted:
     """Validate a file and unfold it."""
     if path.name == EXPERIMENT:
         _use_code_beside(path)
-    spec = load_spec(path, overrides(changes), chosen=changes.variant, fabric=changes.fabric or "sim")
-    unfolded = unfold(spec, fabric=changes.fabric or "sim")
+    spec = load_spec(path, overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR)
+    unfolded = unfold(spec, fabric=changes.fabric or SIMULATOR)
     warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):
         warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM),)

@@ -6,6 +6,7 @@ from typing import Any
 
 from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.fabric import DiskModel, FabricResult, Progress, Setup, load_fabric
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.models.capacity import MachineModel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.nic import NicModel
@@ -104,7 +105,7 @@ def cpu_of(plan: Plan) -> CpuModel | None:
 def machine_of(plan: Plan) -> MachineModel | None:
     """The machine that all hosts share, if the plan names one and there is no real one, nor a model of each CPU."""
     cluster = plan.cluster
-    if cluster.capacity is None or plan.fabric != "sim" or cluster.cpu_message_ns is not None:
+    if cluster.capacity is None or FABRIC_TABLE[plan.fabric].is_real_time or cluster.cpu_message_ns is not None:
         return None
     return cluster.capacity.costs
 
@@ -112,5 +113,6 @@ def machine_of(plan: Plan) -> MachineModel | None:
 def fsync_ns_of(plan: Plan) -> int:
     """How long a sync takes: as modelled, and on the simulator at least as long as on the machine that is named."""
     cluster = plan.cluster
-    real_ns = cluster.capacity.fsync_ns if cluster.capacity is not None and plan.fabric == "sim" else 0
+    is_virtual = not FABRIC_TABLE[plan.fabric].is_real_time
+    real_ns = cluster.capacity.fsync_ns if cluster.capacity is not None and is_virtual else 0
     return max(cluster.fsync_ns, real_ns)

@@ -16,6 +16,7 @@ import msgspec
 
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fabric import FabricError
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.named import who_is
 from splitbrain.cluster.sim.trace import Parting, TraceLine, first_parting
 from splitbrain.experiments import plan as plans
@@ -44,19 +45,20 @@ class Twice(msgspec.Struct, frozen=True, kw_only=True):
         if self.same:
             return f"twice the same: {self.digests[0]}"
         if self.shared is None:
-            return f"the digests differ ({' and '.join(self.digests)}), though the nodes' traces are the same"
+            return f"the digests differ ({' and '.join(self.digests)}), though no trace of the nodes differs"
         where = f" at {self.line}" if self.line else ""
         return f"the two runs part after {self.shared} events: {self.node}{where}\n  {self.one}\n  {self.other}"
 
 
 def run_twice(plan: Plan) -> Twice:
-    """Run a plan on the simulator in two processes, side by side.
+    """Run a plan in two processes, side by side; on the simulator, unless its own fabric is repeatable.
 
     Raises: FabricError if one of them failed.
     """
     with tempfile.TemporaryDirectory(prefix="splitbrain-twice-") as name:
         folder = Path(name)
-        encoded = plans.encode(msgspec.structs.replace(plan, fabric="sim"))
+        fabric = plan.fabric if FABRIC_TABLE[plan.fabric].is_repeatable else SIMULATOR
+        encoded = plans.encode(msgspec.structs.replace(plan, fabric=fabric))
         (folder / "plan.json").write_bytes(encoded)
         if code := code_of(encoded):
             (folder / CODE).write_bytes(code)
@@ -67,7 +69,8 @@ def run_twice(plan: Plan) -> Twice:
             for process in processes:  # neither outlasts an interrupt, or the other's failure
                 process.kill()
                 process.wait()
-        parting = first_parting(*(folder / f"{hash_seed}.trace" for hash_seed in RUNS_BEFORE))
+        traces = [folder / f"{hash_seed}.trace" for hash_seed in RUNS_BEFORE]
+        parting = first_parting(*traces) if all(map(Path.exists, traces)) else None  # a fabric need not write one
     return _compared(plan, (one, other), parting)
 
 

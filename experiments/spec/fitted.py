@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.targets import is_known
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.file_model import FileModel
@@ -50,7 +51,8 @@ def _fit(step: Any, name: str, system: ChosenSystem, *, beyond: bool) -> Fitted:
     kind, settings = system.kind, system.settings
     model: FileModel = getattr(step, f"{name}_")
     fault = settings_of(FAULTS[name], model)
-    if fault.lacks(kind) is not None or (name in kind.beyond_model and not beyond):
+    is_supported = fault.lacks(kind) is None and kind.why_unsupported(name, settings) is None
+    if not is_supported or (name in kind.beyond_model and not beyond):
         return Fitted(None)
     if beyond:
         return Fitted(step)
@@ -88,11 +90,13 @@ class Schedule(NamedTuple):
     steps: list[tuple[Path, Any]]  # (its path in the file, the step)
     steady: Any  # a SteadyFile, or None
     stop_when: list[str]
-    left_out: list[str]  # faults of mixes that don't fit the system, and those that `missing_target` names
+    left_out: list[
+        str
+    ]  # faults of mixes that don't fit the system or the fabric, and those that `missing_target` names
     clipped: list[str]  # descriptions of the values that were reduced to fit the system
 
 
-def schedule_of(file: ExperimentFile) -> Schedule:
+def schedule_of(file: ExperimentFile, fabric: str = SIMULATOR) -> Schedule:
     """The chaos of a file: its own steps, then those of its mixes. Raises LookupError for an unknown mix."""
     if isinstance(file.chaos, list):
         return Schedule([(("chaos", place), step) for place, step in enumerate(file.chaos)], None, [], [], [])
@@ -103,7 +107,7 @@ def schedule_of(file: ExperimentFile) -> Schedule:
     for name in file.chaos.mixes:
         for place, step in enumerate(mixes.load(name)):
             fitted = fit(step, systems, beyond=beyond)
-            if fitted.step is None:
+            if fitted.step is None or any(map(FABRIC_TABLE[fabric].why_unsupported, chosen(step, FAULTS))):
                 found.left_out.extend(chosen(step, FAULTS))
             elif (missing := missing_target(step, topology)) is not None:
                 found.left_out.append(missing)
@@ -114,10 +118,13 @@ def schedule_of(file: ExperimentFile) -> Schedule:
     return found
 
 
-def why_left_out(left_out: Iterable[str], systems: str) -> Iterator[str]:
-    """Up to two lines on `Schedule.left_out`, for systems with these names."""
+def why_left_out(left_out: Iterable[str], systems: str, fabric: str = SIMULATOR) -> Iterator[str]:
+    """Up to three lines on `Schedule.left_out`, for systems with these names."""
     faults = list(dict.fromkeys(left_out))
-    if beyond := [fault for fault in faults if ON not in fault]:
+    row = FABRIC_TABLE[fabric]
+    if refused := [fault for fault in faults if ON not in fault and row.why_unsupported(fault) is not None]:
+        yield f"left out, since it can't be injected on {row.title}: {', '.join(refused)}"
+    if beyond := [fault for fault in faults if ON not in fault and fault not in refused]:
         yield f"left out, since {systems} can't do it or does not claim to survive it: {', '.join(beyond)}"
     if missing := [fault for fault in faults if ON in fault]:
         yield f"left out, {NO_TARGET}: {', '.join(missing)}"

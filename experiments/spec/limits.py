@@ -14,6 +14,7 @@ from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS, SECOND, Settings, file_key
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec.fields import settings_model
 from splitbrain.experiments.spec.file_model import fields_of
@@ -114,11 +115,11 @@ FAULT_PERIODS: Mapping[str, tuple[str, ...]] = {
 """Fault -> the times whose sum is the period of what it repeats while it lasts."""
 
 
-def check_limits(file: ExperimentFile, fabric: str = "sim") -> Iterator[Finding]:
+def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Finding]:
     """The limits that an otherwise valid file exceeds on a fabric."""
     schedule = schedule_of(file)
     steps = list(every_step(schedule))
-    length_ns = 0 if schedule.stop_when or fabric != "sim" else file.duration
+    length_ns = 0 if schedule.stop_when or FABRIC_TABLE[fabric].is_real_time else file.duration
     for system, regions in zip(systems_of(file).values(), placed(file).values(), strict=True):
         scale = Scale(len(regions), length_ns)
         if ":" not in system.name:

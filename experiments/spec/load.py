@@ -7,10 +7,12 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.beside import beside, file_in
 from splitbrain.experiments.spec.checks import check_file
 from splitbrain.experiments.spec.document import Tree, read_tree
+from splitbrain.experiments.spec.fault_support import check_support
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.spec.further_errors import found_without
@@ -45,21 +47,23 @@ class Spec(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def load_spec(
-    path: Path, sets: Mapping[str, str] | None = None, *, chosen: str | None = None, fabric: str = "sim"
+    path: Path, sets: Mapping[str, str] | None = None, *, chosen: str | None = None, fabric: str = SIMULATOR
 ) -> Spec:
     """Read and validate a file.
 
     Args:
         sets: dotted path -> value as the file would write it, overriding the file.
         chosen: the one variant that is to run; `sets` override it too.
-        fabric: where it is to run, which some limits depend on.
+        fabric: where it is to run, which decides the faults that it may have, and some limits.
 
     Raises: InvalidFile with all errors and their lines.
     """
     return spec_of(read_extended(path), path, sets or {}, chosen=chosen, fabric=fabric)
 
 
-def spec_of(tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None, fabric: str = "sim") -> Spec:
+def spec_of(
+    tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None, fabric: str = SIMULATOR
+) -> Spec:
     """Validate the tree of a file. Raises InvalidFile."""
     for where, text in sets.items():
         tree = overrides.merged(tree, overrides.assigned(where, text))
@@ -115,7 +119,9 @@ def _as_written(tree: Tree, path: tuple[str | int, ...]) -> tuple[str | int, ...
     return (*path[:2], "groups") if path[3:] == ("groups",) else (*path[:2], "raft", *path[3:])
 
 
-def validate(tree: Tree, variants: tuple[str, ...], fabric: str = "sim") -> tuple[ExperimentFile | None, list[Problem]]:
+def validate(
+    tree: Tree, variants: tuple[str, ...], fabric: str = SIMULATOR
+) -> tuple[ExperimentFile | None, list[Problem]]:
     """The file read from a tree, or None if it has errors, and those errors."""
     try:
         file = file_model().model_validate(tree.plain())
@@ -125,7 +131,9 @@ def validate(tree: Tree, variants: tuple[str, ...], fabric: str = "sim") -> tupl
         rest = islice(found_without(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(found))
         both = [tree.problem(_as_written(tree, path), message) for path, message in (*found, *rest)]
         return None, sorted(both, key=lambda problem: problem.line)
-    wrong = list(islice(check_file(file, variants), MAX_PROBLEMS)) or islice(check_limits(file, fabric), MAX_PROBLEMS)
+    wrong = list(islice(check_file(file, variants), MAX_PROBLEMS))
+    wrong = wrong or list(islice(check_support(file, fabric), MAX_PROBLEMS))
+    wrong = wrong or list(islice(check_limits(file, fabric), MAX_PROBLEMS))
     problems = [tree.problem(_as_written(tree, path), message) for path, message in wrong]
     return (None if problems else file), problems
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import msgspec
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FABRIC_EVENTS, WITH_MESSAGES, Entry, Written
 from splitbrain.cluster.journal_reader import DamagedJournal, read_flushes, read_journal
 from splitbrain.experiments.plan import Plan
@@ -206,7 +207,7 @@ def _explained(folder: Path) -> Iterator[None]:
 def _flushes(folder: Path, plan: Plan) -> Iterable[Sequence[Written]]:
     """The entries of all hosts in order of time, many at once."""
     paths = _journals(folder)
-    if plan.fabric == "sim" and len(paths) == 1:
+    if FABRIC_TABLE[plan.fabric].is_one_process and len(paths) == 1:
         return read_flushes(paths[0], event_types(plan))
     merged = iter(_merged(folder, plan))
     return iter(lambda: list(islice(merged, AT_ONCE)), [])
@@ -216,7 +217,7 @@ def _merged(folder: Path, plan: Plan) -> Iterable[Entry]:
     """The entries of all hosts in order of time; those of one moment in the order of the hosts' names."""
     events = event_types(plan)
     journals = [read_journal(path, events) for path in _journals(folder)]
-    if plan.fabric == "sim":  # each is in order of time by itself
+    if FABRIC_TABLE[plan.fabric].is_one_process:  # each is in order of time by itself
         return heapq.merge(*journals, key=lambda entry: entry.time_ns)
     entries = list(chain.from_iterable(journals))
     entries.sort(key=lambda entry: entry.time_ns)  # stable: what one host wrote at one moment stays in order

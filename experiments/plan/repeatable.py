@@ -1,0 +1,17 @@
+"""Whether a plan gives the same run each time. Its fabric and all its systems must declare that."""
+
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
+from splitbrain.cluster.own_class import short_name
+from splitbrain.experiments.plan.actors import place_of_system, system_in_plan
+from splitbrain.experiments.plan.plan import Plan
+
+
+def is_repeatable(plan: Plan) -> bool:
+    """Whether running a plan again gives the same run. A stored plan loads no user's class."""
+    return FABRIC_TABLE[plan.fabric].is_repeatable and why_not_repeatable(plan) is None
+
+
+def why_not_repeatable(plan: Plan) -> str | None:
+    """A clause such as "Store is not repeatable", if the plan's runs differ even on the simulator; else None."""
+    systems = (part.system for part in plan.parts if not system_in_plan(plan, part.system).is_repeatable)
+    return next((f"{short_name(place_of_system(system))} is not repeatable" for system in systems), None)

@@ -1,0 +1,78 @@
+"""Finds the faults that a fabric or a system declares that it does not support."""
+
+from collections.abc import Iterator, Mapping
+from typing import Any, NamedTuple
+
+from splitbrain.actors.node import Actor
+from splitbrain.actors.settings import targets_in
+from splitbrain.chaos.fault import Fault
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.targets import service_named
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
+from splitbrain.cluster.own_class import short_name
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.spec.fitted import schedule_of
+from splitbrain.experiments.spec.models import ExperimentFile
+from splitbrain.experiments.spec.parts import ChosenSystem, chosen, fault_of_step, systems_of, topology_of
+from splitbrain.experiments.spec.problem import Finding, Path
+from splitbrain.experiments.spec.schedule import BLOCKS, step_model
+
+
+class FaultSupport(NamedTuple):
+    """The fabric and the systems of a run."""
+
+    fabric: str
+    systems: Mapping[str, ChosenSystem]  # by service
+    topology: Topology
+
+    def refusal(self, name: str, fault: Fault) -> str | None:
+        """Why a fault can't be injected, as a message; None if it can. A system counts if the fault may hit it."""
+        fabric = FABRIC_TABLE[self.fabric]
+        if (reason := fabric.why_unsupported(name)) is not None:
+            return f"{name} can't be injected on {fabric.title}: {reason}"
+        named = {service_named(word, self.topology) for _, word in targets_in(fault)}
+        for service, system in self.systems.items():
+            may_hit = not named or None in named or service in named
+            if may_hit and (reason := system.kind.why_unsupported(name, system.settings)) is not None:
+                where = f", and this step may hit {service}" if len(self.systems) > 1 else ""
+                return f"{short_name(system.name)} does not support {name}{where}: {reason}"
+        return None
+
+    def refusals(self, path: Path, step: Any) -> Iterator[Finding]:
+        """The unsupported faults in a valid step of a file, and in the steps inside it."""
+        keys = (
+            {name: name for name in chosen(step, FAULTS)} if step.fault is None else {short_name(step.fault): "fault"}
+        )
+        for name, key in keys.items():
+            if (message := self.refusal(name, fault_of_step(step))) is not None:
+                yield (*path, key), message
+        for block in BLOCKS:
+            children = getattr(step, block)
+            for index, child in enumerate(children if isinstance(children, list) else ()):
+                yield from self.refusals((*path, block, index), child)
+
+
+def restricts_faults(system: type[Actor]) -> bool:
+    """Whether a system may refuse any fault."""
+    owner = next(base for base in system.__mro__ if "why_unsupported" in vars(base))
+    return system.supported_faults is not None or owner is not Actor
+
+
+def fault_support(file: ExperimentFile, fabric: str) -> FaultSupport | None:
+    """What decides which faults a valid file may have; None if all are supported."""
+    systems = systems_of(file)
+    is_restricted = any(restricts_faults(system.kind) for system in systems.values())
+    if not is_restricted and FABRIC_TABLE[fabric].supported_faults is None:
+        return None
+    topology = topology_of(file)
+    return None if topology is None else FaultSupport(fabric, systems, topology)
+
+
+def check_support(file: ExperimentFile, fabric: str) -> Iterator[Finding]:
+    """The unsupported faults of an otherwise valid file. Those of its mixes have been left out."""
+    if (support := fault_support(file, fabric)) is None:
+        return
+    for path, step in schedule_of(file, fabric).steps:
+        yield from support.refusals(path, step)
+    for index, written in enumerate(file.hunt.outside):
+        yield from support.refusals(("hunt", "outside", index), step_model().model_validate(written))
