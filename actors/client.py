@@ -226,6 +226,7 @@ class Client(Caller):
         return one_of(self.choices, self.awake(route, route.near) or route.near)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
+        """The message for the open operation of a process; override it to send another than `Request`."""
         assert slot.open is not None
         if self.settings.any_server:
             return TimedRequest(slot.open, slot.until_ns - now_ns)

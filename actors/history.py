@@ -12,6 +12,7 @@ import msgspec
 from splitbrain.actors.message import Event, NodeId, Value
 
 Outcome = Literal["ok", "fail", "info"]
+"""How an operation ended: `ok` took effect, `fail` certainly did not, `info` may have."""
 
 
 class Invoke(Event, frozen=True):

@@ -41,7 +41,8 @@ class Node(Protocol):
     """
 
     @property
-    def id(self) -> NodeId: ...
+    def id(self) -> NodeId:
+        """This node's id, by which others send to it."""
 
     @property
     def incarnation(self) -> int:
@@ -91,7 +92,8 @@ class Node(Protocol):
         0 means after all that has arrived by now: this batches work.
         """
 
-    def cancel_timer(self, name: str) -> None: ...
+    def cancel_timer(self, name: str) -> None:
+        """Cancel the timer of this name, if one is set."""
 
     def save(self, **facts: Any) -> None:
         """Make these facts survive a crash. A handler's saves, appends and cuts are one atomic record."""

@@ -26,7 +26,7 @@ class TimedRequest(Request, frozen=True):
 
 
 class Reply(Message, frozen=True):
-    """The answer to a command: its value, or the name of a row of `splitbrain.actors.errors.ERRORS`."""
+    """The answer to a command: its value, or an error such as `compare-failed` or `refused: sold out`."""
 
     process: int
     serial: int

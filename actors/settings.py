@@ -43,18 +43,28 @@ MAX_INT64 = (1 << 63) - 1
 
 Int64: TypeAlias = Annotated[int, Most(MAX_INT64)]  # for what compiled code, `islice` or a message takes
 DurationNs: TypeAlias = Annotated[int, Unit.DURATION]
+"""A setting that files write as `150ms` or `2s`; in nanoseconds. The key in files lacks the field's `_ns`."""
 DurationRangeNs: TypeAlias = Annotated[tuple[int, int], Unit.DURATION_RANGE]
-Rate: TypeAlias = Annotated[float, Unit.RATE]  # per second
-Size: TypeAlias = Annotated[int, Unit.SIZE]  # bytes
+"""A setting that files write as `1s..2s`: the lowest and the highest time, in nanoseconds."""
+Rate: TypeAlias = Annotated[float, Unit.RATE]
+"""A setting that files write as `200/s`; per second."""
+Size: TypeAlias = Annotated[int, Unit.SIZE]
+"""A setting that files write as `4KiB`; in bytes."""
 BytesPerSecond: TypeAlias = Annotated[float, Unit.BANDWIDTH]
-Share: TypeAlias = Annotated[float, Unit.SHARE]  # 0..1
-Target: TypeAlias = Annotated[tuple[str, ...], Unit.TARGET]  # words, resolved when the fault is injected
+"""A setting that files write as `200MB/s` or `1Gbit/s`."""
+Share: TypeAlias = Annotated[float, Unit.SHARE]
+"""A setting that files write as `5%`; from 0 to 1."""
+Target: TypeAlias = Annotated[tuple[str, ...], Unit.TARGET]
+"""A setting that selects nodes, such as `leader` or `random minority`. `resolve` gives their ids at injection."""
 TargetPair: TypeAlias = Annotated[tuple[tuple[str, ...], tuple[str, ...]], Unit.TARGET_PAIR]
+"""A setting of two targets, such as the two ends of a link."""
 Halves: TypeAlias = Annotated[str, Unit.HALVES]
 MutantName: TypeAlias = Annotated[str, Unit.MUTANT]
 
 MS = 1_000_000
+"""A millisecond, in nanoseconds."""
 SECOND = 1_000_000_000
+"""A second, in nanoseconds."""
 
 
 class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

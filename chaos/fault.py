@@ -28,7 +28,7 @@ class WrongFault(TypeError):
     """`inject` of a user's own fault class returned something else than `Injected`."""
 
     def __str__(self) -> str:
-        return f"{self.args[0]}: inject returns no splitbrain.chaos.fault.Injected"
+        return f"{self.args[0]}: inject returns no splitbrain.faults.Injected"
 
 
 class Injected(msgspec.Struct, frozen=True):

@@ -22,6 +22,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments, together
 from splitbrain.cluster.topology import Topology
 
 Heal: TypeAlias = Callable[[], None]
+"""Ends the fault whose primitive returned it."""
 Asked = TypeVar("Asked", bound=Message)
 
 
@@ -62,9 +63,11 @@ class Control(ABC):
         return tuple(sorted(mate for host in self._hosts if asked & set(host) for mate in host))
 
     def is_down(self, node: NodeId) -> bool:
+        """Whether a fault has crashed this node, and is not healed yet."""
         return self._down[node] > 0
 
     def is_paused(self, node: NodeId) -> bool:
+        """Whether a fault has paused this node, and is not healed yet."""
         return self._paused[node] > 0
 
     def is_away(self, node: NodeId) -> bool:

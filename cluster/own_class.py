@@ -24,6 +24,7 @@ from splitbrain.actors.settings import Settings
 from splitbrain.actors.unchanging import changing, changing_value
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.own_mistakes import mistakes
+from splitbrain.lazy_exports import public_name
 
 Kind = TypeVar("Kind")
 
@@ -147,7 +148,7 @@ def load_subclass(place: str, base: type[Kind]) -> type[Kind]:
     """The same, of a class that is to be of a certain kind."""
     found = load_class(place)
     if not issubclass(found, base):
-        raise NoSuchClass(f"{place}: {found.__name__} is no {base.__module__}.{base.__name__}")
+        raise NoSuchClass(f"{place}: {found.__name__} is no {public_name(base)}")
     return found
 
 

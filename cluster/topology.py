@@ -57,6 +57,7 @@ class Topology(msgspec.Struct, frozen=True):
 
     @property
     def clients(self) -> range:
+        """The ids of the client nodes."""
         return range(self.server_count, len(self.regions))
 
     def service_of(self, node: NodeId) -> str:

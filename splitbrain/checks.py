@@ -1,6 +1,8 @@
 """For user-defined checkers and models, which `splitbrain.check` takes.
 
 from splitbrain.checks import REFUSED, Model, Operation, Verdict
+
+An experiment names a model as `{linearizable: {model: file.py:ClassName}}`.
 """
 
 from typing import TYPE_CHECKING
@@ -24,14 +26,14 @@ if TYPE_CHECKING:
     from splitbrain.experiments.checkers.linearizable.models.registers import MultiRegister
     from splitbrain.experiments.checkers.verdict import Verdict
     from splitbrain.experiments.metrics.sample import Metric, Sample
-    from splitbrain.experiments.recording.recording import Recording
+    from splitbrain.experiments.recording.recording import FaultRecord, Observed, Recording
 else:
     __getattr__, __dir__ = lazy_exports(__name__)
 
 # fmt: off
 __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
     # Checkers
-    "Checker", "Verdict", "Operation", "Outcome", "Value", "Recording",
+    "Checker", "Verdict", "Operation", "Outcome", "Value", "Recording", "Observed", "FaultRecord",
     # Models
     "Model", "REFUSED", "UNSEEN",
     # Built-in models

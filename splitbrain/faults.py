@@ -1,6 +1,8 @@
 """For user-defined faults.
 
 from splitbrain.faults import DurationNs, Fault, Injected, LinkRule, Target
+
+An experiment names one as `{fault: file.py:ClassName, with: {...}}`.
 """
 
 from typing import TYPE_CHECKING

@@ -27,6 +27,14 @@ def lazy_exports(module_name: str) -> tuple[Callable[[str], Any], Callable[[], l
     return load, lambda: sorted({*vars(module), *module.__all__})
 
 
+def public_name(kind: type) -> str:
+    """The dotted name by which users import a base class, for messages."""
+    for module in map(import_module, ("splitbrain.nodes", "splitbrain.faults")):
+        if getattr(module, kind.__name__, None) is kind:
+            return f"{module.__name__}.{kind.__name__}"
+    return f"{kind.__module__}.{kind.__name__}"
+
+
 @cache
 def _origins(module_name: str) -> dict[str, tuple[str, str]]:
     """Each name that a module imports under `if TYPE_CHECKING:` -> the module that it is from, and its name there."""

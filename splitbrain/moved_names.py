@@ -168,6 +168,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "actors.protocols.raft.messages": ("actors.events.logs",),
     "actors.services.distributed.transfers": ("actors.request_formats",),
     "actors.services.events.appended": ("actors.request_formats",),
+    "actors.services.overload.concurrency": ("old_tables",),
     "actors.services.transactions.transactions": ("actors.services.transactions.steps",),
     "actors.systems": ("old_tables",),
     "chaos.zoo.log": ("chaos.zoo.keeper", "chaos.zoo.queue", "chaos.zoo.worker"),

@@ -1,6 +1,8 @@
 """For code that runs on nodes: protocols, services, clients and workloads, and the blocks that they are built from.
 
 from splitbrain.nodes import Actor, Message, Reply, Request, Settings
+
+Each name is imported on first use.
 """
 
 from typing import TYPE_CHECKING

@@ -1,4 +1,4 @@
-"""Tables of earlier releases, for programs that read them. Checkers, systems and faults now declare these facts."""
+"""Tables and constants of earlier releases, for programs that read them. Nothing in splitbrain uses them."""
 
 from splitbrain.actors.guarantees import RETRIED_CALLS
 from splitbrain.actors.systems import SYSTEMS
@@ -24,3 +24,4 @@ CRASHES = tuple(name for name, kind in FAULTS.items() if kind.is_plain_outage an
 OUTAGES = (*(name for name, kind in FAULTS.items() if kind.is_plain_outage), "downtime")
 UNSTEADY = tuple(kind for kind in FAULTS.values() if kind.is_intermittent)
 ENDS_WORK = RETRIED_CALLS
+MANY = 6  # of `VegasLimit` in release 0.9.5: with more requests waiting, it shrank

@@ -31,6 +31,7 @@ from splitbrain.chaos.zoo import (
 )
 from splitbrain.chaos.zoo.fact import Fact
 from splitbrain.cluster.own_class import NoSuchClass, load_class
+from splitbrain.lazy_exports import public_name
 
 MUTANTS: dict[str, dict[str, type[Actor]]] = {
     "accounts": distributed.ACCOUNTS,
@@ -116,5 +117,5 @@ def mutant_class(system: str, mutant: str) -> type[Actor]:
         return MUTANTS[system][mutant]
     kind, right = load_class(mutant), SYSTEMS[system]
     if not issubclass(kind, right):
-        raise NoSuchClass(f"{mutant}: {kind.__name__} is no subclass of {right.__module__}.{right.__name__}")
+        raise NoSuchClass(f"{mutant}: {kind.__name__} is no subclass of {public_name(right)}")
     return kind

@@ -95,7 +95,7 @@ expect:
 CODE = '''\
 """The web servers of {file}. A function `read` is a method `on_read`."""
 
-from splitbrain.actors.service import Service
+from splitbrain.nodes import Service
 
 
 class Web(Service):

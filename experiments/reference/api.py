@@ -17,6 +17,8 @@ MEMBERS: dict[str, str] = {
     "Failed": "__init__",
     "Workload": "* call",
     "Client": "functions next_call value_for request_for on_reply",
+    "Raft": "",
+    "Dynamo": "",
     "RaftSettings": FIELDS,
     "DynamoSettings": FIELDS,
     "ReplicatedService": "settings_type",
@@ -37,6 +39,9 @@ MEMBERS: dict[str, str] = {
     "Model": "functions aliases blind initial together step problem starting_from",
     "Metric": "name unit formula measure better labels",
     "Sample": "recording operations",
+    "InvalidFile": "",
+    "DamagedRun": "",
+    "IntervalClock": "__init__ now pass_by",
     "StoredRun": "path state",
 }
 """Classes that also have members for splitbrain's own use -> their public members; FIELDS stands for all fields."""

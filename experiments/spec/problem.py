@@ -23,7 +23,10 @@ class Problem(msgspec.Struct, frozen=True):
 
 
 class InvalidFile(Exception):
-    """An experiment file with mistakes: all of them, in the order of their lines."""
+    """An experiment file with mistakes: all of them, in the order of their lines.
+
+    Attributes: problems: a tuple of `Problem`s.
+    """
 
     def __init__(self, problems: Iterable[Problem]) -> None:
         shown = (Problem(_sayable(one.file), one.line, _short(one.path), _short(one.message)) for one in problems)

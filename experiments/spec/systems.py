@@ -20,9 +20,7 @@ def own_system(place: str) -> type[Actor]:
     """The class at `path/to/file.py:ClassName`. Raises NoSuchClass."""
     kind = load_subclass(place, Actor)
     if Request not in kind.handlers:
-        raise NoSuchClass(
-            f"{place}: {kind.__name__} has no handler for splitbrain.actors.client.Request, by which clients ask"
-        )
+        raise NoSuchClass(f"{place}: {kind.__name__} has no handler for splitbrain.nodes.Request, by which clients ask")
     return kind
 
 
@@ -44,7 +42,7 @@ def mistake_of_the_user(error: Exception, system: str) -> InvalidFile | None:
         return InvalidFile([Problem(frame.filename, frame.lineno or 0, frame.name, message)])
     if isinstance(error, WrongFault):
         path, _, name = str(error.args[0]).rpartition(":")
-        return InvalidFile([Problem(path, 0, name, "inject returns no splitbrain.chaos.fault.Injected")])
+        return InvalidFile([Problem(path, 0, name, "inject returns no splitbrain.faults.Injected")])
     if isinstance(error, KeyError) and ":" in system:
         path, _, name = system.rpartition(":")
         return InvalidFile([Problem(path, 0, name, f"its tables have no handler for {error}")])

@@ -3,9 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
-from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers import Checker
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.checks import Checker, Operation, Verdict
 
 
 def all_answered(history: Sequence[Operation], *, initial: Any = None) -> Verdict:

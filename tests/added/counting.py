@@ -4,8 +4,7 @@ import random
 from collections.abc import Mapping
 from typing import ClassVar
 
-from splitbrain.actors.message import Value
-from splitbrain.actors.workload import Call, Workload
+from splitbrain.nodes import Call, Value, Workload
 
 
 class Counting(Workload, frozen=True):

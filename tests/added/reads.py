@@ -1,6 +1,6 @@
 """A metric: how much of the load is reads."""
 
-from splitbrain.experiments.metrics.sample import Metric, Sample
+from splitbrain.checks import Metric, Sample
 
 
 def _reads(sample: Sample) -> float | None:

@@ -2,11 +2,7 @@
 
 from typing import ClassVar
 
-from splitbrain.actors.client import Redirect, Reply, Request
-from splitbrain.actors.election import RoleChanged
-from splitbrain.actors.message import NodeId
-from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.settings import Settings
+from splitbrain.nodes import Actor, Node, NodeId, Redirect, Reply, Request, RoleChanged, Settings
 
 
 class TallySettings(Settings, frozen=True):

@@ -75,7 +75,7 @@ def test_a_hunt_draws_when_its_fault_comes(folder: Path) -> None:
 MISTAKES = {
     "store.py:Stor": ("system.use", "has no class Stor; it has StoreSettings, Store"),
     "nowhere.py:Store": ("system.use", "there is no file"),
-    "store.py:StoreSettings": ("system.use", "StoreSettings is no splitbrain.actors.node.Actor"),
+    "store.py:StoreSettings": ("system.use", "StoreSettings is no splitbrain.nodes.Actor"),
     "store.py": ("system.use", "write path/to/file.py:ClassName"),
 }
 

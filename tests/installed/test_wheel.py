@@ -15,7 +15,7 @@ PROJECT = {
     "experiments/notes.py": "NOTE = 'mine'",  # without __init__.py
     "cluster/__init__.py": "SIZE = 5",
     "systems/register.py": """
-from splitbrain.actors.protocols.raft.raft import Raft
+from splitbrain.nodes import Raft
 from actors.limits import LIMIT
 
 class Mine(Raft):

@@ -24,7 +24,7 @@ def offered(names: Path) -> dict[str, list[str]]:
     return found
 
 
-@cache  # most names are in many releases
+@cache  # many names are in several releases
 def missing(module: str, name: str) -> str | None:
     """What a program would miss that uses this name; None if nothing."""
     path, called, parameters = re.fullmatch(r"([\w.]+)(\()?([^)]*)\)?", name).groups()

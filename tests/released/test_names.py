@@ -7,11 +7,12 @@ from pathlib import Path
 import pytest
 
 from splitbrain.experiments.metrics.standbys import Database
+from splitbrain.experiments.reference.api import MODULES
 
 HERE = Path(__file__).parent
 NAMES = sorted(HERE.glob("*/names.txt"))
 WITHDRAWN = {line.split()[0] for line in (HERE / "withdrawn.txt").read_text().splitlines() if line[0] != "#"}
-ADVICE = "keep them, or say in splitbrain/moved_names.py where they went, or in withdrawn.txt why nobody used them"
+ADVICE = "keep them, or say in splitbrain/moved_names.py where they went"
 
 
 @pytest.fixture(scope="module")
@@ -24,7 +25,19 @@ def missed(tmp_path_factory):
 
 @pytest.mark.parametrize("release", [path.parent.name for path in NAMES])
 def test_what_a_release_offered_is_there(release, missed):
-    assert {name for of, name in missed if of == release} - WITHDRAWN == set(), ADVICE
+    withdrawn = WITHDRAWN if release == "8c98307" else set()
+    assert {name for of, name in missed if of == release} == withdrawn, ADVICE
+
+
+def test_the_list_for_a_later_release_has_the_public_names_and_no_others(tmp_path):
+    listed = subprocess.run([sys.executable, HERE / "names.py"], capture_output=True, text=True, check=True).stdout
+    assert [line for line in listed.splitlines() if line[0] != " "] == list(MODULES)
+    assert {"    Node.send(to, message)", "    Verdict.valid", "    DurationNs"} <= set(listed.splitlines())
+    assert "Actor.quick" not in listed
+    (tmp_path / "names.txt").write_text(listed + "    Gone\n")
+    command = [sys.executable, HERE / "missing.py", tmp_path / "names.txt"]
+    missing = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    assert missing.split()[1:] == ["splitbrain.checks:Gone"]
 
 
 def test_an_old_name_in_a_class_follows_the_current_one():

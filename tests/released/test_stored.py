@@ -103,11 +103,15 @@ def test_a_found_file_and_a_flight_are_replayed(store):
     """Where the code has been corrected since, both may say that this is not what happened then."""
     for found in (store / "found").glob("*.yaml"):
         command("replay", found, store=store, codes=(0, 1))
-    (flight,) = store.glob("*ray*")
-    command("replay", flight, store=store, codes=(0, 1))
+    flights = list(store.glob("*-ray-*"))
+    assert flights
+    for flight in flights:
+        command("replay", flight, store=store, codes=(0, 1))
 
 
-@pytest.mark.parametrize("script", sorted(HERE.glob("*/programs/from_python.py")), ids=lambda path: path.parts[-3])
+@pytest.mark.parametrize(
+    "script", sorted(HERE.glob("*/programs/**/from_python.py")), ids=lambda path: str(path.parent.relative_to(HERE))
+)
 def test_programs_of_a_release_run(script, tmp_path):
     """Its documents' examples: from Python, and systems, services, faults and mutants of one's own."""
     folder = shutil.copytree(script.parent, tmp_path / "programs")

@@ -3,7 +3,7 @@
 A cart is either a value that is read, changed and written back as a whole, or a set with operations to add and remove.
 A merge of one's own is a subclass:
 
-    class Carts(splitbrain.actors.services.regions.carts.Carts):
+    class Carts(splitbrain.nodes.Carts):
         def merge(self, carts):
             return max(carts, key=len)
 """

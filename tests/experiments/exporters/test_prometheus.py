@@ -155,8 +155,8 @@ def test_a_step_that_is_none_is_refused(tmp_path: Path) -> None:
 def test_a_run_whose_own_class_is_gone_is_exported_from_its_data(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Release 0.3.0 kept no copy of it."""
-    (run,) = (Path(__file__).parents[2] / "released" / "0d76e7b4" / "store").glob("*-released-orders-*")
+    """The first release kept no copy of it."""
+    (run,) = (Path(__file__).parents[2] / "released" / "8c98307" / "store").glob("*-released-store-*")
     monkeypatch.chdir(tmp_path)  # its file is named from the repository's folder on
     assert splitbrain("prometheus", run, "--out", "run.om").code == 0
     assert "splitbrain_operations_total{" in Path("run.om").read_text()

@@ -223,7 +223,7 @@ class Web(Service):
 
 
 def test_a_run_that_was_recorded_with_its_inputs_has_its_messages_too() -> None:
-    (flight,) = (Path(__file__).parents[2] / "released" / "4558870c" / "store").glob("*-ray-*")
+    (flight,) = (Path(__file__).parents[2] / "released" / "d2d33dd" / "store").glob("*-ray-standby-*")
     found = [one for one in traced(list(trace_items(open_run(flight)))) if one.span.kind == "operation"]
     assert len(found) > 50
     assert all(one.whole for one in found)

@@ -40,6 +40,7 @@ class Refused(enum.Enum):
 
 
 REFUSED: Final = Refused.REFUSED
+"""What `Model.step` returns if an operation can't have this result in this state."""
 
 
 class Nothing(enum.Enum):
@@ -58,6 +59,7 @@ class Unseen(enum.Enum):
 
 
 UNSEEN: Final = Unseen.UNSEEN
+"""The `result` of a failed compare-and-set, if the history lacks the value that it found."""
 COMPARE_DIFFERED: Final = "compare-differed"
 """The error of a compare-and-set that failed because the state differed from the expected one, in an unknown way."""
 

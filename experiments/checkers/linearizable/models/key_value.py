@@ -32,7 +32,7 @@ class Absent(enum.Enum):
 
 
 class KeyValue(Model):
-    """One key of `splitbrain.actors.state.key_value`: read, write, cas (compare-and-set), append, and delete.
+    """One key of a key-value store: read, write, cas (compare-and-set), append, and delete.
 
     Appends build a list. They build a string (`Text`) if all appended values are strings and no read found a list.
     """
