@@ -23,7 +23,7 @@ from splitbrain.experiments.judge.judge import Judged
 from splitbrain.experiments.run import checking
 from splitbrain.experiments.run.checking import Read, Reading, Skipped
 from splitbrain.experiments.run.kept_code import running_code_of
-from splitbrain.experiments.run.own_checks import judge_by
+from splitbrain.experiments.run.own_checks import Subject, judge_by
 from splitbrain.experiments.store.folder import StoredRun, trusted
 from splitbrain.results import Run
 
@@ -100,9 +100,9 @@ def check(
         if isinstance(target, Run):
             return _check_run(target.stored, model, options, reading, trust=trust)
         if not isinstance(target, str | os.PathLike):
-            return _check_history(_read_operations(target, reading, options), model, IN_MEMORY)
+            return _check_history(_in_memory(target, reading, options), model)
         if (file := checking.history_file(Path(target))) is not None:
-            return _check_history(checking.read_file(file, str(file), reading, options), model, str(file))
+            return _check_history(Subject(str(file), checking.read_file(file, str(file), reading, options)), model)
         return _check_run(checking.run_named(str(target), Path(store)), model, options, reading, trust=trust)
 
 
@@ -113,7 +113,7 @@ def _check_run(stored: StoredRun, model: Any, options: Options, reading: Reading
     if model is not None:
         recording = Run(trusted(stored) if trust else stored).recording()
         read = checking.read_recording(recording, options)
-        return _checked(*judge_by(model, read, name, recording))
+        return _check_history(Subject(name, read, recording.history, recording), model)
     if options.initial is not UNSAID or options.consistency is not None:
         raise BadRequest(f"initial and consistency go with a model; without one, {name} is judged as its plan says")
     trust = trust or stored.is_trusted
@@ -122,24 +122,21 @@ def _check_run(stored: StoredRun, model: Any, options: Options, reading: Reading
     return Checked(**msgspec.structs.asdict(judged))
 
 
-def _check_history(read: Read, model: Any, target: str) -> Checked:
+def _check_history(subject: Subject, model: Any) -> Checked:
     if model is None:
-        raise BadRequest(f"{target}: name the model that the history must follow: {', '.join(checking.models())}")
-    name, verdict, notes = judge_by(model, read, target)
-    if read.skipped:
-        notes.append(f"{read.skipped.in_all:,} lines left out; the first: {read.skipped[0].at(target)}")
-    return _checked(name, verdict, notes)
-
-
-def _checked(name: str, verdict: Verdict, notes: list[str]) -> Checked:
+        raise BadRequest(f"{subject.name}: name the model that the history must follow: {', '.join(checking.models())}")
+    name, verdict, notes = judge_by(model, subject)
+    if skipped := subject.read.skipped:
+        notes.append(f"lines left out: {skipped.in_all:,}; the first: {skipped[0].at(subject.name)}")
     return Checked(verdicts={name: verdict}, metrics={}, expect=(), ok=verdict.valid is True, notes=tuple(notes))
 
 
-def _read_operations(operations: object, reading: Reading, options: Options) -> Read:
+def _in_memory(operations: object, reading: Reading, options: Options) -> Subject:
     """Operations in memory. Mappings are read as the lines of a JSON file, so that they mean the same as there."""
     items = list(operations) if isinstance(operations, Iterable) else [operations]
     if all(isinstance(item, Operation) for item in items):
-        return Read(columns_of(_as_history(items)), options, Skipped([], 0))
+        history = _as_history(items)
+        return Subject(IN_MEMORY, Read(columns_of(history), options, Skipped([], 0)), history)
     if not all(isinstance(item, Mapping) for item in items):
         given = f"{type(operations).__name__} of {', '.join(sorted({type(item).__name__ for item in items}))}"
         raise BadRequest(f"check takes one run, a path, Operations or mappings; it got {given}")
@@ -147,7 +144,7 @@ def _read_operations(operations: object, reading: Reading, options: Options) -> 
         lines = b"\n".join(msgspec.json.encode(dict(item)) for item in items)
     except (TypeError, RecursionError) as error:
         raise BadRequest(f"{IN_MEMORY}: {error}; use the values of JSON") from error
-    return checking.read_file(io.BytesIO(lines), IN_MEMORY, reading, options)
+    return Subject(IN_MEMORY, checking.read_file(io.BytesIO(lines), IN_MEMORY, reading, options))
 
 
 def _as_history(operations: list[Operation]) -> list[Operation]:

@@ -1,11 +1,12 @@
 """Judges a history by whatever a Python program passes: a name, a `Model`, a `Checker` or a function."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
+from splitbrain.actors.history import Operation
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.checkers import CHECKERS, foreign
 from splitbrain.experiments.checkers.checker import Checker
@@ -20,59 +21,78 @@ from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.checking import Read, bad_operation, judge_by_name, notes_on
 
 
-def judge_by(model: Any, read: Read, target: str, run: Recording | None = None) -> tuple[str, Verdict, list[str]]:
-    """The name of the model or checker, its verdict, and notes on what was assumed.
+class Subject(NamedTuple):
+    """A history to judge."""
 
-    Args:
-        target: what errors call the history.
-        run: the recording that the history is from, if there is one.
+    name: str  # what errors call it
+    read: Read
+    operations: Sequence[Operation] | None = None  # with the fields that columns lack; None for a file
+    run: Recording | None = None
+
+
+def judge_by(model: Any, subject: Subject) -> tuple[str, Verdict, list[str]]:
+    """The name of the model or checker, its verdict, and notes on what was assumed.
 
     Raises: BadRequest; whatever the user's code raises.
     """
+    read = subject.read
     model = next((name for name, kind in MODELS.items() if kind is model), model)
     if isinstance(model, str):
         if model in CHECKERS and model not in foreign.NAMES:
             raise BadRequest(f"{model} needs more than a history; list it under `check` in the experiment")
-        if read.lines is not None and isinstance(read.options.initial, bool | tuple):  # a file's booleans are Truths
-            read = read._replace(options=read.options._replace(initial=freeze(read.options.initial)))
-        verdict = judge_by_name(read, model, target)
+        read = read if subject.operations is not None else _with_initial_as_in_file(read)
+        verdict = judge_by_name(read, model, subject.name)
         return model, verdict, notes_on(read, verdict, model)
     name = model.name if isinstance(model, Checker) else getattr(model, "__name__", type(model).__name__)
     if read.options.consistency is not None or read.options.within_ns is not None:
         raise BadRequest(f"consistency and within go with the name of a built-in checker, not with {name}")
-    read = read if read.lines is None else _with_booleans(read)
     if isinstance(model, type | Model):
-        verdict = _linearizable(model, name, read, target)
+        verdict = _linearizable(model, name, subject)
     elif isinstance(model, Checker):
-        verdict = _by_checker(model, read, run)
+        verdict = _by_checker(model, subject)
     elif callable(model):
-        verdict = _by_function(model, name, read)
+        verdict = _by_function(model, name, subject)
     else:
         raise BadRequest(f"the model is of type {name}; pass a name, a Model or its class, a Checker or a function")
     return name, verdict, list(read.notes)
 
 
-def _with_booleans(read: Read) -> Read:
-    """A file's history with Python's True and False, which is what the user's code compares with."""
+def _with_initial_as_in_file(read: Read) -> Read:
+    """The booleans of a file are Python's, unless it has a 0 or 1 too; then they are `Truth`s, and so must these be."""
+    values = (*(read.history.value.table or ()), *(read.history.result.table or ()))
+    if not _has_boolean(read.options.initial) or _has_boolean(values):
+        return read
+    return read._replace(options=read.options._replace(initial=freeze(read.options.initial)))
+
+
+def _has_boolean(value: Any) -> bool:
+    return any(map(_has_boolean, value)) if isinstance(value, tuple) else isinstance(value, bool)
+
+
+def _operations(subject: Subject) -> list[Operation]:
+    """The operations for the user's code, which compares with Python's True and False."""
 
     def plain(value: Any) -> Any:
         if isinstance(value, Truth):
             return value.value
         return tuple(map(plain, value)) if isinstance(value, tuple) else value
 
-    operations = [
+    if subject.operations is not None:
+        return list(subject.operations)
+    return [
         msgspec.structs.replace(operation, value=plain(operation.value), result=plain(operation.result))
-        for operation in read.history
+        for operation in subject.read.history
     ]
-    return read._replace(history=replace(columns_of(operations), timed=read.history.timed))
 
 
-def _linearizable(model: type | Model, name: str, read: Read, target: str) -> Verdict:
-    options = read.options
+def _linearizable(model: type | Model, name: str, subject: Subject) -> Verdict:
+    history, options = subject.read.history, subject.read.options
+    if subject.operations is None:
+        history = replace(columns_of(_operations(subject)), timed=history.timed)
     try:
         rules = model if isinstance(model, Model) else model_of(model, name)
         return linearizable(
-            read.history,
+            history,
             model=rules if options.initial is UNSAID else rules.starting_from(options.initial),
             timeout_s=options.timeout_s,
             clock_bound_ns=options.clock_bound_ns,
@@ -80,24 +100,26 @@ def _linearizable(model: type | Model, name: str, read: Read, target: str) -> Ve
             called=name,
         )
     except BadOperation as error:
-        raise bad_operation(error, read, target) from error
+        raise bad_operation(error, subject.read, subject.name) from error
     except UnusableModel as error:
         raise BadRequest(str(error)) from error
 
 
-def _by_checker(checker: Checker, read: Read, run: Recording | None) -> Verdict:
+def _by_checker(checker: Checker, subject: Subject) -> Verdict:
+    read, run = subject.read, subject.run
     if run is not None and checker.of_run is not None:
         if read.options.initial is not UNSAID:
             raise BadRequest(f"{checker.name} judges the whole run, and takes no initial value")
         return _verdict(checker.of_run(run), checker.name, len(read.history))
     if not checker.judges_files:
         raise BadRequest(f"{checker.name} has `of_run`, so it needs a run and not only a history")
-    return _by_function(checker.function, checker.name, read)
+    return _by_function(checker.function, checker.name, subject)
 
 
-def _by_function(function: Callable[..., object], name: str, read: Read) -> Verdict:
-    given = {} if read.options.initial is UNSAID else {"initial": read.options.initial}
-    return _verdict(function(list(read.history), **given), name, len(read.history))
+def _by_function(function: Callable[..., object], name: str, subject: Subject) -> Verdict:
+    initial, operations = subject.read.options.initial, _operations(subject)
+    given = {} if initial is UNSAID else {"initial": initial}
+    return _verdict(function(operations, **given), name, len(subject.read.history))
 
 
 def _verdict(result: object, name: str, operations: int) -> Verdict:

@@ -1,4 +1,4 @@
-"""The door for Python programs, as a notebook uses it."""
+"""`splitbrain.run` and `load_run`, as a notebook uses them."""
 
 import json
 import subprocess
@@ -9,14 +9,11 @@ from typing import Any
 import pytest
 
 import splitbrain
-from splitbrain.cluster.fabric import FabricError
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.store import StoreError
+from splitbrain import BadRequest, FabricError, InvalidFile, StoreError
 
 ROOT = Path(splitbrain.__file__).parents[1]
 SMALL: dict[str, Any] = {
-    "name": "door",
+    "name": "small",
     "cluster": {"nodes": 3},
     "system": "raft",
     "workload": {"register": {"rate": "50/s", "clients": 3, "timeout": "500ms"}},
@@ -27,7 +24,7 @@ SMALL: dict[str, Any] = {
 
 @pytest.fixture(scope="module")
 def store(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return tmp_path_factory.mktemp("door")
+    return tmp_path_factory.mktemp("small")
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +43,7 @@ def test_a_mapping_is_an_experiment(runs: splitbrain.Runs) -> None:
 
 
 def test_a_file_its_plan_and_its_run_are_the_same_experiment(tmp_path: Path) -> None:
-    path = tmp_path / "door.yaml"
+    path = tmp_path / "small.yaml"
     path.write_text(json.dumps(SMALL))  # JSON is YAML too
     (first,) = splitbrain.run(path, store=tmp_path, seed=5).runs
     again = [

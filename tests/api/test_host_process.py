@@ -1,0 +1,37 @@
+"""Importing and calling the library changes nothing in the process that does so."""
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import splitbrain
+
+HOST = Path(__file__).with_name("host.py")
+
+
+def changes(fabric, folder):
+    done = subprocess.run([sys.executable, HOST, fabric], cwd=folder, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+def test_no_call_changes_the_process(tmp_path):
+    assert changes("sim", tmp_path) == {}
+
+
+def test_two_experiments_each_import_the_module_beside_their_file(tmp_path):
+    service = "class Store(Service):\n    def on_get(self, key):\n        return beside.ANSWER\n"
+    for answer in (1, 2, 1):
+        folder = tmp_path / str(answer)
+        folder.mkdir(exist_ok=True)
+        (folder / "beside.py").write_text(f"ANSWER = {answer}")
+        (folder / "store.py").write_text(f"import beside\nfrom splitbrain.nodes import Service\n{service}")
+        services, workload = {"db": {"use": f"{folder}/store.py:Store"}}, {"calls": {"mix": {"get": "100%"}}}
+        experiment = {"name": "t", "services": services, "workload": workload, "duration": "100ms"}
+        (run,) = splitbrain.run(experiment, store=tmp_path / "runs").runs
+        assert {operation.result for operation in run.recording().history} == {answer}
+        assert "beside" in json.loads((run.stored.path / "code.json").read_text())["modules"]
