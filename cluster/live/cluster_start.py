@@ -23,6 +23,7 @@ from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, TESTED_RAY, lean_start
 from splitbrain.cluster.live.load_factor import patient
+from splitbrain.cluster.live.process_state import restoring_process
 from splitbrain.cluster.live.ray_internals import private, replaced
 from splitbrain.cluster.live.reaper import MARK, dismiss, set_guardian
 from splitbrain.cluster.live.socket import LOOPBACK
@@ -56,10 +57,10 @@ def ray_cluster(address: str | None) -> Iterator[None]:
     if ray.is_initialized():
         yield
     elif address and address != HERE:
-        with _joined(address):
+        with restoring_process(), _quiet(), _joined(address):
             yield
     else:
-        with _started_here():
+        with restoring_process(), _quiet(), _started_here():
             yield
 
 
@@ -206,8 +207,6 @@ def more_time() -> Iterator[None]:
 def _init(**options: Any) -> None:
     os.environ.setdefault("RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO", "0")
     os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
-    if private("worker.print_to_stdstream") is not None:
-        private("worker").print_to_stdstream = _keep_quiet
     ours = signal.getsignal(signal.SIGTERM)
     for left in reversed(range(STARTS)):
         try:
@@ -222,8 +221,9 @@ def _init(**options: Any) -> None:
         signal.signal(signal.SIGTERM, ours)  # Ray has set its own, which ends the process at once
 
 
-def _keep_quiet(*_: Any, **__: Any) -> None:
-    """Replaces a function by which Ray prints to standard output that a worker has died: the run's notes have it."""
+def _quiet() -> contextlib.AbstractContextManager[object]:
+    """Keep Ray from printing to standard output that a worker has died: the run's notes have it."""
+    return replaced(private("worker"), "print_to_stdstream", lambda *_, **__: None)
 
 
 def _shut_down() -> None:

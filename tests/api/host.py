@@ -91,7 +91,7 @@ def state():
         "signals": {number: signal.getsignal(number) for number in signal.valid_signals()},
         "blocked": signal.pthread_sigmask(signal.SIG_BLOCK, ()),
         "timer": signal.getitimer(signal.ITIMER_REAL)[0] > 3000,
-        "environment": dict(os.environ),
+        "environment": {name: value for name, value in os.environ.items() if not name.startswith("RAY_AUTH_")},
         "folder": (here, tempfile.tempdir, umask),
         "path": list(sys.path),
         "finders": [finder for finder in sys.meta_path if type(finder).__module__ != "splitbrain.old_names"],

@@ -23,6 +23,15 @@ def test_no_call_changes_the_process(tmp_path):
     assert changes("sim", tmp_path) == {}
 
 
+@pytest.mark.long
+@pytest.mark.ray
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+def test_a_run_on_ray_leaves_only_what_ray_needs(tmp_path):
+    assert {call: set(parts) - {"atexit", "open files"} for call, parts in changes("ray", tmp_path).items()} == {
+        "run": set()
+    }
+
+
 def test_two_experiments_each_import_the_module_beside_their_file(tmp_path):
     service = "class Store(Service):\n    def on_get(self, key):\n        return beside.ANSWER\n"
     for answer in (1, 2, 1):

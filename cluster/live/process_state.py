@@ -1,0 +1,38 @@
+"""Takes back what starting Ray changes in this process, which may be that of a program that calls the library.
+
+Ray's authentication variables stay, because Ray reads them once in a process: a Ray that starts later needs the same.
+So do its `atexit` callback and the files that its C++ part keeps open.
+"""
+
+import faulthandler
+import os
+import random
+import signal
+import threading
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+
+SET_AT_START = ("PYTHONBREAKPOINT", "RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO", "RAY_USAGE_STATS_ENABLED")
+
+
+@contextmanager
+def restoring_process() -> Iterator[None]:
+    """Start and shut down Ray inside this."""
+    with ExitStack() as stack:
+        for name in SET_AT_START:
+            stack.callback(_set_variable, name, os.environ.get(name))
+        handler = signal.getsignal(signal.SIGTERM)  # None: one that was not set from Python
+        if handler is not None and threading.current_thread() is threading.main_thread():
+            stack.callback(signal.signal, signal.SIGTERM, handler)
+        if not faulthandler.is_enabled():
+            stack.callback(faulthandler.disable)
+        if threading.active_count() == 1:  # another thread would draw its numbers twice
+            stack.callback(random.setstate, random.getstate())
+        yield
+
+
+def _set_variable(name: str, value: str | None) -> None:
+    if value is None:
+        os.environ.pop(name, None)
+    else:
+        os.environ[name] = value
