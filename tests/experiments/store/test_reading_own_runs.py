@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import sys
+from importlib import import_module
 from pathlib import Path
 
 import msgspec
@@ -43,6 +44,9 @@ COMMANDS = (
 def made(tmp_path_factory):
     """The folder of a run with an actor, a service, a mutant, a workload, a fault and a model of the user's own."""
     home = shutil.copytree(OWN, tmp_path_factory.mktemp("own") / "files")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(home)
+        import_module("parts")  # as a program does that looks for events of its classes
     (run,) = splitbrain.run(home / "mine.yaml", store=home.with_name("runs")).runs
     yield run.stored.path
     del sys.modules["parts"]
@@ -52,9 +56,14 @@ def made(tmp_path_factory):
 def no_loading(monkeypatch):
     """From its call on, loading a file of the user's own fails the test. Readers see no class that is loaded."""
     monkeypatch.setattr(imported_events, "with_imported_events", lambda system: system)
-    path, finders = list(sys.path), list(sys.meta_path)
-    yield lambda: monkeypatch.setattr(own_class, "load_source", lambda source: pytest.fail(f"loaded {source.path}"))
-    assert (sys.path, sys.meta_path) == (path, finders)
+    before = [list(sys.path), list(sys.meta_path)]
+
+    def forbid():
+        before[:] = list(sys.path), list(sys.meta_path)
+        monkeypatch.setattr(own_class, "load_source", lambda source: pytest.fail(f"loaded {source.path}"))
+
+    yield forbid
+    assert [sys.path, sys.meta_path] == before
 
 
 def copy_of(made, tmp_path, *without, edit=lambda text: text):
