@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 from splitbrain.actors import errors
 from splitbrain.actors.caller import FOREVER, NOBODY, Caller, Due, Route, Slot
 from splitbrain.actors.draws import exponential, one_of
+from splitbrain.actors.final_reads import FinalReads, FinalReadSent, FinalReadsLeft, StartFinalReads, StopOperations
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.layout import compiled
 from splitbrain.actors.load import Backlog, Load
@@ -73,7 +74,13 @@ class Client(Caller):
         "arrival_ns": int,
         "started_ns": int,
         "stop_ns": int,
+        "final_reads": FinalReads | None,
     }
+
+    def __init_subclass__(cls) -> None:
+        """Give the final phase to a subclass that has a table of handlers of its own, too."""
+        super().__init_subclass__()
+        cls.handlers = {StopOperations: cls.on_stop_operations, StartFinalReads: cls.on_final_reads, **cls.handlers}
 
     def __init__(self, node: Node, settings: ClientSettings) -> None:
         super().__init__(node, settings, settings.workload)
@@ -94,6 +101,7 @@ class Client(Caller):
         self.started_ns = self.stop_ns = 0
         self.calls, self.arrivals = node.random("calls"), node.random("arrivals")
         self.hot = node.random("hot key")
+        self.final_reads: FinalReads | None = None  # None until they begin
         self.desk: Any = None  # the state of the compiled handlers: `quick_client.pyx`
 
     @property
@@ -103,7 +111,7 @@ class Client(Caller):
 
     def restore(self, state: Mapping[str, Any]) -> None:
         """See `Actor.restore`; `places` and `idle` are rebuilt from the slots."""
-        super().restore(state)
+        super().restore({"final_reads": None, **state})  # the states of earlier releases lack it
         self.desk = None
         self.places = {slot.process: place for place, slot in enumerate(self.slots)}
         self.idle = [place for place, slot in enumerate(self.slots) if slot.open is None and not slot.resting]
@@ -198,12 +206,9 @@ class Client(Caller):
         hot = self.load.hot_share and self.hot.random() < self.load.hot_share
         key = settings.prefix + (self.load.hot_key or call.key if hot else call.key)
         self.issued += 1
-        slot.serial += 1
-        value = self.value_for(slot, call, key)
-        slot.open = Command(slot.process, slot.serial, call.function, key, value)
-        self.node.emit(Invoke(slot.process, settings.name, call.function, key, value, intended_ns))
+        command = _invoke(self, slot, call, key, intended_ns)
         route = self.routes[""]
-        target = self.near_server() if self.reads_near(slot.open) else self.choose(route, route.near)
+        target = self.near_server() if self.reads_near(command) else self.choose(route, route.near)
         slot.until_ns = now + settings.workload.timeout_ns
         self.launch(slot, target, now)
 
@@ -245,9 +250,15 @@ class Client(Caller):
             self.seen[slot.open.key.removeprefix(self.settings.prefix)] = value
         slot.open = None
         number = self.places[slot.process]
+        pauses = bool(self.load.pause_ns)
+        if self.final_reads is not None and slot.process in self.final_reads.open:
+            self.final_reads.end(slot.process, is_ok=outcome == "ok")
+            pauses = outcome != "ok"
+            if not self.final_reads.left:
+                self.node.emit(FinalReadsLeft(0))
         if outcome == "info":
             self.take_seat(slot)
-        if self.load.pause_ns:
+        if pauses:
             slot.resting = True
             insort(self.rests, (self.node.monotonic_ns() + self.load.pause_ns, slot.process, slot.serial))
             self.node.set_timer("rest", self.rests[0][0] - self.node.monotonic_ns())
@@ -264,6 +275,9 @@ class Client(Caller):
     def go_on(self, number: int) -> None:
         """A process is free: it takes the next operation of a closed loop, or the arrival that has waited longest."""
         now = self.node.monotonic_ns()
+        if self.final_reads is not None:
+            self._begin_final_read(self.slots[number], self.final_reads)
+            return
         if not self.settings.workload.is_open:
             self.begin(number, now)
             return
@@ -281,6 +295,36 @@ class Client(Caller):
             number = self.places[process]
             self.slots[number].resting = False
             self.go_on(number)
+
+    # the final phase
+
+    def on_stop_operations(self, _: NodeId, __: StopOperations) -> None:
+        """End the workload now, if its time is not over yet."""
+        self.stop_ns = min(self.stop_ns, self.node.monotonic_ns())
+        self.on_stop()
+
+    def on_final_reads(self, _: NodeId, start: StartFinalReads) -> None:
+        """Make the final reads, as many at a time as there are processes."""
+        workload = self.settings.workload
+        self.final_reads = FinalReads.of(workload.final_calls(), start.servers)
+        # The pause follows a failed read. Under such a load the compiled handlers leave all replies to `end`.
+        self.load = Load(pause_ns=workload.retry_pause_ns)
+        self.node.emit(FinalReadsLeft(self.final_reads.left))
+        for slot in self.slots:
+            if slot.open is None and not slot.resting:
+                self._begin_final_read(slot, self.final_reads)
+
+    def _begin_final_read(self, slot: Slot, reads: FinalReads) -> None:
+        """Send the next read, if there is one, by a new process: a session need not hold from server to server."""
+        if not reads.queued:
+            return
+        self.take_seat(slot)
+        read, now_ns = reads.start(slot.process), self.node.monotonic_ns()
+        self.node.emit(FinalReadSent(slot.process, read.server))
+        _invoke(self, slot, Call(read.function, read.key, read.value), self.settings.prefix + read.key, now_ns)
+        self.waits_ns = ()  # a retry of the workload's policy would go to another server
+        slot.until_ns = now_ns + self.settings.workload.timeout_ns
+        self.launch(slot, read.server, now_ns)
 
     # load faults
 
@@ -330,7 +374,13 @@ class Client(Caller):
                 self.routes[""].leader = server
             self.end(slot, self.told(slot, reply.error), reply.value)
 
-    handlers: ClassVar = {**Caller.handlers, Reply: on_reply, Load: on_load}
+    handlers: ClassVar = {
+        **Caller.handlers,
+        Reply: on_reply,
+        Load: on_load,
+        StopOperations: on_stop_operations,
+        StartFinalReads: on_final_reads,
+    }
     timers: ClassVar = {
         **Caller.timers,
         "arrival": on_arrival,
@@ -341,6 +391,15 @@ class Client(Caller):
     }
     quick: ClassVar = compiled("splitbrain.actors.quick_client.QUICK") or {}
     events: ClassVar[tuple[type[Event], ...]] = (Invoke, Return, Abandoned, Retried, Backlog)
+
+
+def _invoke(client: Client, slot: Slot, call: Call, key: str, intended_ns: int) -> Command:
+    """Open a call's command in a slot, and record it. No method, since the compiled handlers would skip an override."""
+    slot.serial += 1
+    value = client.value_for(slot, call, key)
+    slot.open = Command(slot.process, slot.serial, call.function, key, value)
+    client.node.emit(Invoke(slot.process, client.settings.name, call.function, key, value, intended_ns))
+    return slot.open
 
 
 def client_of(system: type[Actor]) -> type[Client]:

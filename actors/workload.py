@@ -1,7 +1,7 @@
 """The workload of clients: their operations, their rate, and their time-outs."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Annotated, ClassVar, Literal, NamedTuple
 
 from splitbrain.actors.message import Value
@@ -75,6 +75,10 @@ class Workload(Settings, frozen=True):
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """The next operation. `unique` is a new number in this run; `seen`: the last value by key."""
         raise NotImplementedError
+
+    def final_calls(self) -> Iterable[Call]:
+        """The reads that show all that `call` may have written. With `final` in the file, each goes to each server."""
+        return ()
 
     def problems(self) -> list[tuple[str, str]]:
         found = []

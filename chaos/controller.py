@@ -19,6 +19,7 @@ from splitbrain.chaos.agenda import Agenda, At, Done, Ended, Seen, TaskSteps
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import OF_ROLES, Test, event_of, parse, parted
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, NotInjected, WrongFault
+from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, fault_of, keyed, occurrences
 from splitbrain.chaos.targets import HOTTEST, Aim
@@ -52,7 +53,7 @@ class Draw(NamedTuple):
 class Controller(Director):
     """Carries out a schedule."""
 
-    over = False  # whether a stop condition was seen: the run ends now
+    over = False  # whether a stop condition was seen, or the final reads are done: the run ends now
 
     def __init__(
         self,
@@ -63,6 +64,7 @@ class Controller(Director):
         steady: Steady | None = None,
         stop_when: tuple[str, ...] = (),
         events: tuple[type[Event], ...] = (),
+        final: FinalPhase | None = None,
     ) -> None:
         """Args:
         events: the event types of the run's nodes, if known; those that no step waits for then need not be observed.
@@ -73,6 +75,7 @@ class Controller(Director):
         self._steady = steady
         self._stop_when = stop_when
         self._events = {event.__name__: event for event in events}
+        self._final = final
         self._agenda = Agenda()
         self._injections = 0
         self._late_ns = 0  # delay of the whole schedule, if the steady state came late
@@ -87,7 +90,8 @@ class Controller(Director):
         is_grouped = bool(waited) and InGroup.__name__ in self._events  # any event may reveal a group's member
         if self._steady or self._stop_when or is_grouped or not waited <= self._events.keys():
             return None
-        return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *(self._events[name] for name in sorted(waited)))
+        named = (*(self._events[name] for name in sorted(waited)), *(self._final.watches if self._final else ()))
+        return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *named)
 
     @property
     def stops_nodes(self) -> bool:
@@ -118,10 +122,12 @@ class Controller(Director):
     def observe(self, node: NodeId, event: Event, time_ns: int = 0) -> None:
         """Note an event of a node; steps that waited for it are due now."""
         self._view.observe(node, event, time_ns)
+        if self._final is not None:
+            self._final.observe(node, event)
         self._agenda.look(self._view)
 
     def finish(self, now_ns: int) -> None:
-        """Heal all faults that are still in force, the last injected first, and inject nothing more.
+        """Heal all faults in force, the last injected first, and inject nothing more. A final phase begins.
 
         A command that is given now can't end in time, so none is recorded.
         """
@@ -134,6 +140,15 @@ class Controller(Director):
                 self._heal(injection)
         self._in_force.clear()
         self._agenda.clear()
+        if self._final is not None:
+            self.over = False  # a stop condition has ended only the workload
+            self._agenda.begin(self._end_after(self._final.steps(self._control, self._record)), now_ns)
+            self._final.begin(self._control, self._record)
+
+    def _end_after(self, steps: TaskSteps) -> TaskSteps:
+        end_ns = yield from steps
+        self.over = True
+        return end_ns
 
     # when: one task for each step
 

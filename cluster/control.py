@@ -15,6 +15,7 @@ import msgspec
 
 from splitbrain.actors.load import Load, loads_together
 from splitbrain.actors.message import Message, NodeId
+from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.hosts import pack_hosts
 from splitbrain.cluster.models.link_rule import LinkRule as LinkRule  # imported here for faults, which use both
@@ -97,6 +98,14 @@ class Control(ABC):
         """Pause nodes: messages wait, timers fire late. The cure lets them go on."""
         return self._hold(self._paused, tuple(nodes), self.pause_nodes, self.resume_nodes)
 
+    def release_nodes(self) -> None:
+        """Resume all paused nodes and start all stopped ones, whichever faults hold them."""
+        for held, release in ((self._paused, self.resume_nodes), (self._down, self.start_nodes)):
+            nodes = tuple(sorted(+held))
+            held.clear()
+            if nodes:
+                release(nodes)
+
     def leave_out(self, nodes: Iterable[NodeId]) -> Heal:
         """Note that a fault keeps these nodes out of the cluster: they run, but count for no quorum."""
         return self._hold(self._left_out, tuple(nodes), lambda _: None, lambda _: None)
@@ -144,6 +153,10 @@ class Control(ABC):
     def is_starting(self, node: NodeId) -> bool:
         """Whether a node is still starting: on Ray its process takes a while."""
         return False
+
+    def traffic(self) -> Traffic | None:
+        """The messages of the run so far; None if hosts journal their own counts from time to time."""
+        return None
 
     def damage(self, nodes: Iterable[NodeId], damage: Damage) -> None:
         """Damage the disks of nodes that are down; they notice it at their start. An empty disk stays empty."""

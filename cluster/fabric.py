@@ -53,7 +53,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     machine: MachineModel | None = None  # on the simulator: cores that all hosts share, in place of `cpu`
     actors: tuple[ActorSpec, ...]  # one a node, by id
     duration_ns: int  # the workload's end, when the controller heals everything
-    drain_ns: int  # how long open operations may still end after that
+    drain_ns: int  # how long the run may go on after that: for open operations, and a final phase
     warm_up_ns: int = 0  # what happens before this is not measured
     density: int = 1
     host_loss: HostLoss = "fail"  # on Ray: what to do when a host ends unasked

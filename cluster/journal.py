@@ -20,6 +20,7 @@ from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.events.logs import MembersChanged, QuorumForced
 from splitbrain.actors.events.members import PlaceChanged, RefusalWithdrawn, RemovalAccepted
 from splitbrain.actors.events.replicas import Configured, Owned
+from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
@@ -231,6 +232,13 @@ class HostClock(Event, frozen=True):
     bound_ns: int
 
 
+class FinalPhaseEntered(Event, frozen=True):
+    """A step of the final phase begins: all faults are healed, the wait begins, or the final reads do."""
+
+    step: Literal["heal", "wait", "read"]
+    traffic: Traffic | None = None  # of the run before the wait, if hosts don't report theirs from time to time
+
+
 FABRIC_EVENTS: tuple[type[Event], ...] = (
     NodeStarted,
     NodeStopped,
@@ -256,6 +264,9 @@ FABRIC_EVENTS: tuple[type[Event], ...] = (
     HostClock,
     Steered,
     CommandGiven,
+    FinalPhaseEntered,
+    FinalReadSent,  # of clients, whose classes need not list these two
+    FinalReadsLeft,
 )
 
 

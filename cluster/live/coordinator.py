@@ -158,23 +158,24 @@ class RunCoordinator:
     def _conduct(self) -> None:
         try:
             self._director.begin(self._control, lambda event: self._publish(NOBODY, event))
-            self._run_until(self.setup.duration_ns, directed=True)
+            self._run_until(self.setup.duration_ns)
         except Exception as error:
             self._fleet.fail(_in_one_line(error))
         try:
             self._director.finish(self._now_ns())
             self._fleet.settle()  # the drain counts from when all nodes are up again
             end_ns = self._now_ns() + self.setup.drain_ns
-            self._run_until(end_ns, directed=False)
+            self._run_until(end_ns)
         except Exception as error:
             self._fleet.fail(_in_one_line(error))
         self._over.set()
 
-    def _run_until(self, end_ns: int, *, directed: bool) -> None:
+    def _run_until(self, end_ns: int) -> None:
+        """Run up to a time, or until the director ends the run."""
         look_ns = 0
         while (now_ns := self._now_ns()) < end_ns and not self._stop_early and self._fleet.failure is None:
             self._observe()
-            due_ns = self._director.due_ns() if directed else None
+            due_ns = self._director.due_ns()
             if due_ns is not None and due_ns <= now_ns:
                 self._director.advance(now_ns)
                 if self._director.over:

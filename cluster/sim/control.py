@@ -2,6 +2,7 @@
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.cluster.control import Control, LinkRule
+from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.sim.loop import SimLoop
 
@@ -16,6 +17,9 @@ class SimControl(Control):
     @property
     def now_ns(self) -> int:
         return self._loop.now_ns
+
+    def traffic(self) -> Traffic:
+        return self._loop.traffic()
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         self._loop.apply_rules(rules)

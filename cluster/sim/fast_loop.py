@@ -41,13 +41,18 @@ class FastLoop(SimLoop):
         empty: list[DrivenNode | None] = [None] * (len(setup.actors) + 1)  # the last place stands for NOBODY
         self._open = empty  # nodes that handle messages at once
         self._busy = empty.copy()  # nodes with a modelled CPU, and without a fault
+        self._is_director_due = False
         self._run_bulk = self._run_in_python if self.quick_steps is None else self.quick_steps(self).run
 
     def run_until(self, end_ns: int, watch: Watch) -> None:
         stop: Due = (end_ns, -1, STOP, NOBODY, NOBODY, None)
         heapq.heappush(self.heap, stop)
-        while self._run_bulk(BULK - len(self.digest.steps)):
-            self.end_bulk(watch)
+        while True:
+            self._is_director_due = False
+            if self._run_bulk(BULK - len(self.digest.steps)):
+                self.end_bulk(watch)
+            elif not self._is_director_due or self.call_director():
+                break
         if self.now_ns < end_ns:  # the director has ended the run
             self.heap.remove(stop)
             heapq.heapify(self.heap)
@@ -137,10 +142,14 @@ class FastLoop(SimLoop):
         return True
 
     def _handle_rest(self, due: Due) -> bool:
-        """Handle a step outside the hot path. Returns True if the director ends the run now."""
+        """Handle a step outside the hot path. Returns True for a call of the director, which is left to `run_until`.
+
+        A bulk counts its messages in local variables, and the director may read the totals.
+        """
         _, _, kind, node_id, sender, what = due
         if kind == CALL:
-            return self.call_director()
+            self._is_director_due = True
+            return True
         if kind != TIMER or self._open[node_id] is None:  # else the timer was set to a later time
             self.handle(kind, node_id, sender, what)
         return False

@@ -48,13 +48,23 @@ class Checker(NamedTuple):
     properties: tuple[str, ...] = ()  # those whose violation it detects, named as in `breaks` of `chaos/zoo`
     fits_bound: bool = False  # whether it chooses its bound by the run, if the file gives none
     applies: Callable[[Recording], bool] | None = None  # whether it can judge a service; None: if that emits `events`
+    bounds_convergence: bool = False  # whether `within_ns` is the time to converge; a shorter final wait replaces it
 
     def __call__(self, run: Recording) -> Verdict:
         """The verdict on a run."""
         run = with_forgotten_refusals(run)
+        if run.final is None or not self.reads_the_end:
+            return self._verdict(run)
+        from splitbrain.experiments.checkers.final_reads import by_final_reads  # here: few runs have the phase
+
+        return by_final_reads(self._verdict, run)
+
+    def _verdict(self, run: Recording) -> Verdict:
         if self.of_run is None:
             return self.function(run.history)
         default = {} if self.within_ns is None or self.fits_bound else {self.name: self.within_ns}
+        if default and self.bounds_convergence and run.final is not None and run.final.wait_ns:
+            default = {self.name: min(default[self.name], run.final.wait_ns)}
         verdict = self.of_run(msgspec.structs.replace(run, within_ns=default | run.within_ns))
         if verdict.valid != "unknown" or "too soon to tell" not in verdict.reason:
             return verdict

@@ -13,6 +13,7 @@ from splitbrain.experiments.checkers.linearizable.models import UnknownFunction
 from splitbrain.experiments.checkers.one_client import LOCKS, OF_SEVERAL, is_of_one_client, without_contention
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.final_phase import before_final_wait, ordinary_operations
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.partial import NotRecorded, guarded, require
 
@@ -23,6 +24,8 @@ HELD_BYTES = 600
 def verdict_of(name: str, run: Recording) -> Verdict:
     """A checker's verdict on a run; unknown if the run lacks what it needs, or it does not know all functions."""
     checker = CHECKERS[name]
+    if checker.within_ns is not None and not checker.bounds_convergence:
+        run = before_final_wait(run)  # progress is judged while clients and operators send their requests
     try:
         require(checker.events, run.unrecorded)
         if checker.models and _needs_calls(run):
@@ -31,7 +34,7 @@ def verdict_of(name: str, run: Recording) -> Verdict:
     except (UnknownFunction, NotRecorded) as error:
         return Verdict(valid="unknown", checked=0, reason=str(error))
     locks = sorted(LOCKS.intersection(run.models.values())) if name == "linearizable" else []
-    if (locks or name in OF_SEVERAL) and verdict.valid is True and is_of_one_client(run.history):
+    if (locks or name in OF_SEVERAL) and verdict.valid is True and is_of_one_client(ordinary_operations(run)):
         return without_contention(verdict, "mutual exclusion" if locks else name)
     return verdict
 

@@ -1,7 +1,7 @@
 """`splitbrain export`: runs in a format that other tools read."""
 
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from pathlib import Path
 from typing import Any, Literal
 
@@ -14,13 +14,17 @@ from splitbrain.experiments.cli.omissions import Omissions
 from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, incomplete, store_option
 from splitbrain.experiments.exporters.files import write_lines, writing
 from splitbrain.experiments.formats.writing import edn_lines, json_lines
+from splitbrain.experiments.recording.final_phase import final_servers
 from splitbrain.experiments.store import find_run, find_runs, load_recording
 from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.store.query import QueryError, write
 from splitbrain.experiments.store.views import VIEWS
 
-WRITERS: dict[str, Callable[[Sequence[Operation]], Iterator[str]]] = {"edn": edn_lines, "jsonl": json_lines}
+WRITERS: dict[str, Callable[[Sequence[Operation], Container[int]], Iterator[str]]] = {
+    "edn": edn_lines,
+    "jsonl": json_lines,
+}
 FORMS: dict[str, Literal["csv", "parquet"]] = {"csv": "csv", "parquet": "parquet"}
 
 
@@ -69,7 +73,7 @@ def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
     if len(workloads := stored.plan.workloads) > 1:
         only = "--to csv and parquet keep the workload of each operation"
         omissions.warn(f"the operations of {len(workloads)} workloads are mixed, and so are their keys; {only}")
-    lines = WRITERS[to](history)
+    lines = WRITERS[to](history, final_servers(recording))
     document: dict[str, Any] = {"run": run, "format": to, "operations": len(history), **omissions.document()}
     if out is None:
         return Answer(document | {"lines": list(lines)} if asked_for_json() else document, lambda _: _print(lines))

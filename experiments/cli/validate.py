@@ -72,6 +72,9 @@ def print_plan(out: Console, plan: Plan, file: Path) -> None:
     out.print(f"{plan.title}: {_servers(plan)}, {duration_text(plan.duration_ns)}", style="bold", soft_wrap=True)
     for line in timeline.lines(plan) if plan.chaos else ("nothing is broken",):
         out.print(line, soft_wrap=True)
+    if plan.final is not None:
+        wait, timeout = duration_text(plan.final.wait_ns), duration_text(plan.final.timeout_ns)
+        out.print(f"then the final phase: heal, wait {wait}, read for at most {timeout}", soft_wrap=True)
     out.print(f"all its settings: splitbrain validate {shlex.quote(str(file))} --plan --json", soft_wrap=True)
 
 

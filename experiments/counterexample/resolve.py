@@ -108,7 +108,7 @@ def resolve_document(document: Mapping[str, Any], *, violation: str) -> Resolved
 
 def explicit_document(document: Mapping[str, Any]) -> dict[str, Any]:
     """The document with each injection of its run as a step of its own."""
-    plan = plan_of(document)
+    plan = msgspec.structs.replace(plan_of(document), final=None)  # no fault is injected in it
     controller = RecordingController(
         plan.chaos,
         seed=plan.seed,

@@ -7,7 +7,7 @@ is also written as `:key`, so that a reader need not guess.
 import json
 import math
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from splitbrain.actors.history import Operation
@@ -18,10 +18,11 @@ from splitbrain.experiments.printable import CONTROL_CHARACTERS
 ESCAPES = {"\\": "\\\\", '"': '\\"', "\n": "\\n", "\t": "\\t", "\r": "\\r"}
 
 
-def json_lines(history: Iterable[Operation]) -> Iterator[str]:
-    """Yield one line per operation."""
+def json_lines(history: Iterable[Operation], final: Container[int] = ()) -> Iterator[str]:
+    """Yield one line per operation; those of the processes in `final` are marked as final reads."""
     for operation in history:
-        yield json.dumps(_fields(operation), separators=(",", ":"), ensure_ascii=False)
+        fields = _fields(operation) | ({"final": True} if operation.process in final else {})
+        yield json.dumps(fields, separators=(",", ":"), ensure_ascii=False)
 
 
 def _fields(operation: Operation) -> dict[str, Any]:
@@ -44,15 +45,18 @@ def _fields(operation: Operation) -> dict[str, Any]:
     return fields
 
 
-def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
-    """Yield one line per event, in order of time; the events of a process keep their order."""
+def edn_lines(history: Sequence[Operation], final: Container[int] = ()) -> Iterator[str]:
+    """Yield one line per event, in order of time; the events of a process keep their order. `final`: as above."""
     events: list[tuple[int, int, int, str]] = []
     unended: dict[int, tuple[int, Operation]] = {}  # by process; each must end before its process invokes again
 
     def end(number: int, operation: Operation, end_ns: int) -> None:
         events.append((end_ns, number, 1, _event(operation, operation.outcome, end_ns, completion_value(operation))))
 
+    marked: set[int] = set()
     for number, operation in enumerate(history):
+        if operation.process in final:
+            marked.add(number)
         if operation.process in unended:
             end(*unended.pop(operation.process), operation.invoke_ns)
         events.append(
@@ -64,8 +68,8 @@ def edn_lines(history: Sequence[Operation]) -> Iterator[str]:
         elif operation.outcome == "info":
             unended[operation.process] = number, operation
     events.sort()
-    for _, _, _, line in events:
-        yield line
+    for _, number, _, line in events:
+        yield f"{line[:-1]}, :final? true}}" if number in marked else line
 
 
 def completion_value(one: Operation) -> Any:

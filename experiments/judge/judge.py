@@ -13,6 +13,7 @@ from splitbrain.experiments.judge.schedule import schedule_verdict
 from splitbrain.experiments.metrics import measure_with_reasons, trusted
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.final_phase import ordinary_operations
 from splitbrain.experiments.recording.services import by_service
 from splitbrain.experiments.store.summary import Expected, GroupExpected, Summary
 
@@ -72,7 +73,7 @@ def judge_run(
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
         ok=all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed),
-        notes=(one_client.NOTE,) if one_client.is_of_one_client(recording.history) else (),
+        notes=(one_client.NOTE,) if one_client.is_of_one_client(ordinary_operations(recording)) else (),
         no_value=no_value,
     )
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)

@@ -20,6 +20,7 @@ import msgspec
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.cluster.journal import MessageSent
+from splitbrain.experiments.checkers.final_reads import settled
 from splitbrain.experiments.metrics.caches import CACHES
 from splitbrain.experiments.metrics.clocks import CLOCKS
 from splitbrain.experiments.metrics.distributed import DISTRIBUTED
@@ -42,6 +43,7 @@ from splitbrain.experiments.metrics.storage import STORAGE
 from splitbrain.experiments.metrics.traffic import TRAFFIC
 from splitbrain.experiments.metrics.transactions import TRANSACTIONS
 from splitbrain.experiments.recording import Observed, Recording
+from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.recording.in_groups import by_group
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.service_counts import together
@@ -103,9 +105,24 @@ def measure_with_reasons(
     recording: Recording, views: Mapping[str, Recording] | None = None
 ) -> tuple[dict[str, float | None], dict[str, str]]:
     """The result of `measure`, and the reason for each metric whose assumptions don't hold in the run."""
-    found = _outcomes(recording, views)
+    if recording.final is None:
+        found = _outcomes(recording, views)
+    else:
+        found = _outcomes(before_final_wait(recording), None) | _of_final_state(settled(recording))
     values = {name: None if isinstance(one, NoValue) else one for name, one in found.items()}
     return values, {name: str(one) for name, one in found.items() if isinstance(one, NoValue)}
+
+
+def _of_final_state(recording: Recording) -> dict[str, Outcome]:
+    """The metrics that include the final phase, for the whole run and for each service."""
+    views = {f"[{SERVICE}={name}]": settled(view) for name, view in by_service(recording).items()}
+    samples = {label: Sample(view, after_warm_up(view)) for label, view in {"": recording, **views}.items()}
+    return {
+        metric.name + label: metric.outcome(sample)
+        for label, sample in samples.items()
+        for metric in METRICS.values()
+        if metric.of_final_state and not (label and metric.of_run)
+    }
 
 
 def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> dict[str, Outcome]:

@@ -184,17 +184,25 @@ DISTRIBUTED = (
         "longest time from an order to the effect of its event at another service; needs all events to arrive",
         lambda sample: _lag(sample, lambda lags: lags[-1]),
     ),
-    _of_orders("events_lost", "count", "orders that have no event in the end", summed("orders", _events_lost)),
+    _of_orders(
+        "events_lost",
+        "count",
+        "orders that have no event in the end",
+        summed("orders", _events_lost),
+        of_final_state=True,
+    ),
     _of_orders(
         "events_phantom",
         "count",
         "events whose order does not exist in the end",
         summed("orders", _events_phantom),
+        of_final_state=True,
     ),
     _of_orders(
         "events_doubled",
         "count",
         "orders whose event had its effect more than once",
         summed("orders", _events_doubled),
+        of_final_state=True,
     ),
 )

@@ -109,6 +109,7 @@ MESSAGES = (
         _lost,
         "lower",
         more=_WHOLE_RUN,
+        of_final_state=True,
     ),
     Metric(
         "undelivered_messages",
@@ -117,6 +118,7 @@ MESSAGES = (
         _of_effects(lambda effects: len(effects.lost)),
         "lower",
         more=_WHOLE_RUN,
+        of_final_state=True,
     ),
     Metric(
         "doubled_messages",
@@ -125,6 +127,7 @@ MESSAGES = (
         _of_effects(lambda effects: len(effects.doubled)),
         "lower",
         more=_WHOLE_RUN,
+        of_final_state=True,
     ),
     Metric(
         "rebalances",

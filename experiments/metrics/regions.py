@@ -145,14 +145,22 @@ REGIONS = (
         "count",
         "items whose add to a cart was acknowledged, and that are missing in the end, warm-up included",
         _certain(lambda fates: fates.lost),
+        of_final_state=True,
     ),
     _of_items(
         "items_returned",
         "count",
         "items whose removal from a cart was acknowledged, and that are back in the end, warm-up included",
         _certain(lambda fates: fates.returned),
+        of_final_state=True,
     ),
-    _of_items("cart_versions_max", "count", "most versions of one cart in the end", _versions_max),
+    _of_items(
+        "cart_versions_max",
+        "count",
+        "most versions of one cart in the end",
+        _versions_max,
+        of_final_state=True,
+    ),
     _of_items(
         "stale_carts_share",
         "share",

@@ -153,6 +153,7 @@ REPLICAS = (
         "key's last write. Unless the quorums are strict and overlap, it must also begin a second after the last "
         "cut, slowdown or outage, and after the servers have noticed its end. There is no value if only earlier "
         "reads miss a put, or if no key was read after its last write: give the workload a `settle` time.",
+        of_final_state=True,
     ),
     Metric(
         "siblings_false",
@@ -160,6 +161,7 @@ REPLICAS = (
         "values that another write had replaced and the key's last read still shows",
         _certain(lambda found: found.false_siblings),
         "lower",
+        of_final_state=True,
     ),
     Metric(
         "resurrected",
@@ -167,6 +169,7 @@ REPLICAS = (
         "deleted values that the key's last read shows",
         _certain(lambda found: found.resurrected),
         "lower",
+        of_final_state=True,
     ),
     Metric(
         "false_conflicts",
@@ -221,6 +224,7 @@ REPLICAS = (
         "keys whose replicas differ in the end, or that a replica lacks",
         lambda sample: replication.keys_apart(sample.recording.events, sample.recording.topology),
         "lower",
+        of_final_state=True,
     ),
     Metric(
         "converged_ms",
@@ -231,6 +235,7 @@ REPLICAS = (
         0.1,
         more="Only writes to the store count, and faults of its servers that ended before that change; faults of "
         "clocks don't. With several stores it is the longest time. There is no value if replicas differ in the end.",
+        of_final_state=True,
     ),
     Metric("hints_kept", "count", "writes kept for owners that were down", _of_events(replication.hints)),
     Metric("handoff_keys", "count", "copies handed to owners that came back", _of_events(replication.handed_off)),

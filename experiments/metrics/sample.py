@@ -177,6 +177,7 @@ class Metric(NamedTuple):
     events: tuple[type[Event], ...] = ()  # its data: a system that emits none of them does not have the metric
     of_run: bool = False  # only for all services together
     more: str = ""  # a longer explanation, if the formula is not enough
+    of_final_state: bool = False  # whether it includes a final phase; all others end before its wait
 
     def of(self, sample: Sample) -> float | None:
         """Its value; None without data, or if its assumptions don't hold."""

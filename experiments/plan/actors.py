@@ -16,7 +16,7 @@ from splitbrain.actors.client import ClientSettings, client_of
 from splitbrain.actors.events.event_stores import EventsShown, ModelReplaced, Replayed
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.history import CallBegan
-from splitbrain.actors.message import Event
+from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor, invariant_hooks
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.systems import SYSTEMS
@@ -236,6 +236,21 @@ def _pools(plan: Plan) -> list[tuple[int, str]]:
     regions = list(dict.fromkeys(plan.cluster.regions))
     counts = [workload.clients for workload in workloads_of(plan)]
     return [(place, region) for place, clients in enumerate(counts) for region in regions[:clients]]
+
+
+def final_readers(plan: Plan) -> dict[NodeId, tuple[NodeId, ...]]:
+    """Each client node -> the servers of its final reads. A server is read once for each workload that uses it.
+
+    That is done from the server's region, or from the workload's first region if it has no clients there.
+    """
+    topology, asked = topology_of(plan), _asked_services(plan)
+    clients = dict(zip(_pools(plan), topology.clients, strict=True))
+    readers: dict[NodeId, list[NodeId]] = {client: [] for client in topology.clients}
+    for workload, service in enumerate(asked):
+        first = clients[workload, plan.cluster.regions[0]]
+        for server in topology.only(service).servers:
+            readers[clients.get((workload, topology.regions[server]), first)].append(server)
+    return {client: tuple(servers) for client, servers in readers.items()}
 
 
 def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:

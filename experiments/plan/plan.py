@@ -9,6 +9,7 @@ from typing import Any, Literal
 
 import msgspec
 
+from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.chaos.schedule import Steady, Step
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.journal import RecordLevel
@@ -82,6 +83,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     place: int = 0  # among all runs of its file: variants in the file's order, each with all its seeds
     duration_ns: int
     warm_up_ns: int = 0
+    final: FinalSettings | None = None  # the phase after `duration_ns`
     cluster: ClusterSettings
     system: PartPlan  # of several services, that of the first
     services: tuple[ServicePlan, ...] = ()  # where there are several; see `parts`

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 import msgspec
 
 from splitbrain.actors.settings import planned_values
+from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.experiments import expect
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
 from splitbrain.experiments.spec import Point, Spec
@@ -43,6 +44,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         seed=0,
         duration_ns=file.duration,
         warm_up_ns=file.warm_up,
+        final=file.final and FinalSettings(wait_ns=file.final.wait, timeout_ns=file.final.timeout),
         cluster=cluster_plan(file),
         system=system_plan(system_of(file)),
         services=service_plans(file),

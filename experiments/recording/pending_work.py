@@ -38,7 +38,9 @@ class Attempt(NamedTuple):
 
 
 def settle_times_in(run: Recording, least: SettleTimes = SETTLE) -> SettleTimes:
-    """The longest settle times of a run's services."""
+    """The longest settle times of a run's services; none before final reads."""
+    if run.is_settled:
+        return SettleTimes(0, 0)
     return reduce(SettleTimes.at_least, (known.settle_times for known in run.known_of.values()), least)
 
 

@@ -4,6 +4,8 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Protocol
 
+from msgspec.structs import replace
+
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Abandoned, Invoke, Operation, Return, operations
 from splitbrain.actors.message import Event, NodeId
@@ -13,6 +15,7 @@ from splitbrain.cluster.journal import (
     FaultInjected,
     FaultSkipped,
     FaultTouched,
+    FinalPhaseEntered,
     HostClock,
     MessageSent,
     Traffic,
@@ -25,6 +28,7 @@ from splitbrain.experiments.recording.recording import (
     Common,
     Events,
     FaultRecord,
+    FinalRecord,
     Observed,
     Recording,
     Unsent,
@@ -99,6 +103,7 @@ class Recorder:
         self._touched: Counter[int] = Counter()
         self._skipped: list[FaultSkipped] = []
         self._traffic: list[Traffic] = []
+        self._final: FinalRecord | None = None
         self._bound_ns, self._end_ns = 0, told_until_ns
         self._reach = None if common is None else common.reach
         self._places: dict[type[Event], Callable[[int, NodeId, Any], None]] = {
@@ -107,6 +112,7 @@ class Recorder:
             Invoke: self._history.take,
             Return: self._history.take,
             Committed: self._take_commit,
+            FinalPhaseEntered: self._take_final_step,
         }
 
     def take(self, entries: Iterable[Written]) -> None:
@@ -136,6 +142,13 @@ class Recorder:
             self._reach = item.index
         self._events.take(time_ns, node, item)
 
+    def _take_final_step(self, time_ns: int, node: NodeId, item: FinalPhaseEntered) -> None:
+        final = self._final or FinalRecord(time_ns)
+        if item.step == "wait":
+            final = replace(final, wait_from_ns=time_ns, traffic=item.traffic or _sum(self._traffic))
+        self._final = replace(final, reads_from_ns=time_ns) if item.step == "read" else final
+        self._events.take(time_ns, node, item)
+
     def _take_rare(self, time_ns: int, node: NodeId, item: Event) -> None:
         match item:
             case MessageSent():
@@ -160,7 +173,7 @@ class Recorder:
         self._places.clear()  # a reference cycle, which would leave all events to the garbage collector
         return Recording(
             topology=topology,
-            duration_ns=duration_ns,
+            duration_ns=duration_ns if self._final is None else min(duration_ns, self._final.healed_ns),
             warm_up_ns=warm_up_ns,
             end_ns=self._end_ns or duration_ns,
             history=self._history.told(),
@@ -175,6 +188,7 @@ class Recorder:
             traffic=_sum(self._traffic),
             clock_bound_ns=self._bound_ns,
             reach=self._reach,
+            final=self._final,
         )
 
 

@@ -98,11 +98,25 @@ class KnownOf(msgspec.Struct, frozen=True):
     retried_calls: tuple[str, ...] = RETRIED_CALLS  # the functions that it calls until they answer
 
 
+class FinalRecord(msgspec.Struct, frozen=True):
+    """How far the final phase of a run came. Times are ns since the start of the run."""
+
+    healed_ns: int
+    wait_from_ns: int | None = None  # all other operations have ended; None: the run was interrupted before
+    reads_from_ns: int | None = None
+    traffic: Traffic | None = None  # before the wait
+
+    @property
+    def wait_ns(self) -> int:
+        """How long the wait lasted; 0 if it did not end."""
+        return 0 if self.wait_from_ns is None or self.reads_from_ns is None else self.reads_from_ns - self.wait_from_ns
+
+
 class Recording(msgspec.Struct, frozen=True, kw_only=True):
     """One run, finished or cut off."""
 
     topology: Topology
-    duration_ns: int  # planned
+    duration_ns: int  # planned; less if a stop condition began the final phase early
     warm_up_ns: int
     end_ns: int  # the last entry's time: before the planned end if the run was stopped or interrupted
     history: Sequence[Operation]  # in order of invocation; a `LongHistory` where they are too many to hold
@@ -126,6 +140,8 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     counts: "ServiceCounts | None" = None  # of a recording as a service sees it; None: see `events`
     whole: "Recording | None" = None  # of a recording as a service sees it: that of all services
     all_workloads: Sequence[Operation] | None = None  # of a recording of one workload: the history of all
+    final: FinalRecord | None = None  # None: it has no final phase
+    is_settled: bool = False  # whether its last reads are final reads, which get no allowance for work under way
 
     @property
     def asked_until_ns(self) -> int:

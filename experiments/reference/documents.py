@@ -20,7 +20,7 @@ from splitbrain.experiments.reference.key_tables import allowed_values, default_
 from splitbrain.experiments.reference.limit_table import limits_md
 from splitbrain.experiments.reference.samples import with_answers
 from splitbrain.experiments.spec.file_model import FileModel, Key, fields_of
-from splitbrain.experiments.spec.models import ClaimFile, ExperimentFile, HuntFile, cluster_model
+from splitbrain.experiments.spec.models import ClaimFile, ExperimentFile, FinalFile, HuntFile, cluster_model
 from splitbrain.experiments.spec.points import FIXED
 from splitbrain.experiments.spec.schedule import MORE_STEP_KEYS, STEP_KEYS, chaos_model, step_model
 from splitbrain.experiments.spec.sizing import SizeFile, SumFile
@@ -47,6 +47,7 @@ EXAMPLES = {
     "check": "[linearizable, raft-safety]",
     "expect": '["availability >= 95%"]',
     "record": "history",
+    "final": "{wait: 5s}",
     "hunt": "{calm: 2s, vary: {cluster.nodes: [3, 5]}}",
     "vary": "{cluster.nodes: [3, 5], system.raft.reads: [log, lease]}",
     "calm": "2s",
@@ -139,6 +140,7 @@ def file_format_md() -> str:
         parts += [f"### {title}", "", *_rows(glossary.settings_rows(kind), but=_shared_by(kind))]
     for term in glossary.systems():
         parts += _system(term)
+    parts += ["## final", "", _FINAL, "", *_table(FinalFile), ""]
     parts += ["## hunt", "", _HUNT, "", *_table(HuntFile), ""]
     parts += [
         "## claim",
@@ -250,6 +252,7 @@ run. The computed verdict must be the declared one. [Claims](claims.md) explains
 
 _SIZE = "The resources a system needs, computed by `splitbrain size`; see [sizing.md](sizing.md). A run ignores it."
 
+_FINAL = "Off without this key; `final: {}` takes the defaults. See [final reads](final-reads.md)."
 _HUNT = "Settings for `splitbrain hunt`; see [hunt.md](hunt.md). A plain run ignores them."
 
 _CHAOS = """\

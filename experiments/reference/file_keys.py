@@ -14,7 +14,7 @@ from splitbrain.experiments.reference.glossary import SettingRow, settings_rows
 from splitbrain.experiments.reference.key_sentences import listed, sentences
 from splitbrain.experiments.reference.key_tables import field_row
 from splitbrain.experiments.spec.file_model import FileModel, fields_of
-from splitbrain.experiments.spec.models import ClaimFile, HuntFile, ServiceFile, cluster_model, file_model
+from splitbrain.experiments.spec.models import ClaimFile, FinalFile, HuntFile, ServiceFile, cluster_model, file_model
 from splitbrain.experiments.spec.schedule import chaos_model, step_model
 from splitbrain.experiments.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.workloads import WORKLOADS
@@ -25,6 +25,7 @@ KEYS_OF: Mapping[str, Callable[[], type[FileModel]]] = {
     "chaos": lambda: chaos_model(step_model()),
     "a step of chaos": step_model,
     "claim": lambda: ClaimFile,
+    "final": lambda: FinalFile,
     "hunt": lambda: HuntFile,
     "size": lambda: SizeFile,
     "a sum of size": lambda: SumFile,

@@ -76,12 +76,16 @@ def _products() -> Iterator[tuple[str, int | str]]:
         yield from ((f"{system}: {product.text}", product.most) for product in products)
     yield "`clients` of all workloads", limits.MAX_ALL_CLIENTS
     yield "operations of a workload: `rate` or `phases` x `duration`", limits.MAX_OPERATIONS
+    yield "final reads of a workload: its final calls x servers", limits.MAX_FINAL_READS
     yield (
         "rounds of a closed loop: `clients` x `duration` / (`timeout`, or an answer's time)",
         limits.MAX_ROUNDS,
     )
     periods = ", ".join(sorted({f"`{file_key(field)}`" for fields in limits.PERIODS.values() for field in fields}))
-    yield f"rounds of a system: servers x `duration` / a period ({periods} of a forwarder)", limits.MAX_ROUNDS
+    yield (
+        f"rounds of a system: servers x the run's length / a period ({periods} of a forwarder)",
+        limits.MAX_ROUNDS,
+    )
     yield f"rounds of {', '.join(limits.FAULT_PERIODS)} while it lasts; steps of a block", limits.MAX_FAULT_ROUNDS
     yield "`rate` of the fault bandwidth", f"at least {limits.MIN_LINK_BYTES_S:f} B/s"
     yield "injections of a run", MAX_INJECTIONS

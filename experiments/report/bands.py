@@ -11,6 +11,7 @@ from splitbrain.experiments.metrics.recovery import recoveries_of
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.recording.fault_hits import Hit, hits
+from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.report.source import Source
 
@@ -25,13 +26,14 @@ class Told(msgspec.Struct, frozen=True, kw_only=True):
 
 def told(source: Source) -> list[Told]:
     """Every injection in order. Only operations that were not ok are loaded from the history as objects."""
-    run = source.recording
+    run = before_final_wait(source.recording)
+    measured = f"invoke_ns <= {run.end_ns}"
     if isinstance(run.history, LongHistory) or not run.faults:
         rows = zip(run.faults, hits(run), recoveries(run), strict=True)
     else:
-        not_ok = [one for _, one in source.placed("outcome <> 'ok'")]
-        asked = [Asked(*row) for row in source.rows("node, intended_ns, ended_ns, answered")]
-        answers = source.rows("invoke_ns, return_ns", "answered")
+        not_ok = [one for _, one in source.placed(f"{measured} AND outcome <> 'ok'")]
+        asked = [Asked(*row) for row in source.rows("node, intended_ns, ended_ns, answered", measured)]
+        answers = source.rows("invoke_ns, return_ns", f"{measured} AND answered")
         recovered = recoveries_of(run, ServedColumns(asked), answers)
         rows = zip(run.faults, hits(msgspec.structs.replace(run, history=not_ok)), recovered, strict=True)
     return [Told(fault=fault, hit=hit, recovery=recovery) for fault, hit, recovery in rows]

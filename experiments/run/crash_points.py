@@ -94,8 +94,8 @@ def verdict_of(explored: Explored) -> Verdict:
 
 
 def writes_of(plan: Plan) -> list[Write]:
-    """The disk writes of the plan's servers, without a crash point."""
-    loop, _ = _run(plan, None)
+    """The disk writes of the plan's servers, without a crash point. None is in a final wait, or after it."""
+    loop, _ = _run(msgspec.structs.replace(plan, final=None), None)
     return loop.writes
 
 

@@ -13,6 +13,7 @@ from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.error_replies import FailedCall, errors_replied, uncaught
 from splitbrain.experiments.recording.fault_hits import Hit, hits
+from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.words import seconds
 from splitbrain.experiments.store.summary import Effects, FaultEffect
@@ -24,6 +25,7 @@ ERRORS_KEPT = 3
 
 def effects_of(plan: Plan, recording: Recording) -> Effects:
     """The effect of each fault, and remarks on those that did not happen or hit nothing."""
+    recording = before_final_wait(recording)
     hit, recovered = list(hits(recording)), recoveries(recording)
     patience = caveats.of_recoveries(workloads_of(plan), recovered, hit)
     of_faults = (*filter(None, [patience]), *_amid(recovered), *_idle(hit), *_not_injected(recording))

@@ -43,6 +43,8 @@ def _frame(plan: Plan) -> Iterator[str]:
         yield f"duration_ns is {plan.duration_ns}; a run lasts longer than nothing and at most a year"
     if not 0 <= plan.warm_up_ns < plan.duration_ns:
         yield f"warm_up_ns is {plan.warm_up_ns}; it lies between 0 and the duration"
+    if plan.final is not None and not all(0 < time_ns <= LONGEST_NS for time_ns in msgspec.structs.astuple(plan.final)):
+        yield "wait_ns and timeout_ns of final must be above 0, and at most a year"
     if not 0 <= plan.seed <= MAX_SEED:
         yield f"the seed is {plan.seed}; a seed is a whole number from 0 to {MAX_SEED}"
     cluster = plan.cluster

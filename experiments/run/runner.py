@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.chaos.controller import Controller
+from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.cluster.fabric import DiskModel, FabricResult, Progress, Setup, load_fabric
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.models.capacity import MachineModel
@@ -15,6 +16,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import (
     client_pools,
     event_types,
+    final_readers,
     looks_at_invariants,
     servers_of,
     topology_of,
@@ -57,7 +59,13 @@ def controller_of(plan: Plan) -> Controller:
         steady=plan.steady_state,
         stop_when=plan.stop_when,
         events=event_types(to_run(plan)),
+        final=plan.final and FinalPhase(plan.final, drain_ns=_drain_ns(plan), readers=final_readers(to_run(plan))),
     )
+
+
+def _drain_ns(plan: Plan) -> int:
+    """How long operations may stay open after the workloads' end."""
+    return max((workload_of(part).timeout_ns for part in to_run(plan).workloads), default=0)
 
 
 def setup_of(plan: Plan, *, name: str) -> Setup:
@@ -65,7 +73,6 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
     if not __debug__ and looks_at_invariants(plan):
         raise BadRequest("invariants are assertions, which python -O removes; unset PYTHONOPTIMIZE, or leave -O out")
     plan = to_run(plan)
-    workloads = [workload_of(part) for part in plan.workloads]
     topology = topology_of(plan)
     return Setup(
         name=name,
@@ -81,7 +88,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         actors=servers_of(plan) + client_pools(plan),
         duration_ns=plan.duration_ns,
         warm_up_ns=plan.warm_up_ns,
-        drain_ns=max((workload.timeout_ns for workload in workloads), default=0),
+        drain_ns=_drain_ns(plan) + (plan.final.longest_ns if plan.final else 0),
         density=plan.cluster.density,
         host_loss=plan.cluster.host_loss,
         record=plan.record,

@@ -210,7 +210,8 @@ def judged_lines(
     lines = {text: expect.parse(text) for text in texts}
     metrics: Mapping[str, float | None] = {}
     references = [reference for line in lines.values() for reference in line.references]
-    if any(reference.labels or len(recording.topology.services) > 1 for reference in references):
+    needs_all = len(recording.topology.services) > 1 or recording.final is not None
+    if any(reference.labels or needs_all for reference in references):
         metrics = measure(recording)
     elif references:
         counted = after_warm_up(recording)

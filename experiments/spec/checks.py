@@ -19,6 +19,7 @@ from splitbrain.experiments.expect.grammar import Number
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.recording.services import caller
+from splitbrain.experiments.spec.final_checks import check_final
 from splitbrain.experiments.spec.models import CheckFile, ClaimFile, ExperimentFile, checks_of
 from splitbrain.experiments.spec.name_checks import check_names
 from splitbrain.experiments.spec.parts import (
@@ -61,6 +62,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
         yield from _missing_metrics(file)
         yield from _unrecorded(file)
         yield from check_asked(file)
+        yield from check_final(file)
     yield from check_schedule(file, topology_of(file))
     yield from check_outside(file, topology_of(file))
     for number, name in enumerate(checks_of(file)):

@@ -42,6 +42,7 @@ MAX_ALL_CLIENTS = 50_000_000  # of all workloads; 500 B
 MAX_OPERATIONS = 10_000_000_000  # that the rate of a workload asks for; 5 us or more
 MAX_ROUNDS = 1_000_000_000  # of a period, on all servers of a service or all clients of a closed loop; 10 to 50 us
 MAX_FAULT_ROUNDS = 500_000_000  # of a fault's period, or steps of a block; 35 to 90 us
+MAX_FINAL_READS = 1_000_000  # of a workload: calls x servers. Validation lists the calls, and clients hold the reads
 MIN_LINK_BYTES_S = 1e-6  # of the fault `bandwidth`; below it a message of 10 kB takes more than 2^63 ns
 
 
@@ -120,8 +121,9 @@ def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Find
     schedule = schedule_of(file)
     steps = list(every_step(schedule))
     length_ns = 0 if schedule.stop_when or FABRIC_TABLE[fabric].is_real_time else file.duration
+    final_ns = file.final.wait + file.final.timeout if file.final else 0
     for system, regions in zip(systems_of(file).values(), placed(file).values(), strict=True):
-        scale = Scale(len(regions), length_ns)
+        scale = Scale(len(regions), length_ns and length_ns + final_ns)
         if ":" not in system.name:
             yield from list(_of_system(file, system, scale)) or _configured(file, system, scale, steps)
     yield from _of_workloads(file, length_ns)

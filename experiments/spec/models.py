@@ -10,6 +10,7 @@ from typing import Annotated, Any, Literal, TypeAlias
 
 import msgspec
 
+from splitbrain.actors.settings import SECOND
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.models.cpu import CpuModel
@@ -219,6 +220,19 @@ class HuntFile(FileModel):
     )
 
 
+class FinalFile(FileModel):
+    """The phase after `duration`: all faults are healed, the system gets a wait, then clients read from each server."""
+
+    wait: Duration = key(
+        default=10 * SECOND,
+        description="the time without faults and operations before the reads; what they lack then counts as lost",
+        written="10s",
+    )
+    timeout: Duration = key(
+        default=30 * SECOND, description="how long all final reads may take, with their retries", written="30s"
+    )
+
+
 class ExperimentFile(FileModel):
     """The keys of a file; `file_model` adds those that depend on the tables."""
 
@@ -230,12 +244,13 @@ class ExperimentFile(FileModel):
         default=None, description="several systems that call one another, each with a name; replaces system"
     )
     workload: Any = key(default=None, description="what clients do: names and their settings, or a list of these")
-    duration: Duration = key(description="how long the run lasts")
+    duration: Duration = key(description="how long the run lasts, without a final phase")
     warm_up: Duration = key(
         default=0,
         description="the first part of the run, which metrics leave out",
         written="0s",
     )
+    final: FinalFile | None = key(default=None, description="a phase after the duration: heal, wait, read all keys")
     seed: Seeds = key(
         default=(1,),
         description="the first run's seed, or a list with one for each run",

@@ -13,6 +13,7 @@ from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.final_state.delays import SETTLE_NS
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.spec.final_checks import odd_final
 from splitbrain.experiments.spec.fitted import ON, every_step, schedule_of, why_left_out
 from splitbrain.experiments.spec.latency import INSIDE_REGION_RTT_MS, WRITTEN
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
@@ -41,9 +42,11 @@ def oddities(file: ExperimentFile) -> Iterator[Oddity]:
     for path, step in schedule_of(file).steps:
         start_ns = step.at if step.at is not None else step.every
         if start_ns is not None and start_ns >= file.duration:
-            yield path, "the fault comes after the end of the run, and is never injected"
+            end = "the end of the run" if file.final is None else "`duration`, when the final phase heals all faults"
+            yield path, f"the fault comes after {end}, and is never injected"
         elif step.at is not None and step.for_ is not None and step.at + step.for_ > file.duration:
-            yield (*path, "for"), "the run ends first; the fault is healed then"
+            first = "the run ends" if file.final is None else "the final phase begins"
+            yield (*path, "for"), f"{first} first; the fault is healed then"
         elif step.every is not None and step.for_ is not None and step.for_ >= step.every:
             yield (*path, "for"), "the fault is injected again before it has healed"
     for line in why_left_out((fault for fault in schedule_of(file).left_out if ON in fault), ""):
@@ -60,7 +63,7 @@ def oddities(file: ExperimentFile) -> Iterator[Oddity]:
         yield (*system_of(file).path, "mutant"), lacks
     yield from _too_strong(file)
     yield from _closed_loops(file)
-    yield from _never_quiet(file)
+    yield from _never_quiet(file) if file.final is None else odd_final(file)
     yield from _silent(file)
     if not file.check and not file.expect:
         yield (), "neither check nor expect: the run is ok whatever happens"
@@ -151,7 +154,8 @@ def _closed_loops(file: ExperimentFile) -> Iterator[Oddity]:
 
 def _never_quiet(file: ExperimentFile) -> Iterator[Oddity]:
     """Find checkers that use the last reads of each key, while writes continue to the end of the run."""
-    by_last_reads = [name for name in checks_of(file) if name in CHECKERS and CHECKERS[name].reads_the_end]
+    checkers = (CHECKERS[name] for name in checks_of(file) if name in CHECKERS)
+    by_last_reads = [checker.name for checker in checkers if checker.reads_the_end and checker.within_ns is None]
     for one in workloads_of(file) if by_last_reads else ():
         settle_ns = getattr(one.settings, "settle_ns", SETTLE_NS)
         if settle_ns < SETTLE_NS:

@@ -1,7 +1,7 @@
 """Lists that only grow: read and append, many keys. Every appended item is unique in the run."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Annotated, ClassVar
 
 import msgspec
@@ -23,6 +23,9 @@ class Append(Workload, frozen=True):
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         function = pick(self.mix, rng)
         return Call(function, f"k{rng.randrange(self.keys) + 1}", None if function == "read" else unique)
+
+    def final_calls(self) -> Iterable[Call]:
+        return (Call("read", f"k{number + 1}", None) for number in range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
         found = super().problems()

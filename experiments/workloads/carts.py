@@ -1,7 +1,7 @@
 """Shopping carts that many people fill at the same time. Each item is added once in a run."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import ClassVar
 
 from splitbrain.actors.message import Value
@@ -31,6 +31,9 @@ class Carts(SettlingWorkload, frozen=True):
 
     def settled_call(self, number: int) -> Call:
         return Call("read", f"k{number % self.keys + 1}", None)
+
+    def final_calls(self) -> Iterable[Call]:
+        return map(self.settled_call, range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
         found = super().problems()

@@ -1,7 +1,7 @@
 """Changes of replicated data types: random operations of the keys' type."""
 
 import random
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import ClassVar
 
 from splitbrain.actors.draws import one_of
@@ -31,6 +31,9 @@ class Changes(SettlingWorkload, frozen=True):
 
     def settled_call(self, number: int) -> Call:
         return Call("read", f"k{number % self.keys + 1}", None)
+
+    def final_calls(self) -> Iterable[Call]:
+        return map(self.settled_call, range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
         return super().problems() + ([("keys", "at least 1 key is needed")] if self.keys < 1 else [])

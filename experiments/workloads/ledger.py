@@ -1,7 +1,7 @@
 """Accounts stored as their movements: clients move money, and ask for the current or an earlier balance."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Annotated, ClassVar
 
 import msgspec
@@ -30,6 +30,10 @@ class Ledger(Workload, frozen=True):
             amount = rng.randint(1, self.most)
             return Call(function, account, amount if rng.random() < self.deposits else -amount)
         return Call(function, account, rng.randrange(self.ago_ns) if function == "past" else None)
+
+    def final_calls(self) -> Iterable[Call]:
+        function = "look" if set(self.mix) == {"look"} else "balance"  # a read model has no other function
+        return (Call(function, f"k{number + 1}", None) for number in range(self.accounts))
 
     def problems(self) -> list[tuple[str, str]]:
         found = super().problems()

@@ -1,7 +1,7 @@
 """Messages to a log, each of which must have its effect."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import ClassVar
 
 from splitbrain.actors.message import Value
@@ -22,6 +22,9 @@ class Messages(SettlingWorkload, frozen=True):
 
     def settled_call(self, number: int) -> Call:
         return Call("read", "", None)
+
+    def final_calls(self) -> Iterable[Call]:
+        return [self.settled_call(0)]
 
     def problems(self) -> list[tuple[str, str]]:
         return super().problems() + ([("keys", "at least 1 is needed")] if self.keys < 1 else [])

@@ -1,7 +1,7 @@
 """Orders, of each of which another service must be notified."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import ClassVar
 
 from splitbrain.actors.message import Value
@@ -20,3 +20,6 @@ class Orders(SettlingWorkload, frozen=True):
 
     def settled_call(self, number: int) -> Call:
         return Call("read", "", None)
+
+    def final_calls(self) -> Iterable[Call]:
+        return [self.settled_call(0)]

@@ -1,7 +1,7 @@
 """Single registers, many keys: read, write, compare-and-set. Every written value is unique in the run."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Annotated, ClassVar
 
 import msgspec
@@ -27,6 +27,9 @@ class Register(Workload, frozen=True):
         if function == "cas":
             value = (seen.get(key), unique)  # type: ignore[assignment]
         return Call(function, key, value)
+
+    def final_calls(self) -> Iterable[Call]:
+        return (Call("read", f"k{number + 1}", None) for number in range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
         found = super().problems()

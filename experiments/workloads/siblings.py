@@ -1,7 +1,7 @@
 """Keys with siblings: get, put over what was seen, delete. Every value is unique in the run."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Annotated, ClassVar
 
 import msgspec
@@ -28,6 +28,9 @@ class Siblings(ContextWorkload, frozen=True):
 
     def settled_call(self, number: int) -> Call:
         return Call("get", f"k{number % self.keys + 1}", None)
+
+    def final_calls(self) -> Iterable[Call]:
+        return map(self.settled_call, range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
         found = super().problems()

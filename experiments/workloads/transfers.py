@@ -4,7 +4,7 @@ A customer's own accounts always have the same total, so that a single read show
 """
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import ClassVar
 
 from splitbrain.actors.message import Value
@@ -38,6 +38,9 @@ class Transfers(SettlingWorkload, frozen=True):
 
     def settled_call(self, number: int) -> Call:
         return self.read(f"k{number % self.customers + 1}")
+
+    def final_calls(self) -> Iterable[Call]:
+        return map(self.settled_call, range(self.customers))
 
     def problems(self) -> list[tuple[str, str]]:
         found = super().problems()

@@ -1,7 +1,7 @@
 """Keys whose first letters are as frequent as in English, for stores split by key range: get, put, and scan."""
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from itertools import accumulate
 from typing import Annotated, ClassVar
 
@@ -36,14 +36,23 @@ class Words(ContextWorkload, frozen=True):
         letter = first_letter(rng)
         if function == "scan":
             return Call("scan", letter, chr(ord(letter) + 1))
-        most = max(1, self.keys * FIRST_LETTERS[letter] // _BOUNDS[-1])
+        most = self._count(letter)
         key = f"{letter}{rng.randrange(most)}"
         return Call(function, key, f"{unique:0{self.value_bytes}}" if function == "put" else None)
 
     def settled_call(self, number: int) -> Call:
         letter = list(FIRST_LETTERS)[number % len(FIRST_LETTERS)]
-        most = max(1, self.keys * FIRST_LETTERS[letter] // _BOUNDS[-1])
+        most = self._count(letter)
         return Call("get", f"{letter}{number // len(FIRST_LETTERS) % most}", None)
+
+    def final_calls(self) -> Iterable[Call]:
+        return (
+            Call("get", f"{letter}{number}", None) for letter in FIRST_LETTERS for number in range(self._count(letter))
+        )
+
+    def _count(self, letter: str) -> int:
+        """How many keys begin with a letter."""
+        return max(1, self.keys * FIRST_LETTERS[letter] // _BOUNDS[-1])
 
     def problems(self) -> list[tuple[str, str]]:
         found = super().problems()

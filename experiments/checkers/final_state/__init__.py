@@ -2,4 +2,5 @@
 
 Read `counts_kept.py` first. A last read that a fault may have delayed or misdirected proves nothing; `delays.py` and
 `missed_replicas.py` compute these allowances.
+The reads of a final phase get none (`experiments/checkers/final_reads.py`).
 """

@@ -42,6 +42,8 @@ def is_early(read: Operation | LastRead, writes: Iterable[Operation], settle: Se
 
 def held_up_in(run: Recording) -> list[Span]:
     """The spans of a run's faults, and of the calls between its services that got no answer at first."""
+    if run.is_settled:
+        return []
     run = run.whole or run
     if not any(of_kinds(run.events, CallBegan)):
         return [Span(begin_ns, end_ns + UNSEEN_CALLS_NS) for begin_ns, end_ns in faults_in(run)]

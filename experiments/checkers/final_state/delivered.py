@@ -62,8 +62,10 @@ def effects_in(
     effects = Counter(seen.result)
     possible = {one.value for one in seen.asked if one.outcome != "fail" and one.invoke_ns <= seen.return_ns}
     lost = [one for one in seen.acknowledged if not effects[one]]
-    is_too_soon = bool(lost) and (
-        _is_taking(events, seen.invoke_ns) if run is None else _may_yet_come(run.whole or run, seen)
+    is_too_soon = (
+        bool(lost)
+        and not (run and run.is_settled)
+        and (_is_taking(events, seen.invoke_ns) if run is None else _may_yet_come(run.whole or run, seen))
     )
     return Effects(
         certain=len(seen.acknowledged),

@@ -20,6 +20,8 @@ def replicas_apart_in(run: Recording) -> list[Span]:
 
     Empty for a store whose read quorums meet its write quorums. A server that stays down has lost what it alone held.
     """
+    if run.is_settled:
+        return []
     servers = _servers_without_overlap(run)
     run = run.whole or run
     faults = [one for one in run.faults if _keeps_apart(one) and not servers.isdisjoint(one.nodes)]

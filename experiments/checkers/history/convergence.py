@@ -8,7 +8,8 @@ from splitbrain.experiments.checkers import functions
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import SIBLINGS, VALUES, Checker
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.recording import FaultRecord, Recording
+from splitbrain.experiments.recording.final_phase import final_reads
 from splitbrain.experiments.recording.long_history import by_key
 
 READS = (*functions.READS, "r")
@@ -30,6 +31,8 @@ def convergence(
     Replicas that are never read can't be judged. A key is left out if some write was never answered, or if fewer than
     two processes read it after the last one. If it was not read twice after that time, it is enough that the last reads
     of all processes agree; if they don't, it is unknown. Lists are compared item by item, in order.
+
+    In a run with a final phase the final reads of each key must agree, also after writes that were never answered.
     """
     healed_ns = max((fault.healed_ns or fault.injected_ns for fault in faults), default=-1)
     apart, soon, judged, keys = [], [], 0, 0
@@ -51,6 +54,22 @@ def convergence(
         bound = f"replicas have {within_ns / 1e9:g} s to agree after the last write and fault (`within`)"
         unknown = f"{soon[0]}, too soon to tell: {bound}. Read all keys again after that (`settle`)"
     return verdict_of({"diverged": apart}, checked=judged, method="last reads", unknown=unknown, keys=keys)
+
+
+def _of_run(run: Recording) -> Verdict:
+    within_ns = run.within_ns["convergence"]
+    verdict = convergence(run.history, faults=run.faults, within_ns=within_ns)
+    if verdict.valid is False or not run.is_settled or run.final is None or within_ns > run.final.wait_ns:
+        return verdict
+    by_call: dict[tuple[str, str], list[Read]] = {}
+    for index, read in final_reads(run):
+        if read.outcome == "ok":
+            by_call.setdefault((read.key, read.function), []).append((index, read))
+    compared = {call: reads for call, reads in by_call.items() if len(reads) > 1}
+    apart = [_case(key, *pair) for (key, _), reads in compared.items() if (pair := _differing(reads))]
+    if not compared:  # there is one server
+        return verdict
+    return verdict_of({"diverged": apart}, checked=len(compared), method="final reads", keys=len(by_call))
 
 
 def _after_all_writes(operations: Sequence[Read]) -> tuple[int, list[Read]]:
@@ -82,10 +101,12 @@ def _case(key: str, one: Read, other: Read) -> dict[str, Any]:
 CONVERGENCE = Checker(
     "convergence",
     convergence,
-    lambda run: convergence(run.history, faults=run.faults, within_ns=run.within_ns["convergence"]),
+    _of_run,
     models=(*VALUES, *SIBLINGS),
     within_ns=WITHIN_NS,
+    bounds_convergence=True,
     reads_files=True,
+    reads_the_end=True,
     finds=("divergence",),
     properties=("everybody hears the latest",),
     bytes_an_operation=0,

@@ -5,6 +5,7 @@ Source: the workloads `g-counter` and `pn-counter` of Maelstrom (github.com/jeps
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Sequence
+from functools import partial
 from typing import Any
 
 from splitbrain.actors.history import Operation
@@ -15,6 +16,8 @@ from splitbrain.experiments.checkers.functions import READS, is_number, refuse_u
 from splitbrain.experiments.checkers.history.counter import DECREMENTS, INCREMENTS, SIGNS
 from splitbrain.experiments.checkers.linearizable.models import BadOperation, UnusableModel
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.final_phase import final_reads
 
 MOST_BITS = 1 << 27  # of a bit set of sums: 16 MB
 MOST_SUMS = 1 << 20  # that are listed one by one, where a bit set would be too large
@@ -126,6 +129,17 @@ def _subset_sums(sizes: Sequence[int]) -> Callable[[int], bool] | None:
     return sums.__contains__
 
 
-G_COUNTER = Checker("g-counter", g_counter, models=("g-counter",), bytes_an_operation=200)
+def _of_run(run: Recording) -> Verdict:
+    if run.final is None:
+        return pn_counter(run.history)
+    reads = [index for index, _ in final_reads(run)]
+    if not reads:
+        return verdict_of({}, checked=0, method=METHOD, unknown="the workload has no final calls")
+    return pn_counter(run.history, final=reads)
 
-PN_COUNTER = Checker("pn-counter", pn_counter, models=("g-counter", "pn-counter"), bytes_an_operation=200)
+
+_counter = partial(Checker, of_run=_of_run, bytes_an_operation=200, reads_files=True, reads_the_end=True)
+
+G_COUNTER = _counter("g-counter", g_counter, models=("g-counter",))
+
+PN_COUNTER = _counter("pn-counter", pn_counter, models=("g-counter", "pn-counter"))

@@ -178,12 +178,20 @@ def _follow(one: OneSet, known_ns: dict[Any, int], found: Found) -> list[float]:
     return [age_ns / 1e6 for age_ns in stale.values()]
 
 
-SET = Checker("set", final_set, models=("linearizable-set",), bytes_an_operation=400, finds=("phantom-element",))
+SET = Checker(
+    "set",
+    final_set,
+    models=("linearizable-set",),
+    bytes_an_operation=400,
+    reads_the_end=True,
+    finds=("phantom-element",),
+)
 
 SET_FULL = Checker(
     "set-full",
     set_full,
     models=("linearizable-set",),
     bytes_an_operation=800,
+    reads_the_end=True,
     finds=("lost-write", "phantom-element"),
 )

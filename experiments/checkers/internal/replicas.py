@@ -127,6 +127,7 @@ REPLICAS_AGREE = Checker(
     ),
     events=(Held,),
     within_ns=WITHIN_NS,
+    bounds_convergence=True,
     finds=("divergence",),
     properties=("replicas converge",),
     bytes_an_operation=0,

@@ -17,8 +17,8 @@ from splitbrain.experiments.counterexample.shrink.paths import Document, Path, a
 from splitbrain.experiments.spec.quantities import duration_ns
 
 MS = 1_000_000
-NEEDED = ("name", "seed", "duration", "cluster", "system", "services", "workload", "chaos", "check", "expect")
-"""Keys that `drop_ornaments` keeps: they are required, or have a pass of their own."""
+NEEDED = ("name", "seed", "duration", "cluster", "system", "services", "workload", "chaos", "check", "expect", "final")
+"""Keys that `drop_ornaments` keeps: they are required, have a pass of their own, or make a verdict sound."""
 FEW: dict[str, tuple[int | str, ...]] = {
     "clients": (1, 2, 3, 4, 5),
     "keys": (1, 2, 3),
@@ -95,8 +95,8 @@ def plain_cluster(best: Best) -> None:
 
 
 def plain_system(best: Best) -> None:
-    """The system's settings back to their defaults, all at once or one by one."""
-    for party in list(parties(best.document)):
+    """The system's settings back to their defaults, all at once or one by one; see `_needs_its_times`."""
+    for party in () if _needs_its_times(best) else list(parties(best.document)):
         for name in party.system:
             if isinstance(at(best.document, (*party.path, name)), dict):
                 _drop_keys(best, (*party.path, name), kept=("mutant",))
@@ -132,7 +132,8 @@ def simpler_numbers(best: Best) -> None:
     Client timeouts are kept: with a tiny timeout no request is answered, which would violate liveness trivially. For
     the same reason a violation of liveness keeps the settings of its system.
     """
-    kept = ("name", "seed", "check", "expect", *(("system", "services") if best.shows.is_of_liveness else ()))
+    kept: tuple[str, ...] = ("name", "seed", "check", "expect", "final")
+    kept += ("system", "services") if best.shows.is_of_liveness or _needs_its_times(best) else ()
     for path, _ in list(leaves(best.document)):
         if path[0] in kept or (path[0], path[-1]) == ("workload", "timeout"):
             continue
@@ -171,6 +172,11 @@ PASSES: dict[str, Callable[[Best], None]] = {
 }
 COARSE = ("ornaments", "kinds of faults", "length", "steps")
 """The passes that remove whole faults."""
+
+
+def _needs_its_times(best: Best) -> bool:
+    """Whether the system keeps its settings: with others a correct one may not be done within the final wait."""
+    return best.document.get("final") is not None
 
 
 def _while_any(best: Best, parts: Callable[[Document], Iterator[Any]], path: Path) -> None:

@@ -1,0 +1,71 @@
+"""The clients' part of a run's final phase: the controller's messages, the reads that are left, and their events.
+
+`chaos/final_phase.py` has the order of the phase.
+"""
+
+from collections.abc import Iterable, Sequence
+
+import msgspec
+
+from splitbrain.actors.message import Event, Message, NodeId, Value
+from splitbrain.actors.workload import Call
+
+
+class StopOperations(Message, frozen=True):
+    """A client pool must start no more operations of its workload."""
+
+
+class StartFinalReads(Message, frozen=True):
+    """A client pool must send each of its workload's final calls to each of these servers."""
+
+    servers: tuple[NodeId, ...]
+
+
+class FinalReadSent(Event, frozen=True):
+    """The only operation of this client process is a final read, which it sends to `server`."""
+
+    process: int
+    server: NodeId
+
+
+class FinalReadsLeft(Event, frozen=True):
+    """How many final reads a client pool has to make. Emitted before the first, and with 0 once all have succeeded."""
+
+    reads: int
+
+
+class FinalRead(msgspec.Struct, frozen=True):
+    """One final call for one server."""
+
+    function: str
+    key: str
+    value: Value
+    server: NodeId
+
+
+class FinalReads(msgspec.Struct):
+    """The final reads of one pool that have not succeeded yet."""
+
+    queued: list[FinalRead]  # the next one is last
+    open: dict[int, FinalRead] = {}  # by process
+
+    @classmethod
+    def of(cls, calls: Iterable[Call], servers: Sequence[NodeId]) -> "FinalReads":
+        """Each call for each server."""
+        return cls([FinalRead(*call, server) for call in calls for server in servers][::-1])
+
+    @property
+    def left(self) -> int:
+        """How many are queued or open."""
+        return len(self.queued) + len(self.open)
+
+    def start(self, process: int) -> FinalRead:
+        """Give the next queued read to a process."""
+        self.open[process] = self.queued.pop()
+        return self.open[process]
+
+    def end(self, process: int, *, is_ok: bool) -> None:
+        """End a process's read. One that failed is queued behind all others, so that it holds none of them up."""
+        read = self.open.pop(process)
+        if not is_ok:
+            self.queued.insert(0, read)

@@ -1,0 +1,74 @@
+"""The final phase of a run: heal, wait, read.
+
+It follows `duration`. The controller heals all faults, and clients start no more operations. Their open ones end within
+the longest time-out. Then the system gets the wait, and then clients make their workloads' final calls at each server.
+The run ends when all of these have succeeded, or after the phase's time-out.
+
+Source: the final generator of Jepsen's tests (github.com/jepsen-io/jepsen), as Maelstrom uses it.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+
+import msgspec
+
+from splitbrain.actors.final_reads import FinalReadsLeft, StartFinalReads, StopOperations
+from splitbrain.actors.message import Event, NodeId
+from splitbrain.chaos.agenda import At, Seen, TaskSteps
+from splitbrain.chaos.heals import until_up
+from splitbrain.chaos.schedule import NEVER_NS
+from splitbrain.cluster.control import Control
+from splitbrain.cluster.journal import FinalPhaseEntered
+
+
+class FinalSettings(msgspec.Struct, frozen=True, kw_only=True):
+    """The key `final` of a file, as a plan has it."""
+
+    wait_ns: int
+    timeout_ns: int  # of all final reads together
+
+    @property
+    def longest_ns(self) -> int:
+        """How much longer a run may last with the phase than without it."""
+        return self.wait_ns + self.timeout_ns
+
+
+class FinalPhase:
+    """Leads the clients through the phase, for the controller."""
+
+    watches = (FinalPhaseEntered, FinalReadsLeft)
+
+    def __init__(self, settings: FinalSettings, *, drain_ns: int, readers: Mapping[NodeId, Sequence[NodeId]]) -> None:
+        """Args:
+        drain_ns: the longest time-out of an operation.
+        readers: each client node -> the servers that it reads from.
+        """
+        self._settings = settings
+        self._drain_ns = drain_ns
+        self._readers = readers
+        self._finished: set[NodeId] = set()
+
+    def observe(self, node: NodeId, event: Event) -> None:
+        """Note the client nodes whose reads have all succeeded."""
+        if isinstance(event, FinalReadsLeft) and not event.reads:
+            self._finished.add(node)
+
+    def begin(self, control: Control, record: Callable[[Event], None]) -> None:
+        """Stop the workloads. All faults that have an end must be healed already."""
+        control.release_nodes()  # a fault that stays, such as an upgrade, may be in the middle of a restart
+        control.deliver(tuple(self._readers), StopOperations())
+        record(FinalPhaseEntered("heal"))
+
+    def steps(self, control: Control, record: Callable[[Event], None]) -> TaskSteps:
+        """The rest of the phase, as a task that ends when all reads have succeeded."""
+        for after_ns in until_up(control, tuple(control.topology.servers)):
+            yield At(control.now_ns + after_ns)
+        yield At(control.now_ns + self._drain_ns)
+        record(FinalPhaseEntered("wait", control.traffic()))
+        yield At(control.now_ns + self._settings.wait_ns)
+        record(FinalPhaseEntered("read"))
+        for client, servers in self._readers.items():
+            members = tuple(server for server in servers if not control.is_left_out(server))
+            control.deliver((client,), StartFinalReads(members))
+        if self._readers:
+            yield Seen(lambda _: len(self._finished) == len(self._readers), NEVER_NS)
+        return control.now_ns

@@ -1,0 +1,105 @@
+"""How a checker of last reads judges a run with a final phase: by the reads of every server, and with no allowance."""
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from splitbrain.actors.final_reads import FinalReadsLeft
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.final_phase import final_reads, final_servers
+from splitbrain.experiments.recording.long_history import LongHistory, Placed
+
+INTERRUPTED = "the run was interrupted before its final reads"
+
+
+def by_final_reads(check: Callable[[Recording], Verdict], run: Recording) -> Verdict:
+    """The verdict of a checker of last reads on a run that has a final phase.
+
+    Servers may give different answers to a final call, so each of these is made the last read in turn.
+
+    Returns: unknown if a final read never succeeded, unless those that did prove a violation.
+    """
+    if run.final is not None and run.final.reads_from_ns is None:
+        return Verdict(valid="unknown", checked=0, reason=INTERRUPTED)
+    reads = final_reads(run)
+    run = replace(run, is_settled=_are_last(reads, run.history))
+    verdict = check(run)
+    for later in _later_reads(reads):
+        if verdict.valid is False:
+            break
+        other = check(replace(run, history=_without(run.history, later)))
+        verdict = other if other.valid is False or (other.valid == "unknown" and verdict.valid is True) else verdict
+    reason = _why_unfinished(run, reads)
+    if not reason or (verdict.valid is False and run.is_settled):
+        return verdict
+    return Verdict(valid="unknown", checked=verdict.checked, method=verdict.method, reason=reason)
+
+
+def settled(run: Recording) -> Recording:
+    """The run, marked as settled if all its last reads are final reads."""
+    return replace(run, is_settled=_are_last(final_reads(run), run.history))
+
+
+def _are_last(reads: Sequence[Placed], history: Sequence[Operation]) -> bool:
+    """Whether each key that was ever read by a function of the final reads has a final read that succeeded."""
+    answered = {(read.function, read.key) for _, read in reads if read.outcome == "ok"}
+    functions = {read.function for _, read in reads}
+    if isinstance(history, LongHistory):
+        called = set(history.ask("SELECT DISTINCT function, key FROM history WHERE outcome = 'ok'"))
+    else:
+        called = {(operation.function, operation.key) for operation in history if operation.outcome == "ok"}
+    return bool(answered) and all(call in answered for call in called if call[0] in functions)
+
+
+def _later_reads(reads: Sequence[Placed]) -> Iterator[set[int]]:
+    """Sets of indexes of final reads. With each set left out in turn, every answer to a call is once its last."""
+    by_call: dict[tuple[str, str, str], list[Placed]] = {}
+    for index, read in reversed(reads):
+        if read.outcome == "ok":
+            by_call.setdefault((read.function, read.key, repr(read.value)), []).append(Placed(index, read))
+    left_out: list[set[int]] = []
+    for latest_first in by_call.values():
+        positions: dict[str, int] = {}  # of the latest read with each answer
+        for position, (_, read) in enumerate(latest_first):
+            positions.setdefault(repr(read.result), position)
+        for turn, position in enumerate(list(positions.values())[1:]):
+            if turn == len(left_out):
+                left_out.append(set())
+            left_out[turn].update(index for index, _ in latest_first[:position])
+    return iter(left_out)
+
+
+def _without(history: Sequence[Operation], indexes: set[int]) -> Sequence[Operation]:
+    """A history in which these reads have no result. All other operations keep their indexes."""
+    if isinstance(history, LongHistory):
+        return history.only("NOT list_contains(?, place)", sorted(indexes))
+    return [
+        replace(operation, outcome="fail", result=None) if index in indexes else operation
+        for index, operation in enumerate(history)
+    ]
+
+
+def _why_unfinished(run: Recording, reads: Sequence[Placed]) -> str:
+    """Why the final reads of this history are incomplete; empty if all have succeeded."""
+    whole, planned = run.whole or run, Counter[int]()
+    for observed in of_kinds(whole.events, FinalReadsLeft):
+        if isinstance(observed.event, FinalReadsLeft):
+            planned[observed.node] += observed.event.reads
+    if len(planned) < len(whole.topology.clients):
+        return INTERRUPTED
+    total = sum(planned[client] for client in {read.node for _, read in reads})
+    missing = total - sum(read.outcome == "ok" for _, read in reads)
+    if not missing:
+        return ""
+    servers = final_servers(run)
+    attempts = {(read.key, servers[read.process]): read for _, read in reads}  # the last of each read
+    failed = [read for read in attempts.values() if read.outcome != "ok"]
+    reason = f"{missing:,} of {total:,} final reads had not succeeded when the run ended"
+    if failed:
+        read = min(failed, key=lambda read: read.ended_ns is None)
+        call = f"{read.function} {read.key}".strip()
+        reason += f", such as {call} at {run.topology.name(servers[read.process])} ({read.error})"
+    return f"{reason}; if the system is only slow, raise final.timeout or clients"

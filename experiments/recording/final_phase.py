@@ -1,0 +1,63 @@
+"""The final phase of a recorded run: its reads, and the run as it would have been without the phase."""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from splitbrain.actors.final_reads import FinalReadSent
+from splitbrain.actors.history import Operation
+from splitbrain.actors.message import NodeId
+from splitbrain.experiments.recording.long_history import LongHistory, Placed
+from splitbrain.experiments.recording.recording import HeldEvents, Observed, Recording, Reread, of_kinds
+
+
+def final_servers(run: Recording) -> dict[int, NodeId]:
+    """The process of each final read -> the server that it was sent to."""
+    events = of_kinds((run.whole or run).events, FinalReadSent) if run.final else ()
+    return {sent.process: sent.server for observed in events if isinstance(sent := observed.event, FinalReadSent)}
+
+
+def final_reads(run: Recording) -> list[Placed]:
+    """The final reads in a run's history with their indexes, failed attempts included."""
+    if run.final is None:
+        return []
+    servers, history, clients = final_servers(run), run.history, run.topology.clients
+    if isinstance(history, LongHistory):
+        late = history.placed("invoke_ns >= ?", run.final.healed_ns)
+    else:
+        late = (Placed(index, operation) for index, operation in enumerate(history))
+    return [read for read in late if read.operation.process in servers and read.operation.node in clients]
+
+
+def before_final_wait(run: Recording) -> Recording:
+    """The run up to the wait of its final phase, where it would have ended without one; else the run itself."""
+    if run.final is None or run.final.wait_from_ns is None:
+        return run
+    end_ns = run.final.wait_from_ns
+    return replace(
+        run,
+        final=None,
+        end_ns=end_ns,
+        history=ordinary_operations(run),
+        events=_emitted_before(run.events, end_ns),
+        messages=[sent for sent in run.messages if sent.time_ns < end_ns],
+        traffic=run.final.traffic or run.traffic,
+        reach=None,
+        whole=run.whole and before_final_wait(run.whole),
+    )
+
+
+def ordinary_operations(run: Recording) -> Sequence[Operation]:
+    """A run's history up to the wait of its final phase."""
+    if run.final is None or run.final.wait_from_ns is None:
+        return run.history
+    history, end_ns = run.history, run.final.wait_from_ns
+    if isinstance(history, LongHistory):
+        return history.only("invoke_ns < ?", end_ns)
+    return [operation for operation in history if operation.invoke_ns < end_ns]
+
+
+def _emitted_before(events: Sequence[Observed], end_ns: int) -> Sequence[Observed]:
+    if isinstance(events, Reread):
+        return events.only(lambda observed: observed.time_ns < end_ns)
+    return HeldEvents(observed for observed in events if observed.time_ns < end_ns)
