@@ -1,4 +1,4 @@
-"""API servers that limit each customer's requests: on each server by itself, by a central limiter, or by both."""
+"""API servers that rate-limit each customer: locally on each server, through a central limiter, or both."""
 
 from typing import Literal
 
@@ -39,7 +39,7 @@ class Api(ProtectedService):
         self.shares = Limits(self.settings, 1 / len(self.node.peers))
 
     async def on_read(self, key: str) -> Value:
-        """Serve a request, or refuse it."""
+        """Serve a request, or refuse it if its customer is over the limit."""
         if not await self.allows(key.partition("/")[0]):
             raise Busy("too-many-requests")
         await self.cores.work(self.settings.request_ns)
@@ -57,7 +57,7 @@ class Api(ProtectedService):
         return limit == "none" or await self.limiter_allows(customer)
 
     async def limiter_allows(self, customer: str) -> bool:
-        """The central limiter's answer, or if the call fails that of `without_limiter`."""
+        """Call the central limiter; if the call fails, follow the policy `without_limiter`."""
         try:
             allowed = await self.call("limiter", "allow", customer, timeout_ns=self.settings.limiter_timeout_ns)
             return bool(allowed)

@@ -1,17 +1,17 @@
-"""Balancers: servers that pass requests on to those behind them."""
+"""Load balancers: servers that forward requests to a backend service."""
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.overload.service import ProtectedService, ProtectedSettings
 
 
 class PassingSettings(ProtectedSettings, frozen=True):
-    """The settings of servers that pass requests on."""
+    """The settings of servers that forward requests."""
 
-    to: str = "site"  # the service that they pass them on to
+    to: str = "site"  # the service that they forward requests to
 
 
 class Balancer(ProtectedService):
-    """Passes each request on to one of a service's servers, and the answer back, through its own network card."""
+    """Forwards each request to a server of the backend. Request and reply both pass through its network card."""
 
     settings_type = PassingSettings
     settings: PassingSettings
@@ -21,7 +21,7 @@ class Balancer(ProtectedService):
         return (settings.to,)
 
     async def on_page(self, key: str, value: Value = None) -> Value:
-        """Pass any request on."""
+        """Forward a request of any function to the backend, and return the reply."""
         command = self.request.command
         answer: Value = await self.call(self.settings.to, command.function, command.key, command.value)
         return answer

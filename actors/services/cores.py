@@ -1,4 +1,4 @@
-"""Cores that all running tasks share evenly: two on one core take twice as long each."""
+"""A CPU model in which running tasks share the cores evenly: two tasks on one core take twice as long each."""
 
 from heapq import heappop, heappush
 
@@ -23,7 +23,7 @@ class Cores:
         self.next_look_ns = 0
 
     async def work(self, cpu_ns: int) -> None:
-        """Return when a task that needs so much CPU time is done."""
+        """Return once a task that needs `cpu_ns` of CPU time has finished."""
         self.catch_up()
         done = self.service.promise("cpu")
         self.begun += 1
@@ -53,7 +53,7 @@ class Cores:
             self.service.spawn(self.look_at(due_ns))
 
     async def look_at(self, due_ns: int) -> None:
-        """End the tasks that are done by then."""
+        """Sleep until `due_ns`, finish the tasks that are done, and schedule the next check."""
         await self.service.sleep(due_ns - self.since_ns)
         self.catch_up()
         while self.running and self.running[0][0] <= self.given_ns:

@@ -1,4 +1,4 @@
-"""A database on one machine: values by key, and queries that share its cores."""
+"""A key-value database on one machine, whose queries share the CPU cores."""
 
 from typing import ClassVar
 
@@ -11,7 +11,7 @@ from splitbrain.actors.settings import MS, DurationNs
 class DatabaseSettings(ProtectedSettings, frozen=True):
     """The settings of a database. `workers` are its connections; without it, any number of queries run at once."""
 
-    query_ns: DurationNs = 100 * MS  # CPU time of a read: a page's joins and sums, not the look-up of one row
+    query_ns: DurationNs = 100 * MS  # CPU time of a read: a page's joins and sums, not a single-row lookup
     write_ns: DurationNs = 1 * MS  # CPU time of a write: one row
     cores: int = 16  # queries that it works on at once
 
@@ -20,7 +20,7 @@ class DatabaseSettings(ProtectedSettings, frozen=True):
 
 
 class Database(ProtectedService):
-    """Carries out every query, even if its caller no longer waits for the answer."""
+    """Executes every query, even if its caller no longer waits for the answer."""
 
     settings_type = DatabaseSettings
     settings: DatabaseSettings
@@ -36,7 +36,7 @@ class Database(ProtectedService):
         return self.values.get(key)
 
     async def on_write(self, key: str, value: Value) -> None:
-        """Keep a value, on the disk first."""
+        """Store a value. The reply leaves once it is on disk."""
         await self.cores.work(self.settings.write_ns)
         self.values[key] = value
         self.node.append("rows", [(key, value)])

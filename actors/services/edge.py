@@ -1,4 +1,4 @@
-"""The edge of a content delivery network: servers near the users, which have the files of a site."""
+"""The edge of a content delivery network: servers near the users that cache a site's static files."""
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.services.balancer import Balancer
@@ -11,7 +11,7 @@ class Edge(Balancer):
         self.files: dict[str, Value] = {}
 
     async def on_file(self, key: str, value: Value = None) -> Value:
-        """A file, from memory after the first time."""
+        """Serve a file, fetching it from the backend on the first request."""
         if key not in self.files:
             self.files[key] = await self.on_page(key)
         return self.files[key]

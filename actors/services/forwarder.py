@@ -25,16 +25,16 @@ class Forwarder(Service):
 
     async def on_send(self, key: str, value: Value) -> Value:
         """Put a message into the queue. Returns its number."""
-        asked = self.request
+        request = self.request
         while True:
             try:
-                number: Value = await self.call(self.settings.queue_name, "send_once", key, (asked.name, value))
+                number: Value = await self.call(self.settings.queue_name, "send_once", key, (request.name, value))
                 return number
             except Failed:
-                if self.node.monotonic_ns() >= asked.until_ns:
+                if self.node.monotonic_ns() >= request.until_ns:
                     raise
 
     async def on_read(self, _: str) -> Value:
-        """The effects of the messages, as the queue reads them."""
+        """The effects of the processed messages, read through the queue."""
         effects: Value = await self.call(self.settings.queue_name, "read")
         return effects

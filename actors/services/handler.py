@@ -1,4 +1,4 @@
-"""Servers that take messages from a queue, and have another service carry out each one."""
+"""Queue consumers: servers that receive messages and have another service process each one."""
 
 from contextlib import suppress
 
@@ -8,24 +8,24 @@ from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs
 
 PAUSE_NS = 20 * MS
-WAIT_NS = 2 * SECOND  # the shortest timeout of a receive; the queue holds its answer back while it is empty
+WAIT_NS = 2 * SECOND  # the shortest timeout of a receive, which is a long poll
 
 
 class HandlerSettings(ServiceSettings, frozen=True):
     """The settings of handlers."""
 
     queue_name: str = "queue"  # the service that they take messages from
-    to: str = "inbox"  # the service that carries out a message, and recognises a copy by its number
+    to: str = "inbox"  # the service that processes a message, and recognises a copy by its number
     at_once: int = 10  # messages that each takes at a time
     work_ns: DurationNs = 0  # the time that each message takes
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
-        return super().problems() + found + ([("work_ns", "it can't be below 0")] if self.work_ns < 0 else [])
+        problems = [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
+        return super().problems() + problems + ([("work_ns", "it can't be below 0")] if self.work_ns < 0 else [])
 
 
 class Handler(Service):
-    """One handler."""
+    """One queue consumer."""
 
     settings_type = HandlerSettings
     settings: HandlerSettings
@@ -38,22 +38,22 @@ class Handler(Service):
         self.spawn(self.handle())
 
     async def handle(self) -> None:
-        """Take messages in a loop. One that fails stays in the queue for its next receiver."""
+        """Receive and process messages in a loop. A message that fails stays in the queue and is redelivered."""
         settings = self.settings
         timeout_ns = max(WAIT_NS, settings.timeout_ns)
         while True:
             try:
-                taken = await self.call(settings.queue_name, "receive", "", settings.at_once, timeout_ns=timeout_ns)
+                messages = await self.call(settings.queue_name, "receive", "", settings.at_once, timeout_ns=timeout_ns)
             except Failed:
                 await self.sleep(PAUSE_NS)
                 continue
-            for number, receipt, _, value in taken:
+            for number, receipt, _, value in messages:
                 if settings.work_ns:
                     await self.sleep(settings.work_ns)
                 await self.finish(number, receipt, value)
 
     async def finish(self, number: int, receipt: str, value: Value) -> None:
-        """Have a message carried out, then delete it."""
-        with suppress(Failed):  # then it is not deleted, and comes again
+        """Have the service `to` process a message, then delete it from the queue."""
+        with suppress(Failed):  # the message is not deleted, so it is redelivered
             await self.call(self.settings.to, "take", str(number), value)
             await self.call(self.settings.queue_name, "delete", receipt)

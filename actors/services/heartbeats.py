@@ -1,4 +1,4 @@
-"""The base of services that get heartbeats from others, and decide which of them leads."""
+"""The base of coordinators: services that receive heartbeats from other servers and choose a leader among them."""
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.services.rows import RowsService, RowsSettings
@@ -9,15 +9,15 @@ class HeartbeatSettings(RowsSettings, frozen=True):
     """The settings of services that get heartbeats."""
 
     session_ns: DurationNs = 1 * SECOND  # a server that is silent for so long stops being the leader
-    beat_every_ns: DurationNs = 100 * MS  # a server without news is answered after so long
+    beat_every_ns: DurationNs = 100 * MS  # a heartbeat is answered after this long if nothing has changed
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.beat_every_ns < MS:
-            found.append(("beat_every_ns", "it must be 1ms at least"))
+            problems.append(("beat_every_ns", "it must be 1ms at least"))
         if self.session_ns < 3 * self.beat_every_ns:
-            found.append(("session_ns", "a single late message must not end it: at least three times `beat_every`"))
-        return found
+            problems.append(("session_ns", "a single late message must not end it: at least three times `beat_every`"))
+        return problems
 
 
 class Heartbeats(RowsService):

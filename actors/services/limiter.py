@@ -1,11 +1,11 @@
-"""A central rate limiter: one server counts the requests of each customer, whichever server they came to."""
+"""A central rate limiter: one server counts each customer's requests across all API servers."""
 
 from splitbrain.actors.services.limits import Limits, LimitSettings
 from splitbrain.actors.services.overload.service import ProtectedService
 
 
 class Limiter(ProtectedService):
-    """Asked before each request is served. A crash forgets the counts."""
+    """API servers call it before serving a request. A crash loses the counts."""
 
     settings_type = LimitSettings
     settings: LimitSettings

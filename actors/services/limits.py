@@ -1,4 +1,4 @@
-"""Rate limits: which requests of a customer are let through. Each algorithm is a class that is given the time.
+"""Rate limits: the algorithms that decide which requests of a customer pass. The caller supplies the time.
 
 A token bucket and GCRA decide every request alike; they differ in their state. A sliding window keeps the limit in
 every window, wherever it begins. A fixed window is the classic mistake: where two windows meet, twice the limit passes
@@ -13,18 +13,18 @@ from typing import Literal, Protocol
 from splitbrain.actors.services.overload.service import ProtectedSettings
 from splitbrain.actors.settings import SECOND, Rate
 
-DIGITS = 9  # to which a share is rounded first: in floats, 98 * (1 / 49) is below 2
+DIGITS = 9  # decimals to round to before `int` or `ceil`: in floats, 98 * (1 / 49) is below 2
 
 
 class Limit(Protocol):
     """The rate limit of one customer."""
 
     def allows(self, now_ns: int) -> bool:
-        """Whether a request may pass now; if so it counts."""
+        """Whether a request may pass now. If it may, it counts against the limit."""
 
 
 class TokenBucket:
-    """Tokens drop into a bucket at the rate, up to a burst of them; a request takes one.
+    """The bucket fills at `rate` and holds up to `burst` tokens; each request takes one.
 
     Tokens are stored as the time that they take to accumulate, so that sums are exact.
     """
@@ -44,7 +44,7 @@ class TokenBucket:
 
 
 class Gcra:
-    """One number: when the next request is due if they come evenly. It may come early, by the burst.
+    """Stores only when the next request is due at an even rate. A request may be early by up to the burst.
 
     Source: ITU-T I.371, the generic cell rate algorithm as virtual scheduling.
     """
@@ -63,12 +63,12 @@ class Gcra:
 
 def window_of(rate: float) -> tuple[int, int]:
     """The shortest window of a second or more in which a rate allows a whole number of requests: (that number, ns)."""
-    most = max(1, ceil(round(rate, DIGITS)))
-    return most, round(most * SECOND / rate)
+    requests = max(1, ceil(round(rate, DIGITS)))
+    return requests, round(requests * SECOND / rate)
 
 
 class SlidingWindow:
-    """The times of the requests let through in the last window (see `window_of`). Ignores `burst`."""
+    """Keeps the times of the requests that passed in the last window (see `window_of`). Ignores `burst`."""
 
     def __init__(self, rate: float, burst: int) -> None:
         self.most, self.window_ns = window_of(rate)
@@ -114,12 +114,12 @@ class LimitSettings(ProtectedSettings, frozen=True):
     burst: int = 10  # requests at once, for a token bucket and GCRA
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.rate <= 0:
-            found.append(("rate", "a rate must be above 0"))
+            problems.append(("rate", "a rate must be above 0"))
         if self.burst < 1:
-            found.append(("burst", "one request at least must pass"))
-        return found
+            problems.append(("burst", "one request at least must pass"))
+        return problems
 
 
 class Limits:

@@ -1,12 +1,12 @@
-"""A queue in the manner of SQS: a message that was received is hidden for a while, and gone once it is deleted.
+"""A message queue modelled on SQS: a received message is hidden for a while, and removed only when it is deleted.
 
-The receiver of a message gets a receipt for it. If the message is not deleted within `visibility`, the next receiver
-gets it, with another receipt, and the first one can no longer delete it. After `most_receives` receives it is a dead
-letter, and is set aside.
+The receiver of a message gets a receipt for it. If the message is not deleted within `visibility`, it is redelivered
+with a new receipt, and the old receipt can no longer delete it. After `most_receives` receives it becomes a dead letter
+and is set aside.
 
-With `ordered` the messages of a key come one after another, in their order; those of other keys do not wait for them.
+With `ordered`, the messages of a key are delivered one at a time and in order; other keys do not wait for them.
 
-A message may be given an id. If another one with that id came within `same_for`, it is not added.
+A message may carry a deduplication id. It is not added if a message with that id arrived within `same_for`.
 
 Source: Amazon's description of SQS, for the terms and the defaults.
 """
@@ -24,9 +24,9 @@ from splitbrain.actors.settling import SettlingClient
 
 MESSAGE = "message/"  # number -> `Message`
 DEAD = "dead/"  # number -> `Message`, of dead letters
-KNOWN = "known/"  # id -> (number of the message, when it came by the queue's clock)
-LAST = "last"  # the largest number that was given
-REPLY_NS = 1 * SECOND  # a receive ends so long before its caller's timeout, or after half of the timeout
+KNOWN = "known/"  # deduplication id -> (message number, arrival time by the queue's clock)
+LAST = "last"  # the last message number assigned
+REPLY_NS = 1 * SECOND  # a receive ends this long before its caller's timeout, or halfway if that is later
 
 
 class QueueSettings(RowsSettings, frozen=True):
@@ -36,20 +36,20 @@ class QueueSettings(RowsSettings, frozen=True):
     most_receives: int = 10  # receives after which a message is a dead letter
     wait_ns: DurationNs = 1 * SECOND  # how long a receive waits for a message before an empty answer
     ordered: bool = False  # whether messages with the same key come in order, one at a time
-    same_for_ns: DurationNs = 300 * SECOND  # how long the id of a message is known
+    same_for_ns: DurationNs = 300 * SECOND  # how long a message's id is remembered for deduplication
     by_wall_clock: Literal["none", "leases", "ids"] = "none"  # which of these expire by the wall clock, which may jump
-    effects: str = "inbox"  # the service that `read` asks
+    effects: str = "inbox"  # the service that `read` calls
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.most_receives < 1:
-            found.append(("most_receives", "there must be 1 at least"))
+            problems.append(("most_receives", "there must be 1 at least"))
         times = ("visibility_ns", "same_for_ns")
-        return found + [(name, "it must be above 0") for name in times if getattr(self, name) <= 0]
+        return problems + [(name, "it must be above 0") for name in times if getattr(self, name) <= 0]
 
 
 class Message(NamedTuple):
-    """A message that is not deleted yet."""
+    """A message that has not been deleted yet."""
 
     key: str
     value: Value
@@ -66,21 +66,25 @@ class Queue(RowsService):
 
     @classmethod
     def needs_services(cls, settings: QueueSettings) -> tuple[str, ...]:
-        return () if settings.effects == "inbox" else (settings.effects,)  # the usual one only where clients read
+        return (
+            () if settings.effects == "inbox" else (settings.effects,)
+        )  # the default, `inbox`, is needed only if clients read
 
     def start(self) -> None:
-        """See `Actor.start`: messages received before the restart are hidden as if they were received now."""
+        """Load the messages. Those received before the restart are hidden as if they had been received now."""
         super().start()
-        found = sorted((int(number), Message(*message)) for number, message in self.under(MESSAGE))
-        self.messages = dict(found)
+        stored = sorted((int(number), Message(*message)) for number, message in self.under(MESSAGE))
+        self.messages = dict(stored)
         self.started_ns = self.node.now_ns() - self.node.monotonic_ns()
         until_ns = self.time_ns("leases") + self.settings.visibility_ns
-        self.hidden_ns = {number: until_ns for number, message in found if message.receives}  # until when
+        self.hidden_ns = {
+            number: until_ns for number, message in stored if message.receives
+        }  # end of the visibility timeout
         self.news = self.promise()
-        self.expire_ns = 0  # when to look for ids that need not be known any more
+        self.expire_ns = 0  # when to scan for expired deduplication ids next
 
     def time_ns(self, what: str) -> int:
-        """The time since 1970 for leases or ids: the start's plus the monotonic time since, or the wall clock."""
+        """The time in ns since 1970 by which "leases" or "ids" expire: monotonic, unless `by_wall_clock` names them."""
         if self.settings.by_wall_clock == what:
             return self.node.now_ns()
         return self.started_ns + self.node.monotonic_ns()
@@ -90,16 +94,16 @@ class Queue(RowsService):
         return await self.once(lambda name: self.add(name, key, value))
 
     async def on_send_once(self, key: str, value: tuple[str, Value]) -> Value:
-        """Add a message with an id, as (id, value). Returns its number, or that of the one which had the id before."""
+        """Add a message given as (deduplication id, value). Returns its number, or the original's for a duplicate."""
         return await self.once(lambda name: self.add(name, key, value[1], identity=value[0]))
 
     async def add(self, name: Name, key: str, value: Value, identity: str = "") -> Value:
-        """Write a message, and the answer to its sender."""
-        known: Any = self.rows.get(KNOWN + identity) if identity else None
+        """Store a message and its sender's answer in one record. Returns the message's number."""
+        original: Any = self.rows.get(KNOWN + identity) if identity else None
         now_ns = self.time_ns("ids")
-        if known is not None and now_ns - known[1] < self.settings.same_for_ns:
-            self.write(answer_row(name, known[0]))
-            return int(known[0])
+        if original is not None and now_ns - original[1] < self.settings.same_for_ns:
+            self.write(answer_row(name, original[0]))
+            return int(original[0])
         number = int(self.rows.get(LAST, 0)) + 1  # type: ignore[arg-type]
         message = Message(key, value, 0)
         rows: dict[str, Any] = {LAST: number, f"{MESSAGE}{number}": message, **answer_row(name, number)}
@@ -109,18 +113,18 @@ class Queue(RowsService):
         return number
 
     def expired(self, now_ns: int) -> dict[str, Value]:
-        """The deletions of the rows of expired ids. It searches at most once every `same_for`."""
+        """The row changes that delete expired deduplication ids. Scans at most once every `same_for`."""
         monotonic_ns, same_for_ns = self.node.monotonic_ns(), self.settings.same_for_ns
         if monotonic_ns < self.expire_ns:
             return {}
         self.expire_ns = monotonic_ns + same_for_ns
-        return {KNOWN + one: None for one, (_, at_ns) in self.under(KNOWN) if now_ns - at_ns >= same_for_ns}
+        return {KNOWN + identity: None for identity, (_, at_ns) in self.under(KNOWN) if now_ns - at_ns >= same_for_ns}
 
     async def on_receive(self, _: str, most: int) -> Value:
-        """Take some messages, as (number, receipt, key, value); none if none came while it waited.
+        """Receive up to `most` messages, as (number, receipt, key, value); none if the long poll times out.
 
-        It waits for `wait`, but ends in time for the reply to reach its caller: messages that it took later would be
-        hidden, and come nearer to being dead letters, though nobody got them. Raises Busy if that time is over.
+        It waits for `wait`, but ends in time for the reply to reach its caller. Messages taken after that would be
+        hidden, and move closer to being dead letters, though nobody got them. Raises Busy if it is already too late.
         """
         request = self.request
         reply_ns = min(REPLY_NS, (request.until_ns - request.came_ns) // 2)
@@ -137,7 +141,7 @@ class Queue(RowsService):
         return taken  # type: ignore[no-any-return]
 
     def take(self, most: int) -> Any:
-        """Hide the next messages. Returns what `on_receive` does."""
+        """Hide up to `most` visible messages, and set dead letters aside. Returns the messages as `on_receive` does."""
         rows: dict[str, Any] = {}
         taken = []
         for number in list(self.visible()):
@@ -157,8 +161,8 @@ class Queue(RowsService):
         return tuple(taken)
 
     def visible(self) -> Iterator[int]:
-        """The messages that may be received now, in their order."""
-        now_ns, waiting = self.time_ns("leases"), set[str]()  # keys with an earlier open message
+        """The numbers of the messages that may be received now, oldest first."""
+        now_ns, waiting = self.time_ns("leases"), set[str]()  # keys blocked by an earlier message
         for number, message in self.messages.items():
             if self.settings.ordered and message.key in waiting:
                 continue
@@ -169,11 +173,11 @@ class Queue(RowsService):
                 yield number
 
     def on_delete(self, receipt: str) -> None:
-        """Delete a message that is done. Raises Refused if it has been received again since."""
+        """Delete a processed message. Raises Refused if it was redelivered after this receipt was issued."""
         number, _, receives = receipt.partition(".")
         message = self.messages.get(int(number))
         if message is None:
-            self.confirm()  # it is gone: this is a copy
+            self.confirm()  # already deleted: this request is a duplicate
         elif message.receives != int(receives):
             raise Refused("old-receipt")
         else:

@@ -1,12 +1,13 @@
-"""A store on several servers in which the write with the latest stamp wins: it is as good as its clocks.
+"""A replicated last-write-wins store, which is only as correct as the clocks that stamp its writes.
 
 Any server takes requests. It stamps a write and sends it to all servers, each of which keeps the latest write of a key.
-For a read it asks all, takes the latest write among a majority's answers, and makes sure that a majority has it before
-it answers. So no read returns an older write than an earlier read did, and only the stamps can be wrong.
+For a read it queries all servers, takes the latest write among a majority's replies, and makes sure that a majority has
+that write before it answers. So no read returns an older write than an earlier read did, and only the stamps can be
+wrong.
 
-Source: Attiya, Bar-Noy, Dolev, "Sharing memory robustly in message-passing systems", 1995, for reads that write. With
-several writers, a write there asks a majority for the latest stamp first (Lynch and Shvartsman, 1997). Here it asks a
-clock.
+Source: Attiya, Bar-Noy, Dolev, "Sharing memory robustly in message-passing systems", 1995, for the write-back in reads.
+With several writers, that algorithm first queries a majority for the latest stamp (Lynch and Shvartsman, 1997). Here
+the stamp comes from a clock instead.
 """
 
 from contextlib import suppress
@@ -38,21 +39,23 @@ class RegistersSettings(ServiceSettings, frozen=True):
     """The settings of the registers."""
 
     stamps: Literal["wall", "hybrid", "interval"] = "hybrid"  # the clock for stamps; interval includes commit wait
-    follow: str | None = None  # a service of time servers that set the clocks; without it they are the nodes' own
+    follow: str | None = None  # the time servers that set the clocks; without it each node uses its local clock
     drift_ppm: Annotated[int, Most(_MAX_DRIFT_PPM)] = 200  # with follow: how much too fast or slow a clock may run
     most_off_ns: DurationNs = 10 * MS  # with interval: how wrong a clock may be, if it follows no time server
     most_ahead_ns: DurationNs = 500 * MS  # with hybrid: a stamp that is further ahead is rejected
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [(name, "it can't be below 0") for name in ("most_off_ns", "most_ahead_ns") if getattr(self, name) < 0]
+        problems = [
+            (name, "it can't be below 0") for name in ("most_off_ns", "most_ahead_ns") if getattr(self, name) < 0
+        ]
         if not 0 <= self.drift_ppm <= _MAX_DRIFT_PPM:
-            found.append(("drift_ppm", f"millionths, from 0 to {_MAX_DRIFT_PPM}"))
-        return super().problems() + found
+            problems.append(("drift_ppm", f"millionths, from 0 to {_MAX_DRIFT_PPM}"))
+        return super().problems() + problems
 
 
 class Row(NamedTuple):
-    """The latest write of a key; at first none."""
+    """The latest write of a key. The default stands for a key that was never written."""
 
     stamp: Stamp = Stamp(0)
     value: Value = None
@@ -63,9 +66,9 @@ class Row(NamedTuple):
 
 
 class Offer(Message, frozen=True):
-    """Offers a server a row, which it keeps if it is later than its own, and asks for its row of the key."""
+    """Offers a row to a server, which keeps it if it is later than its own, and replies with its row of the key."""
 
-    number: int  # of the offer, among those of its server
+    number: int  # identifies the offer among those of its sender
     key: str
     row: Row
 
@@ -78,7 +81,7 @@ class Answer(Message, frozen=True):
 
 
 class Round(msgspec.Struct):
-    """An offer that is yet to be answered by a majority."""
+    """An offer that is waiting for a majority's answers."""
 
     ended: Promise
     rows: dict[NodeId, Row] = {}
@@ -122,7 +125,7 @@ class Registers(Service):
             return WallClock(time)
         return time if settings.follow is not None else self.interval_type(time, settings.most_off_ns)
 
-    # what clients ask for
+    # client requests
 
     async def on_read(self, key: str) -> Value:
         """The value of a key, None if it was never written."""
@@ -133,7 +136,7 @@ class Registers(Service):
         await self.on_put(key, (Stamp(0), value))
 
     async def on_get(self, key: str) -> Row:
-        """The latest write of a key."""
+        """The latest write of a key, written back to a majority if the replies disagree."""
         rows = await self.offer(key, Row())
         latest = max(rows, key=Row.order)
         if any(row != latest for row in rows):
@@ -158,23 +161,23 @@ class Registers(Service):
     # messages between servers
 
     async def offer(self, key: str, row: Row) -> list[Row]:
-        """Have all servers keep a row, unless theirs is later.
+        """Send a row to all servers, which keep it unless theirs is later.
 
         Returns: the rows of the first majority. Raises Failed if none answers in time.
         """
         self.offers += 1
-        number, this = self.offers, Round(self.promise())
-        self.rounds[number] = this
+        number, pending = self.offers, Round(self.promise())
+        self.rounds[number] = pending
         for server in self.node.peers:
             self.node.send(server, Offer(number, key, row))
-        await self.first([this.ended, self.sleep(self.settings.timeout_ns)])
+        await self.first([pending.ended, self.sleep(self.settings.timeout_ns)])
         del self.rounds[number]
-        if not this.ended.done:
+        if not pending.ended.done:
             raise Failed("no-majority")
-        return list(this.rows.values())
+        return list(pending.rows.values())
 
     def take_offer(self, server: NodeId, offer: Offer) -> None:
-        """Keep a row that is later than this server's, and answer; unless its stamp is too far ahead."""
+        """Keep the offered row if it is later than this server's, and reply. Ignores a stamp that is too far ahead."""
         with suppress(FarAhead):
             self.hear(offer.row.stamp)
             if offer.row.order() > self.rows.get(offer.key, Row()).order():
@@ -183,14 +186,14 @@ class Registers(Service):
             self.node.send(server, Answer(offer.number, self.rows.get(offer.key, Row())))
 
     def take_answer(self, server: NodeId, answer: Answer) -> None:
-        """One more server has answered."""
-        this = self.rounds.get(answer.number)
-        if this is not None and not this.ended.done:
+        """Count a server's answer, and end the round once a majority has answered."""
+        pending = self.rounds.get(answer.number)
+        if pending is not None and not pending.ended.done:
             with suppress(FarAhead):
                 self.hear(answer.row.stamp)
-                this.rows[server] = answer.row
-        if this is not None and 2 * len(this.rows) > len(self.node.peers):
-            this.ended.end()
+                pending.rows[server] = answer.row
+        if pending is not None and 2 * len(pending.rows) > len(self.node.peers):
+            pending.ended.end()
 
     def hear(self, stamp: tuple[int, int, NodeId]) -> None:
         """Advance a hybrid clock past a stamp. Raises FarAhead if the stamp is too far ahead."""

@@ -1,4 +1,4 @@
-"""A database on one machine: an index, locks on rows, rows in memory or on the disk, and a log of slow queries.
+"""A database on one machine: an index, row locks, a buffer pool over a disk, and a slow-query log.
 
 A query finds its row by the index; without one it scans all rows. Rows that are not in memory are read from the disk,
 one at a time. A write locks its row until it has done its work. Queries share the cores.
@@ -26,15 +26,15 @@ class RelationalSettings(ServiceSettings, frozen=True):
     cores: int = 4  # queries that it works on at once
     query_ns: DurationNs = 1 * MS  # CPU time of a query with an index: to parse it, plan it and join a few rows
     rows: int = 100_000  # the rows in the table; a query without an index scans them all
-    row_ns: DurationNs = 200  # CPU time to look at a row without an index: five million rows a second and core
+    row_ns: DurationNs = 200  # CPU time to scan a row without an index: five million rows a second and core
     rows_in_memory: int = 10_000  # rows that fit in memory; fewer if a fault takes memory away
     read_ns: DurationNs = 12 * MS  # the time to read a row: a seek, and half a turn of a hard disk
     left_open_ns: DurationNs = 500 * MS  # how long a forgotten transaction keeps its lock
     slow_query_ns: DurationNs = 50 * MS  # time above which a query is logged
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [("rows_in_memory", "it needs room for one row at least")] if self.rows_in_memory < 1 else []
-        return super().problems() + problems_of(self.cores) + found
+        problems = [("rows_in_memory", "it needs room for one row at least")] if self.rows_in_memory < 1 else []
+        return super().problems() + problems_of(self.cores) + problems
 
 
 class Query:
@@ -48,7 +48,7 @@ class Query:
 
 
 class Relational(Service):
-    """Carries out every query, even if its caller no longer waits for the answer."""
+    """Executes every query, even if its caller no longer waits for the answer."""
 
     settings_type = RelationalSettings
     settings: RelationalSettings
@@ -57,10 +57,10 @@ class Relational(Service):
 
     def start(self) -> None:
         self.values: dict[str, Value] = dict(self.node.load().logs.get("rows", []))
-        self.in_memory: dict[str, None] = {}  # keys of rows, the one used last at the end
+        self.in_memory: dict[str, None] = {}  # keys of the cached rows, least recently used first
         self.cores = Cores(self, self.settings.cores)
         self.row_locks: dict[str, deque[Promise]] = {}  # the waiters for each locked row
-        self.disk: deque[Promise] | None = None  # reads that wait; None: the disk is idle
+        self.disk: deque[Promise] | None = None  # queued reads; None: the disk is idle
 
     async def on_read(self, key: str) -> Value:
         """The value of a key, None if it was never written."""
@@ -70,7 +70,7 @@ class Relational(Service):
         return self.values.get(key)
 
     async def on_write(self, key: str, value: Value) -> None:
-        """Keep a value, on the disk first."""
+        """Store a value under its row's lock. The reply leaves once it is on disk."""
         query = Query("write", key, self.node.monotonic_ns())
         await self.lock(key)
         query.locked_ns = self.node.monotonic_ns() - query.began_ns
@@ -124,14 +124,14 @@ class Relational(Service):
             self.row_locks[key] = deque()
 
     def unlock(self, key: str) -> None:
-        """Hand a row's lock on."""
+        """Release a row's lock, or pass it to the next waiter."""
         if self.row_locks[key]:
             self.row_locks[key].popleft().end()
         else:
             del self.row_locks[key]
 
     def log(self, query: Query) -> None:
-        """Write a query into the log if it was slow."""
+        """Emit `SlowQuery` if the query took `slow_query` or longer."""
         took_ns = self.node.monotonic_ns() - query.began_ns
         if took_ns >= self.settings.slow_query_ns:
             self.node.emit(SlowQuery(query.function, query.key, took_ns, query.locked_ns, query.read_ns, query.rows))

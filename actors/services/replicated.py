@@ -1,12 +1,12 @@
-"""A service on several servers: they form a Raft group, and its leader runs the service, written as for one server.
+"""Replicates a service that is written for one server: its servers form a Raft group, whose leader runs the service.
 
-The group's log takes the place of the disk: a record that the service appends to one of its logs becomes a Raft entry.
-A message of the service leaves only when all records appended before it are committed. So a deposed leader that does
-not know it yet can't acknowledge anything that will be lost. When it steps down, the service on it ends and loses its
-memory, and waiting callers get an indefinite error.
+The Raft log replaces the disk: each record that the service appends to one of its logs becomes a Raft entry. A message
+of the service leaves only when all records appended before it are committed. So a leader that was deposed without
+knowing it can't acknowledge anything that will be lost. When it steps down, its service stops and loses its memory, and
+waiting callers get an indefinite error.
 
-The next leader restarts the service from the committed records, as soon as an entry of its own term is committed: by
-then it is known which earlier entries are. Each incarnation of the service is a term of the group.
+The next leader restarts the service from the committed records as soon as an entry of its own term is committed, since
+only then does it know which earlier entries are. The service's incarnation is the Raft term.
 """
 
 from collections import deque
@@ -46,7 +46,7 @@ class GroupSettings(RaftSettings, frozen=True):
 
 @cache
 def _decoder(kind: Any) -> msgspec.json.Decoder[Any]:
-    """A decoder is kept, because building one for a nested type takes far longer than decoding a record."""
+    """The decoder for a record type. Cached: building one for a nested type takes far longer than decoding."""
     return msgspec.json.Decoder(kind)
 
 
@@ -56,7 +56,7 @@ class Records(StateMachine):
     kinds: ClassVar[Mapping[str, Any]] = {}  # the type of the records of each log
 
     def apply(self, command: Command, at: int = 0) -> Answer:
-        """See `StateMachine.apply`. The leader appends each record once, so that none comes twice."""
+        """Apply a committed record. Needs no deduplication, since the leader appends each record once."""
         self.add(_decoder(self.kinds[command.function]).decode(str(command.value)))
         return None, None
 
@@ -65,11 +65,11 @@ class Records(StateMachine):
         raise NotImplementedError
 
     def stored(self) -> Stored:
-        """The disk's content for the service when it starts."""
+        """The state that the service loads when it starts, as if from its disk."""
         raise NotImplementedError
 
     def read(self, command: Command) -> Answer | None:
-        """Any server's answer with `reads: stale`, from its committed state; None: only the leader can answer."""
+        """Answer a stale read (`reads: stale`) from this server's committed state; None: only the leader can answer."""
         return None
 
 
@@ -79,12 +79,12 @@ class ReplicatedSettings(ServiceSettings, frozen=True):
     raft: GroupSettings = GroupSettings()  # Raft's settings, used with several servers
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.raft.mutant is not None:
-            found.append(("raft", "a mutant of Raft serves no other system; leave it out"))
+            problems.append(("raft", "a mutant of Raft serves no other system; leave it out"))
         if self.raft.reads not in ("log", "stale") or self.raft.staleness_ns is not None:
-            found.append(("raft", "reads: log asks the leader, reads: stale any server, without a bound"))
-        return found
+            problems.append(("raft", "reads: log asks the leader, reads: stale any server, without a bound"))
+        return problems
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         return [("raft", message) for _, message in self.raft.misfits(servers)] if servers > 1 else []
@@ -116,7 +116,7 @@ class ReplicatedService(Service):
         return [*(flow.request for flow in engine.flows.alive if flow.answers), *engine.queued]
 
     def refuse(self, _: NodeId, command: OperatorsCommand) -> None:
-        """Refuse an operator's command: a single server has no members to change, and no successor."""
+        """Refuse an operator's command: a single server has no membership to change and no leadership to transfer."""
         self.node.emit(CommandRefused(command.command, "there is one server"))
 
     handlers: ClassVar = dict.fromkeys(Raft.handlers, refuse)
@@ -125,7 +125,7 @@ class ReplicatedService(Service):
 
 
 class LeadersNode(InnerNode):
-    """The node of a service that a group's leader runs. See `Node`, and the module's docstring for the differences."""
+    """The `Node` that the service sees on a Raft leader: appends go to the Raft log, and sends wait for the commit."""
 
     def __init__(self, node: Node, raft: Raft, records: Records) -> None:
         super().__init__(node)
@@ -154,14 +154,14 @@ class LeadersNode(InnerNode):
         return self.records.stored()
 
     def append(self, log: str, items: Sequence[Any]) -> None:
-        """Append each item as an entry, named by this leader and its index, so that names are unique."""
+        """Append each item as a Raft entry, whose command is identified by this leader's id and the entry's index."""
         for item in () if self.over else items:
             record = msgspec.json.encode(item).decode()
             command = Command(self.id, self.raft.log.last_index + 1, log, "", record)
             self.raft.add(Entry(self.raft.term, command))
 
     def snapshot(self, state: Any, *, log: str, drop: int) -> None:
-        """The group compacts its log by itself."""
+        """Do nothing: Raft compacts the log."""
 
     def save(self, **facts: Any) -> None:
         raise NotImplementedError("a service on several servers appends to its logs")
@@ -170,7 +170,7 @@ class LeadersNode(InnerNode):
         raise NotImplementedError("what is committed can't be taken back")
 
     def send(self, to: NodeId, message: Message) -> None:
-        """Send a message once all that was appended before it is committed."""
+        """Send a message once everything appended before it is committed."""
         if self.over:
             return
         self.held.append((self.raft.log.last_index, to, message))
@@ -180,26 +180,26 @@ class LeadersNode(InnerNode):
         self.node.send_unsaved(to, message)
 
     def release(self) -> None:
-        """Send the held messages whose entries are committed. Only for a leader: in its term its log is never cut."""
+        """Send the held messages whose entries are committed. Safe only on a leader, whose log is never truncated."""
         while self.held and self.held[0][0] <= self.raft.commit:
             _, to, message = self.held.popleft()
             self.raft.post(to, message)
 
 
 def _raft_timer(name: str, replica: "Replica") -> None:
-    """A timer of the group."""
+    """Fire a timer of Raft."""
     replica.raft.timers[name](replica.raft)
     replica.look()
 
 
 def _service_timer(name: str, replica: "Replica") -> None:
-    """A timer of the service, if it still runs here."""
+    """Fire a timer of the service, if it still runs here."""
     if replica.service is not None:
         replica.service.timers[name](replica.service)
 
 
 class Replica(Actor):
-    """One server of the group."""
+    """One server of the Raft group. It runs the service while it is the leader."""
 
     node_type: ClassVar = LeadersNode
 
@@ -222,7 +222,7 @@ class Replica(Actor):
     # Raft
 
     def on_raft(self, sender: NodeId, message: Message) -> None:
-        """A message of the group, or an operator's command."""
+        """Pass a Raft message or an operator's command to Raft."""
         self.raft.handlers[type(message)](self.raft, sender, message)
         self.look()
 
@@ -238,11 +238,11 @@ class Replica(Actor):
             self.begin()
 
     def may_begin(self) -> bool:
-        """Whether this server leads, and knows which of the earlier entries are committed: one of its own term is."""
+        """Whether this server leads and has committed an entry of its term, so that it knows all committed entries."""
         return self.raft.role == "leader" and self.raft.log.term_at(self.raft.commit) == self.raft.term
 
     def begin(self) -> None:
-        """Run the service here from now on."""
+        """Start the service on this server, from the committed records."""
         self.leads = self.node_type(self.node, self.raft, self.records)
         self.service = self.kind(self.leads, self.settings)
         self.service.is_shared = True
@@ -251,7 +251,7 @@ class Replica(Actor):
         self.service.start()
 
     def end(self) -> None:
-        """End the service: its memory is lost, and its uncommitted records may be. Callers get `leadership-lost`."""
+        """Stop the service. Its memory is lost, and perhaps its uncommitted records. Callers get `leadership-lost`."""
         service, leads = self.service, self.leads
         assert service is not None
         assert leads is not None
@@ -260,8 +260,8 @@ class Replica(Actor):
         for _, to, message in leads.held:
             if isinstance(message, Reply):
                 self.node.send(to, Reply(message.process, message.serial, LOST, None))
-        for asked in service.unanswered():
-            self.node.send(asked.client, Reply(asked.command.process, asked.command.serial, LOST, None))
+        for request in service.unanswered():
+            self.node.send(request.client, Reply(request.command.process, request.command.serial, LOST, None))
         for call in service._engine.slots:  # else the record shows them as unanswered until the run ends
             if call.open is not None and call.attempts:
                 self.node.emit(CallEnded(call.process, "info", None, "caller-crashed"))
@@ -272,7 +272,7 @@ class Replica(Actor):
     # the service
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """Let the service answer, or name the leader."""
+        """Pass a request to the service, answer a stale read directly, or redirect the client to the leader."""
         command = request.command
         if self.settings.raft.reads == "stale" and self.raft.may_answer():
             answer = self.records.read(command)
@@ -282,7 +282,7 @@ class Replica(Actor):
         if self.service is not None:
             self.service.handlers[type(request)](self.service, client, request)
             return
-        leader = self.raft.leader if self.raft.leader != self.node.id else None  # it leads, but is yet to begin
+        leader = self.raft.leader if self.raft.leader != self.node.id else None  # elected, but not serving yet
         self.node.send(client, Redirect(command.process, command.serial, leader))
 
     def on_answer(self, server: NodeId, answer: Reply | Redirect) -> None:
@@ -293,18 +293,21 @@ class Replica(Actor):
     # for checks and inspection
 
     def check(self) -> None:
-        """See `Actor.check`: Raft's, and the service's while it runs here."""
+        """Check Raft's invariants, and the service's while it runs here."""
         self.raft.check()
         if self.service is not None:
             assert hook_of(self.service, "check")() is not False, "check does not return False"
 
     def grows(self) -> Mapping[Growing, int]:
-        """See `Actor.grows`. A leader starts the service anew, so its numbers grow within a term."""
-        own = {} if self.service is None else hook_of(self.service, "grows")()
-        return {**self.raft.grows(), **{(f"{name} in term", self.raft.term): value for name, value in own.items()}}
+        """Raft's monotonic values, and the service's per term, since each leader restarts the service."""
+        of_service = {} if self.service is None else hook_of(self.service, "grows")()
+        return {
+            **self.raft.grows(),
+            **{(f"{name} in term", self.raft.term): value for name, value in of_service.items()},
+        }
 
     def quick_check(self, _: object, look: Callable[..., Any]) -> Any:
-        """See `Actor.quick_check`: Raft's, unless a subclass or the service has further invariants."""
+        """Raft's compiled invariant check, unless a subclass or the service has further invariants."""
         hooks = ("check", "check_with_peers", "grows")
         is_extended = any(getattr(type(self), hook) is not getattr(Replica, hook) for hook in hooks)
         if Raft.quick_check is None or is_extended or has_invariants(self.kind):

@@ -1,6 +1,6 @@
-"""The base of services that keep rows on the disk and carry out each request once.
+"""The base of services that keep rows on disk and execute each request at most once.
 
-A record changes any number of rows atomically, such as a promise, an effect with its key, or an order with its event.
+A record changes any number of rows atomically, such as an effect with its idempotency key, or an order with its event.
 On several servers a record is an entry of their Raft group.
 """
 
@@ -25,18 +25,18 @@ Record: TypeAlias = tuple[tuple[str, Value], ...]
 """The new values of some rows; None deletes one."""
 
 ANSWER = "answer/"  # process -> (serial, reason if refused, value): the result of its last request
-CHECKPOINT_EVERY = 10_000  # records, after which the log begins anew
+CHECKPOINT_EVERY = 10_000  # records in the log before a checkpoint replaces them
 LONGEST_PAUSE_NS = 1_000 * MS
 
 
 class Checkpoint(msgspec.Struct, frozen=True):
-    """All rows, in place of the records before it."""
+    """A snapshot of all rows, which replaces the records before it."""
 
     rows: Record
 
 
 def change(rows: dict[str, Value], record: Iterable[tuple[str, Value]]) -> None:
-    """Carry out a record."""
+    """Apply a record to `rows`, in place."""
     for key, value in record:
         if value is None:
             rows.pop(key, None)
@@ -45,7 +45,7 @@ def change(rows: dict[str, Value], record: Iterable[tuple[str, Value]]) -> None:
 
 
 class Rows(Records):
-    """The rows on each server of a group."""
+    """The rows as the replicated state machine of a Raft group."""
 
     kinds: ClassVar = {"rows": Record}
 
@@ -70,16 +70,16 @@ class Rows(Records):
 class RowsSettings(ReplicatedSettings, frozen=True):
     """The settings of every service that keeps rows."""
 
-    client_expiry_ns: DurationNs = 600 * SECOND  # a client process that asks nothing for so long is forgotten
+    client_expiry_ns: DurationNs = 600 * SECOND  # a client process that is idle for so long is forgotten
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
-        return found + ([("client_expiry_ns", "it must be 1ms at least")] if self.client_expiry_ns < MS else [])
+        problems = super().problems()
+        return problems + ([("client_expiry_ns", "it must be 1ms at least")] if self.client_expiry_ns < MS else [])
 
 
 class Name(NamedTuple):
-    """The name of a request. A process sends one request at a time, so its later requests have larger serials."""
+    """Identifies a request. A process sends one request at a time, so its later requests have larger serials."""
 
     process: int
     serial: int
@@ -96,14 +96,14 @@ class RowsService(ReplicatedService):
     client_type = SettlingClient
 
     def start(self) -> None:
-        """See `Actor.start`: read the disk."""
+        """Rebuild the rows, and each client's last answer, from the checkpoint and the log."""
         stored = self.node.load()
         log = stored.logs.get("rows", [])
         self.rows: dict[str, Value] = dict(stored.snapshot.rows) if stored.snapshot is not None else {}
         for record in log:
             change(self.rows, record)
         self.logged = len(log)
-        self.asked: dict[int, tuple[int, Promise]] = {}  # process -> its last request, and what `carry_out` returns
+        self.asked: dict[int, tuple[int, Promise]] = {}  # process -> (its last serial, result of `carry_out`)
         self.idle = Idle[int, tuple[int, Promise]](self.settings.client_expiry_ns)
         for process, (serial, *result) in self.under(ANSWER):
             answer = self.promise()
@@ -132,7 +132,7 @@ class RowsService(ReplicatedService):
     # requests
 
     async def once(self, work: Callable[[Name], Steps]) -> Value:
-        """Carry out a request once for all its copies. A refusal holds for all of them, too.
+        """Execute the current request once. Its duplicates get the same answer, even if that is a refusal.
 
         The requests of one process run in turn, because only its last one is remembered, here and by participants.
 
@@ -142,7 +142,7 @@ class RowsService(ReplicatedService):
         name = Name(self.request.command.process, self.request.command.serial)
         last, answer = self.asked.get(name.process, (0, None))
         if name.serial < last:
-            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
+            raise Failed("forgotten")  # an old duplicate: its caller has sent a later request since
         if answer is None or name.serial > last:
             if answer is None or answer.done:
                 answer = self.spawn(self.carry_out(name, work(name)))
@@ -157,22 +157,23 @@ class RowsService(ReplicatedService):
             raise Refused(refused)
         return value  # type: ignore[no-any-return]
 
-    async def _after(self, before: Promise, name: Name, work: Callable[[Name], Steps]) -> tuple[str, Value]:
-        """Carry out a request once the promise of its process's previous one has ended. See `carry_out`."""
+    async def _after(self, previous: Promise, name: Name, work: Callable[[Name], Steps]) -> tuple[str, Value]:
+        """Run `carry_out` for a request once the previous request of its process has ended."""
         with suppress(Failed):
-            await before
+            await previous
         return await self.carry_out(name, work(name))
 
     def forget_idle(self) -> None:
-        """Forget processes that have been idle for long; later copies of their last requests count as new."""
-        idle = [one for one in self.idle.found(self.asked, self.node.monotonic_ns()) if self.asked[one][1].done]
+        """Forget processes that are idle for `client_expiry`. A later duplicate of their last request counts as new."""
+        expired = self.idle.found(self.asked, self.node.monotonic_ns())
+        idle = [process for process in expired if self.asked[process][1].done]
         for process in idle:
             del self.asked[process]
         if idle:
             self.write(dict.fromkeys(f"{ANSWER}{process}" for process in idle))
 
     async def carry_out(self, name: Name, work: Steps) -> tuple[str, Value]:
-        """Run the work, and record a refusal: else a late copy might be carried out.
+        """Run the work. A refusal is recorded too, or else a late duplicate might be executed.
 
         Returns: (the reason if refused, else "", the answer).
         """
@@ -196,5 +197,5 @@ class RowsService(ReplicatedService):
 
 
 def answer_row(name: Name, value: Value = None, refused: str = "") -> dict[str, Value]:
-    """The row by which copies of a request are answered alike, also after a crash."""
+    """The row that stores a request's result, so that its duplicates get the same answer, even after a crash."""
     return {f"{ANSWER}{name.process}": (name.serial, refused, value)}  # type: ignore[dict-item]

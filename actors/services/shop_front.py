@@ -1,4 +1,4 @@
-"""Web servers of a shop: pages from a cache in front of a database, orders, and a mail for each of them."""
+"""The web servers of a shop: they serve pages through a cache, take orders, and send a mail for each order."""
 
 from typing import ClassVar
 
@@ -18,14 +18,14 @@ class ShopFrontSettings(WebSettings, frozen=True):
 
 
 class ShopFront(Web):
-    """Version 2 shows offers on each page, and asks the database for them one by one."""
+    """A web server whose version 2 shows offers on each page, with one database query for each (N+1 queries)."""
 
     settings_type = ShopFrontSettings
     settings: ShopFrontSettings
     versions: ClassVar = 2
 
     async def on_read(self, key: str) -> Value:
-        """A page."""
+        """Serve a page."""
         page = await super().on_read(key)
         if self.node.version >= 2:
             for number in range(OFFERS):
@@ -33,11 +33,11 @@ class ShopFront(Web):
         return page
 
     async def on_write(self, key: str, value: Value) -> None:
-        """An order."""
+        """Store an order and send its mail."""
         await super().on_write(key, value)
         await self.send_mail()
 
     async def send_mail(self) -> None:
-        """Hand a mail to its server, which takes it at once, or never."""
+        """Hand a mail to the mail server, which accepts it at once or hangs until `mail_timeout`."""
         if self.node.fails(MAIL_HANGS):
             await self.sleep(self.settings.mail_timeout_ns)

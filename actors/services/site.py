@@ -1,4 +1,4 @@
-"""Servers that make the pages of a site. They are stateless, so any number of them can run."""
+"""Servers that render the pages of a site. They are stateless, so any number of them can run."""
 
 from typing import Annotated
 
@@ -17,7 +17,7 @@ class SiteSettings(WebSettings, frozen=True):
 
 
 class Site(Web):
-    """Makes pages from the service `cache`, or else `db`. Views go into a queue, to be counted later."""
+    """Renders pages from the service `cache`, or from `db` on a miss. Views go into a queue, to be counted later."""
 
     settings_type = SiteSettings
     settings: SiteSettings
@@ -31,7 +31,7 @@ class Site(Web):
         return f"{await self.on_read(key)}".ljust(self.settings.page_bytes)
 
     def on_file(self, key: str) -> Value:
-        """A file that never changes, such as a picture."""
+        """A static file, such as a picture."""
         return key.ljust(self.settings.page_bytes)
 
     async def on_view(self, key: str, number: int) -> None:

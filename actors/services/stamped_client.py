@@ -11,11 +11,11 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.request import Reply, Request
 
 FUNCTIONS = {"read": "get", "write": "put"}
-"""The names of these functions in a store with stamps."""
+"""Client operation -> its variant that carries stamps."""
 
 
 class StampedClient(Client):
-    """A pool of processes. One that ends with an unknown outcome loses its stamp, like a client that restarts."""
+    """A pool of client processes. A process whose outcome is unknown loses its stamp, like a client that restarts."""
 
     functions: ClassVar = tuple(FUNCTIONS)
     volatile: ClassVar = {**Client.volatile, "stamps": dict[int, Stamp]}
@@ -25,7 +25,7 @@ class StampedClient(Client):
         self.stamps: dict[int, Stamp] = {}  # process -> the latest stamp that it has received
 
     def request_for(self, slot: Any, now_ns: int) -> Message:
-        """See `Caller.request_for`; a value goes with the stamp of its process."""
+        """Build the request, with the process's latest stamp attached to the value."""
         request = super().request_for(slot, now_ns)
         assert isinstance(request, Request)
         command = request.command
@@ -35,7 +35,7 @@ class StampedClient(Client):
         return msgspec.structs.replace(request, command=command)
 
     def on_reply(self, server: NodeId, reply: Reply) -> None:
-        """See `Client.on_reply`; an answer comes with the stamp of its value."""
+        """Take the stamp off a reply and remember it for the process."""
         if reply.error is None:
             answer: Any = reply.value
             stamp, value = answer

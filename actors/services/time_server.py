@@ -1,4 +1,4 @@
-"""Time servers, for the clocks that follow them: see `actors/clocks/synced.py`."""
+"""Time servers, which the clocks of `actors/clocks/synced.py` synchronise with."""
 
 from splitbrain.actors.service import Service
 

@@ -19,8 +19,8 @@ async def until_answered(
 
     Args:
         ask: makes the call once.
-        pause_ns: before the second call. Each pause is twice the one before, up to `longest_pause_ns`.
-        again: refusals after which to call again, such as that of a server that no longer leads.
+        pause_ns: the pause before the first retry. Each pause is twice the one before, up to `longest_pause_ns`.
+        again: refusals that are retried too, such as that of a server that no longer leads.
     """
     longest_pause_ns = max(pause_ns, longest_pause_ns)
     while True:

@@ -1,6 +1,7 @@
-"""Web servers that answer from a cache, with a choice of cures for the stampede when a value expires.
+"""Web servers that read through a cache, with a choice of mitigations for the stampede when a value expires.
 
-Without a cure, all readers that miss a value ask the database at once. Each cure is one function of this module.
+Without one, all readers that miss a value query the database at once. The setting `cure` selects the mitigation; each
+is one function of this module.
 """
 
 from collections.abc import Callable, Coroutine
@@ -18,13 +19,13 @@ class Page(NamedTuple):
     """A value as web servers keep it in the cache, with its remaining lifetime and version."""
 
     value: Value
-    took_ns: int  # the time that it took to make
-    left_ns: int  # of its lifetime; 0: over, or there is none
-    version: int  # 0 or below: there is none
+    took_ns: int  # how long the database took to compute it
+    left_ns: int  # remaining lifetime; 0: expired or missing
+    version: int  # 0 or below: missing
 
     @property
     def fresh(self) -> bool:
-        """Whether its lifetime is not over."""
+        """Whether the value has not expired."""
         return self.left_ns > 0
 
 
@@ -32,19 +33,19 @@ class WebSettings(ProtectedSettings, frozen=True):
     """The settings of web servers."""
 
     cure: Literal["none", "local-lock", "shared-lock", "lease", "early", "stale"] = (
-        "none"  # how the servers avoid asking the database all at once
+        "none"  # how the servers avoid querying the database all at once
     )
     beta: float = 1.0  # the factor of `early`; a larger one refills values earlier
     look_again_ns: DurationNs = 20 * MS  # how often to poll for a value that another server refills
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.beta <= 0:
-            found.append(("beta", "it must be above 0"))
+            problems.append(("beta", "it must be above 0"))
         if self.look_again_ns <= 0:
-            found.append(("look_again_ns", "it must be above 0"))
-        return found
+            problems.append(("look_again_ns", "it must be above 0"))
+        return problems
 
 
 class Web(ProtectedService):
@@ -59,7 +60,7 @@ class Web(ProtectedService):
         return ("cache", "db")
 
     def start(self) -> None:
-        self.refills: dict[str, Flow] = {}  # that run on this server, for `local-lock`
+        self.refills: dict[str, Flow] = {}  # refills in progress on this server, for `local-lock`
         self.draws = self.node.random("early")
 
     async def on_read(self, key: str) -> Value:
@@ -77,11 +78,11 @@ class Web(ProtectedService):
 
     async def lease(self, key: str) -> tuple[Page, int]:
         """Look a key up in the cache; also returns a token if this reader is to refill it."""
-        found, token = await self.call("cache", "lease", key)
-        return page_of(found), token
+        lookup, token = await self.call("cache", "lease", key)
+        return page_of(lookup), token
 
     async def refill(self, key: str, old: Page, token: int = 0) -> Value:
-        """Ask the database for a value and put it into the cache, by a lease if there is one."""
+        """Read a value from the database and put it into the cache, under the lease `token` if there is one."""
         begin_ns = self.node.monotonic_ns()
         self.node.emit(Refill(key, old.version))
         try:
@@ -99,20 +100,20 @@ class Web(ProtectedService):
 
 
 def page_of(found: Any) -> Page:
-    """The `Page` for the cache's answer."""
-    kept, left_ns, version = found
-    value, took_ns = kept or (None, 0)
+    """Convert the result of a cache lookup to a `Page`."""
+    cached, left_ns, version = found
+    value, took_ns = cached or (None, 0)
     return Page(value, took_ns, left_ns, version)
 
 
 async def no_cure(web: Web, key: str) -> Value:
-    """Every reader that finds no fresh value asks the database."""
+    """Every reader that finds no fresh value queries the database."""
     page = await web.look(key)
     return page.value if page.fresh else await web.refill(key, page)
 
 
 async def local_lock(web: Web, key: str) -> Value:
-    """One reader on each server asks the database; the others there wait for its result (single flight)."""
+    """One reader on each server queries the database; the others there wait for its result (single flight)."""
     page = await web.look(key)
     if page.fresh:
         return page.value
@@ -124,7 +125,7 @@ async def local_lock(web: Web, key: str) -> Value:
 
 
 async def shared_lock(web: Web, key: str) -> Value:
-    """One reader of all servers has the key's lock and asks the database; the others look again after a while."""
+    """One reader across all servers takes the key's lock and queries the database; the others poll the cache."""
     while True:
         page = await web.look(key)
         if page.fresh:
@@ -141,7 +142,7 @@ async def shared_lock(web: Web, key: str) -> Value:
 
 
 async def lease(web: Web, key: str) -> Value:
-    """Like a shared lock, but the lock comes with the miss and is returned with the value: two trips fewer."""
+    """Like a shared lock, but it comes with the miss and is released with the value: two round trips fewer."""
     while True:
         page, token = await web.lease(key)
         if page.fresh:
@@ -152,7 +153,7 @@ async def lease(web: Web, key: str) -> Value:
 
 
 async def early(web: Web, key: str) -> Value:
-    """Each reader may refill a value before its lifetime is over, the sooner the longer that takes (XFetch).
+    """Each reader may refill a value before it expires; the slower the refill, the earlier (XFetch).
 
     Source: Vattani, Chierichetti, Lowenstein, "Optimal Probabilistic Cache Stampede Prevention", VLDB 2015.
     """

@@ -1,13 +1,14 @@
 """A partitioned log: each partition is a sequence of records, with a leader and followers among the brokers.
 
 Producers write to a partition's leader, and followers fetch from it. Consumers read only committed records: those that
-all in-sync replicas have, which must be at least `min_in_sync`. A producer chooses its acknowledgement (`acks`): 0 does
-not wait, 1 waits for the leader's disk, and `all` for the commit. The service `keeper` picks the leaders.
+all in-sync replicas have, of which there must be at least `min_in_sync`. A producer chooses its acknowledgement
+(`acks`): 0 does not wait, 1 waits for the leader's disk, and `all` for the commit. The coordinator (the service
+`keeper`) picks the leaders.
 
 A new leader begins a new epoch. A follower whose log diverges from the leader's is truncated to where they agree.
 
 Sources: Kafka's design, and its improvement proposals 101 and 320 (truncation by epochs in place of high watermarks),
-497 (the keeper approves the in-sync set), 890 (a transaction's late records are fenced) and 966 (lost disks).
+497 (the coordinator approves the in-sync set), 890 (a transaction's late records are fenced) and 966 (lost disks).
 """
 
 from collections import defaultdict
@@ -29,13 +30,13 @@ from splitbrain.actors.services.log.replication import Disk, Fetch, Fetched, Kep
 from splitbrain.actors.services.log.settings import DAY, BrokerSettings, replicas_of
 
 AT_ONCE = 1_000  # approximate number of records in one reply to a follower or a consumer
-ALL = -1  # `acks`
+ALL = -1  # `acks: all` on the wire
 
 __all__ = ["DAY", "Broker", "BrokerSettings", "Fetch", "Fetched", "Saved"]
 
 
 class Broker(Service):
-    """One server."""
+    """One broker: the leader of some partitions and a follower of others."""
 
     settings_type = BrokerSettings
     settings: BrokerSettings
@@ -51,19 +52,19 @@ class Broker(Service):
         return (settings.keeper,)
 
     def start(self) -> None:
-        """See `Actor.start`: read the disk, and ask the keeper for the leaders."""
+        """Load the partitions from disk, and start the heartbeats and the periodic maintenance."""
         servers, me = self.node.peers, self.node.id
-        every = {number: replicas_of(number, self.settings, servers) for number in range(self.settings.partitions)}
-        self.replicas = every
-        self.partitions = {number: self.partition_type() for number, holders in every.items() if me in holders}
+        placement = {number: replicas_of(number, self.settings, servers) for number in range(self.settings.partitions)}
+        self.replicas = placement
+        self.partitions = {number: self.partition_type() for number, holders in placement.items() if me in holders}
         self.disk = Disk(self.node, self.partitions)
-        self.leads: dict[int, Lead] = {}  # of all partitions, as far as known
+        self.leads: dict[int, Lead] = {}  # the latest known leader state of every partition
         self.leading: dict[int, Leading] = {}
         self.cleaners: dict[int, Cleaner] = {}  # of the partitions that it leads
         self.held: dict[int, dict[NodeId, Fetch]] = defaultdict(dict)  # parked fetches of up-to-date followers
         self.news: dict[int, Promise] = {}  # resolved at a partition's next commit, for waiting consumers
         self.fetched_ns: dict[int, int] = {}  # when this follower last fetched
-        self.name = next(name for name, those in self.node.services.items() if me in those)
+        self.name = next(name for name, members in self.node.services.items() if me in members)
         self.idle = {number: Idle[int, Written](self.settings.producer_expiry_ns) for number in self.partitions}
         self.spawn(self.follow_keeper())
         self.spawn(self.look_after())
@@ -71,11 +72,17 @@ class Broker(Service):
     # leadership
 
     async def follow_keeper(self) -> None:
-        """Send heartbeats to the keeper, and learn the leaders from its replies."""
+        """Send heartbeats to the coordinator, and learn the leaders from its replies."""
         settings = self.settings
         while True:
-            known = sum(lead.version for lead in self.leads.values())
-            beat = (tuple(self.replicas.values()), self.node.incarnation, known, self.disk.id, settings.min_in_sync)
+            version_sum = sum(lead.version for lead in self.leads.values())
+            beat = (
+                tuple(self.replicas.values()),
+                self.node.incarnation,
+                version_sum,
+                self.disk.id,
+                settings.min_in_sync,
+            )
             try:
                 leads = await self.call(settings.keeper, "beat", self.name, beat)
             except Failed:
@@ -85,9 +92,9 @@ class Broker(Service):
                 self.hear(number, Lead(*lead))
 
     def hear(self, number: int, lead: Lead) -> None:
-        """Apply the keeper's `Lead` for a partition, unless it is outdated."""
-        known = self.leads.get(number)
-        if known is not None and lead.version <= known.version:
+        """Apply the coordinator's `Lead` for a partition, unless it is outdated."""
+        current = self.leads.get(number)
+        if current is not None and lead.version <= current.version:
             return
         self.leads[number] = lead
         leading = self.leading.get(number)
@@ -95,7 +102,7 @@ class Broker(Service):
             leading.lead = lead
             leading.proposed.clear()
             self.commit(number)
-        elif number in self.partitions and (known is None or known.epoch != lead.epoch):
+        elif number in self.partitions and (current is None or current.epoch != lead.epoch):
             self.change_role(number, lead)
 
     def change_role(self, number: int, lead: Lead) -> None:
@@ -135,34 +142,40 @@ class Broker(Service):
         """Write records to the partition `key`.
 
         Args:
-            value: (acks, producer, its life, serial of the first record, kind, keys, values).
+            value: (acks, producer id, producer epoch, serial of the first record, kind, keys, values).
 
-        Returns: the first one's offset.
+        Returns: the first record's offset.
         """
         number = int(key)
         leading, partition = self.leading_of(number), self.partitions[number]
-        acks, producer, life, serial, kind, keys, values = value
+        acks, producer, producer_epoch, serial, kind, keys, values = value
         if acks == ALL and not self.may_commit(leading):
             raise Busy("too-few-in-sync")
-        first = partition.copy_of(producer, life, serial)
+        first = partition.copy_of(producer, producer_epoch, serial)
         if first is None:
             first = partition.end
             now_ns = self.node.now_ns()
-            self.write(number, Batch(first, leading.lead.epoch, producer, life, serial, kind, keys, values, now_ns))
+            self.write(
+                number, Batch(first, leading.lead.epoch, producer, producer_epoch, serial, kind, keys, values, now_ns)
+            )
         if acks == ALL:
             await self.committed(leading, first + len(keys))
         return int(first)
 
     async def on_mark(self, key: str, value: tuple[int, int, bool]) -> None:
-        """Write the mark that ends the transaction of a producer's life in the partition `key`, unless it is there."""
+        """Write a transaction marker to the partition `key`, unless it is already there.
+
+        Args:
+            value: (producer id, producer epoch, whether the transaction committed).
+        """
         number = int(key)
         leading, partition = self.leading_of(number), self.partitions[number]
-        producer, life, committed = value
+        producer, producer_epoch, committed = value
         written = partition.written.get(producer)
-        if written is None or written.life <= life:
+        if written is None or written.life <= producer_epoch:
             kind: Kind = "commit" if committed else "abort"
             epoch, now_ns = leading.lead.epoch, self.node.now_ns()
-            self.write(number, Batch(partition.end, epoch, producer, life, 0, kind, (None,), (None,), now_ns))
+            self.write(number, Batch(partition.end, epoch, producer, producer_epoch, 0, kind, (None,), (None,), now_ns))
         await self.committed(leading, partition.end)
 
     async def committed(self, leading: Leading, end: int) -> None:
@@ -170,7 +183,7 @@ class Broker(Service):
         await self.reached(leading, end)
 
     def may_commit(self, leading: Leading) -> bool:
-        """Whether enough replicas are in sync. The keeper relies on it: those that left last have all commits."""
+        """Whether enough replicas are in sync. Elections rely on it: the last to leave the set have every commit."""
         return len(leading.lead.in_sync) >= self.settings.min_in_sync
 
     async def reached(self, leading: Leading, end: int) -> None:
@@ -216,8 +229,8 @@ class Broker(Service):
         if lead.leader == NOBODY:
             return
         self.fetched_ns[number] = self.node.monotonic_ns()
-        has = partition.end, partition.last_epoch, partition.removed.buried, partition.high, partition.settled
-        self.node.send(lead.leader, Fetch(number, lead.epoch, *has))
+        log_state = partition.end, partition.last_epoch, partition.removed.buried, partition.high, partition.settled
+        self.node.send(lead.leader, Fetch(number, lead.epoch, *log_state))
 
     def take_fetch(self, follower: NodeId, fetch: Fetch) -> None:
         """Handle a follower's fetch: reply at once if it lacks anything, else park the fetch."""
@@ -225,15 +238,15 @@ class Broker(Service):
         leading = self.leading.get(number)
         if leading is None or leading.lead.epoch != fetch.epoch:
             return
-        partition, asked = leading.partition, asked_by(fetch)
+        partition, echoed = leading.partition, asked_by(fetch)
         if partition.has_removed(fetch.end, fetch.last, buried=fetch.buried, settled=fetch.settled):
             batches = partition.since(partition.origin.first, AT_ONCE)
-            anew = Fetched(*asked, partition.high, batches, origin=partition.origin, removed=partition.removed)
-            self.node.send(follower, anew)
+            restart = Fetched(*echoed, partition.high, batches, origin=partition.origin, removed=partition.removed)
+            self.node.send(follower, restart)
             return
         fork = partition.fork(fetch.end, fetch.last)
         if fork is not None:
-            self.node.send(follower, Fetched(*asked, 0, fork=fork))
+            self.node.send(follower, Fetched(*echoed, 0, fork=fork))
             return
         leading.hears(follower, fetch.end, self.node.monotonic_ns())
         self.held[number][follower] = fetch
@@ -243,7 +256,7 @@ class Broker(Service):
     def answer_followers(self, number: int) -> None:
         """Reply to the parked fetches of followers that now lack something."""
         partition, held = self.partitions[number], self.held[number]
-        lacking = [one for one, fetch in held.items() if fetch.end < partition.end or fetch.high < partition.high]
+        lacking = [node for node, fetch in held.items() if fetch.end < partition.end or fetch.high < partition.high]
         for follower in lacking:
             fetch = held.pop(follower)
             batches = partition.behind(fetch.end, AT_ONCE)
@@ -254,24 +267,24 @@ class Broker(Service):
         number, partition = fetched.partition, self.partitions[fetched.partition]
         if not self.is_answer(leader, fetched, partition):
             return
-        news = [Saved(number, None, origin=fetched.origin)] if fetched.origin is not None else []
+        changes = [Saved(number, None, origin=fetched.origin)] if fetched.origin is not None else []
         if fetched.fork is not None:
-            news.append(Saved(number, None, partition.follow(fetched.fork)))
-        news += [Saved(number, batch) for batch in fetched.batches]
+            changes.append(Saved(number, None, partition.follow(fetched.fork)))
+        changes += [Saved(number, batch) for batch in fetched.batches]
         if fetched.origin is not None or partition.lacks(fetched.removed):
-            news.append(Saved(number, None, removed=fetched.removed))
-        for saved in news:
+            changes.append(Saved(number, None, removed=fetched.removed))
+        for saved in changes:
             carry_out(saved, partition)
-        self.disk.append(news)
+        self.disk.append(changes)
         partition.high = max(partition.high, min(fetched.high, partition.end))
         self.fetch(number)
 
     def is_answer(self, leader: NodeId, fetched: Fetched, partition: Partition) -> bool:
-        """Whether the reply is for the log as it is now, not for one that ended there before a truncation or reset."""
+        """Whether a reply is from the current leader and matches the log now, not before a truncation or reset."""
         lead = self.leads.get(fetched.partition)
-        asked = lead is not None and (lead.leader, lead.epoch) == (leader, fetched.epoch)
-        has = partition.end, partition.last_epoch, partition.removed.buried
-        return asked and (fetched.end, fetched.last, fetched.buried) == has
+        is_from_leader = lead is not None and (lead.leader, lead.epoch) == (leader, fetched.epoch)
+        log_state = partition.end, partition.last_epoch, partition.removed.buried
+        return is_from_leader and (fetched.end, fetched.last, fetched.buried) == log_state
 
     async def look_after(self) -> None:
         """Periodically retry unanswered fetches, update the in-sync sets, and remove old records and idle producers."""
@@ -307,14 +320,14 @@ class Broker(Service):
             self.spawn(self.propose(number, leading, wanted))
 
     async def propose(self, number: int, leading: Leading, wanted: Iterable[NodeId]) -> None:
-        """Ask the keeper to count these as in sync."""
+        """Propose `wanted` to the coordinator as the partition's in-sync set."""
         lead = leading.lead
         try:
             current = await self.call(
                 self.settings.keeper, "sync", f"{self.name}/{number}", (lead.version, tuple(wanted))
             )
         except Failed:
-            return  # the keeper may have agreed, so the proposal counts until a later version is known
+            return  # it may have been accepted, so the proposal counts until a later version is known
         finally:
             leading.proposing = False
         self.hear(number, Lead(*current))
@@ -322,17 +335,16 @@ class Broker(Service):
     # consumers
 
     async def on_read(self, key: str, value: Any) -> Value:
-        """Committed records of the partition `key`.
+        """Read committed records of the partition `key`.
 
         Args:
-            value: (offset of the first one, how long to wait for one in ns, whether open transactions hide the rest),
+            value: (first offset, how long to wait for a record in ns, whether to stop at the last stable offset),
                 optionally followed by the epoch of the last batch that the reader got, or 0.
 
         Returns: (the next offset, the high watermark, the parts that the reader sees), each part as (its first offset,
-            keys, values), followed by the epoch for the next read if one was given.
-
+        keys, values), followed by the epoch for the next read if one was given.
         Raises: Refused with "out-of-range" if the offset is before the log's start or after its end; with "diverged"
-            and a `Fork` if the log lacks the reader's last batch.
+        and a `Fork` if the log lacks the reader's last batch.
         """
         number = int(key)
         offset, wait_ns, only_committed, *epoch = value
@@ -353,7 +365,7 @@ class Broker(Service):
         return after, partition.high, parts, *(partition.epoch_before(after) for _ in epoch)
 
     async def check_position(self, number: int, offset: int, epoch: int = 0) -> None:
-        """Raise Refused if a reader has read what this log lacks: it was truncated, or another broker leads by now."""
+        """Raise Refused if a reader has seen records that this log lacks: it was truncated, or has a new leader."""
         leading, partition = self.leading[number], self.partitions[number]
         fork = partition.fork(offset, epoch) if epoch and offset >= partition.origin.first else None
         if fork is None and offset <= partition.end:
@@ -367,14 +379,16 @@ class Broker(Service):
         raise Refused("out-of-range") if fork is None else Refused("diverged", fork)
 
     async def on_bounds(self, key: str) -> Value:
-        """The first offset and the high watermark of the partition `key`. A new leader waits until it knows the
-        latter."""
+        """The first offset and the high watermark of the partition `key`.
+
+        A new leader waits until its high watermark covers all that earlier leaders may have committed.
+        """
         leading = self.leading_of(int(key))
         await self.reached(leading, leading.began)
         return leading.partition.origin.first, leading.partition.high
 
     def grows(self) -> dict[str | tuple[str | int, ...], int]:
-        """See `Actor.grows`: the high watermarks never fall."""
+        """The high watermarks, which must never decrease."""
         return {("high", number): partition.high for number, partition in self.partitions.items()}
 
     handlers: ClassVar = {Fetch: take_fetch, Fetched: take_fetched}

@@ -3,12 +3,13 @@
     self.consumer = Consumer(self, "log", "billing")
     while True:
         records = await self.consumer.poll()
-        ...  # what the records ask for
+        ...  # process the records
         await self.consumer.commit()
 
-A member sends heartbeats to the keeper even while it processes records. But if it does not poll within `poll_interval`,
-it may be hanging, and leaves the group by itself. Another member then gets its partitions, and reads all records since
-its last commit again. A static member only stops its heartbeats, and keeps its partitions until its session ends.
+A member sends heartbeats to the coordinator even while it processes records. But if it does not poll within
+`poll_interval`, it may be hanging, and leaves the group by itself. Another member then gets its partitions, and reads
+all records since its last commit again. A static member only stops its heartbeats, and keeps its partitions until its
+session ends.
 
 A position is an offset and the epoch of the last batch that was read. If an unclean election has truncated the
 partition before that offset, the leader notices it by the epoch, and the member goes back to where the logs diverge.
@@ -27,12 +28,12 @@ from splitbrain.actors.service import Service
 from splitbrain.actors.services.log.route import KEEPER, PAUSE_NS, Route
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings
 
-WAIT_NS = 100 * MS  # for new records, before a broker is asked again
-NOWHERE = -1  # in place of an offset, where a group has committed none
+WAIT_NS = 100 * MS  # the long poll: how long a broker waits for new records
+NOWHERE = -1  # stands for the offset where a group has committed none
 
 
 class GroupSettings(Settings, frozen=True):
-    """The times of a group, with the defaults of Kafka 2.8."""
+    """The settings of a consumer group, with the defaults of Kafka 2.8."""
 
     heartbeat_ns: DurationNs = 3 * SECOND  # between two heartbeats
     session_ns: DurationNs = 10 * SECOND  # a member that is silent for this long is evicted
@@ -44,14 +45,16 @@ class GroupSettings(Settings, frozen=True):
     reset: Literal["earliest", "latest"] = "earliest"  # where to start, also if the next record was removed
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [(name, "there must be 1 at least") for name in ("poll_records", "faster") if getattr(self, name) < 1]
+        problems = [
+            (name, "there must be 1 at least") for name in ("poll_records", "faster") if getattr(self, name) < 1
+        ]
         if self.heartbeat_ns < self.faster * MS:
-            found.append(("heartbeat_ns", "divided by `faster` it must be 1ms at least"))
+            problems.append(("heartbeat_ns", "divided by `faster` it must be 1ms at least"))
         if self.session_ns < 3 * self.heartbeat_ns:
-            found.append(("session_ns", "a single late message must not end it: at least three heartbeats"))
+            problems.append(("session_ns", "a single late message must not end it: at least three heartbeats"))
         if self.poll_interval_ns <= 0:
-            found.append(("poll_interval_ns", "it must be above 0"))
-        return found
+            problems.append(("poll_interval_ns", "it must be above 0"))
+        return problems
 
 
 class Record(NamedTuple):
@@ -68,11 +71,11 @@ Commit: TypeAlias = tuple[int, int, int]
 
 
 class Held:
-    """A partition that a member reads."""
+    """A member's read position and buffered records in a partition that it holds."""
 
     def __init__(self, since: int, offset: int, epoch: int = 0) -> None:
         self.since = since  # the group's generation in which the member got it
-        self.next = offset  # where the next read begins; below 0: at the end, wherever that is
+        self.next = offset  # where the next read begins; below 0: at the log's end
         self.epoch = epoch  # of the last batch before `next`; 0: unknown
         self.high = offset  # the high watermark at the last read
         self.lag = -1  # records behind `high` at the last `Lagged`; -1: there was none yet
@@ -83,7 +86,7 @@ class Held:
 
     @property
     def done(self) -> int:
-        """The offset before which `poll` has returned everything. Marks and removed records are skipped."""
+        """The offset before which `poll` has returned everything. Markers and removed records are skipped."""
         return self.records[0].offset if self.records else self.next
 
 
@@ -101,9 +104,12 @@ class Consumer:
         keeper: str = KEEPER,
         commit_on_revoke: bool = False,
     ) -> None:
-        """Args:
-        committed: whether it reads only what transactions have committed.
-        commit_on_revoke: whether `poll` commits what earlier polls have returned before it gives up a partition.
+        """Create a consumer of the service `log`. It joins `group` at its first poll.
+
+        Args:
+            committed: whether it reads only what transactions have committed.
+            keeper: the coordinator service.
+            commit_on_revoke: whether `poll` commits what earlier polls have returned before it gives up a partition.
         """
         self.service = service
         self.route = Route(service, log)
@@ -157,12 +163,14 @@ class Consumer:
         """Send one heartbeat, and take the assignment from its reply."""
         settings = self.settings
         static = f"{self.service.node.id}" if settings.static else ""
-        holds = tuple({**self.holds, **self.given})  # the next poll takes what was given, perhaps before the reply
+        holds = tuple({**self.holds, **self.given})  # the next poll may take the assignment before the reply
         session_ns = settings.session_ns // settings.faster
         heartbeat = (name, static, session_ns, number, self.route.partitions, settings.eager, holds)
-        given = await self.service.call(self.keeper, "attend", self.group, heartbeat, timeout_ns=self.beat_timeout_ns)
+        assignment = await self.service.call(
+            self.keeper, "attend", self.group, heartbeat, timeout_ns=self.beat_timeout_ns
+        )
         if self.name == name:
-            self.given = {share[0]: share[1:] for share in given}
+            self.given = {share[0]: share[1:] for share in assignment}
             self.news.end()
 
     def leave(self) -> None:
@@ -174,7 +182,7 @@ class Consumer:
         self.resign()
 
     def resign(self) -> None:
-        """Send the keeper a leave request, if it is a member."""
+        """Send the coordinator a leave request, if this consumer is a member."""
         if not self.name:
             return
         self.service.call(self.keeper, "leave", self.group, self.name)
@@ -196,7 +204,7 @@ class Consumer:
         """
         self.polling = True
         self.tell_lag()
-        over = self.service.sleep(wait_ns) if wait_ns else self.service.promise()
+        timeout = self.service.sleep(wait_ns) if wait_ns else self.service.promise()
         try:
             while True:
                 await self.route.find()
@@ -214,8 +222,8 @@ class Consumer:
                         self.service.spawn(self.read(number, held))
                 if self.news.done:
                     self.news = self.service.promise()
-                await self.service.first([self.news, over])
-                if over.done:
+                await self.service.first([self.news, timeout])
+                if timeout.done:
                     return []
         finally:
             self.polling, self.polled_ns = False, self.service.node.monotonic_ns()
@@ -242,7 +250,7 @@ class Consumer:
             held = self.holds.pop(number)
             if held.is_in_work:
                 self.lost.append((number, held.since, held.done))
-        first = 0 if self.settings.reset == "earliest" else NOWHERE  # without a commit
+        first = 0 if self.settings.reset == "earliest" else NOWHERE  # the offset to use without a commit
         for number, (since, offset, *epoch) in self.given.items():
             self.holds.setdefault(number, Held(since, max(first, offset), *epoch))
         if lost:
@@ -271,14 +279,14 @@ class Consumer:
                     await self.read_elsewhere(number, held)
                 elif why.error == "diverged":
                     self.go_back(number, held, why.value)
-                continue  # else the route has paused
+                continue  # `Route.ask` has already paused if the leader may have changed
             held.records.extend(
-                Record(number, first + place, key, value)
+                Record(number, first + index, key, value)
                 for first, keys, values in parts
-                for place, (key, value) in enumerate(zip(keys, values, strict=True))
-                if key is not None and first + place >= begin
+                for index, (key, value) in enumerate(zip(keys, values, strict=True))
+                if key is not None and first + index >= begin
             )
-            if self.polling and self.holds.get(number) is held:  # it may have passed marks or aborted records
+            if self.polling and self.holds.get(number) is held:  # it may have skipped markers or aborted records
                 self.report_progress(number, held.done)
         held.reading = False
         self.news.end()
@@ -312,7 +320,7 @@ class Consumer:
         self.tell_lag()
 
     def request_for(self, commits: tuple[Commit, ...]) -> tuple[Any, ...]:
-        """What the keeper needs to commit offsets: see `Members.offsets`."""
+        """Build the value of a commit request: the arguments of `Members.offsets`, from `member` on."""
         self.serial += 1
         epochs = tuple(self.holds[number].epoch if number in self.holds else 0 for number, _, _ in commits)
         return self.name, commits, self.serial, epochs
@@ -333,7 +341,7 @@ class Consumer:
         """The offsets for a producer to commit with its transaction, with the group's name first; () if there are none.
 
         They cover all records that `poll` has returned since the last call. If one of their partitions has been
-        reassigned, the keeper refuses the whole transaction.
+        reassigned, the coordinator refuses the whole transaction.
         """
         is_in_work = bool(self.lost) or any(held.is_in_work for held in self.holds.values())
         commits = *self.lost, *self.commits()

@@ -1,7 +1,7 @@
 """A group of consumers: each partition is read by one of them at a time.
 
-Each heartbeat of a member lists the partitions that it holds, and the keeper's reply lists those that it may hold. The
-member gives up revoked partitions at its next poll, and only then does another member get them. With `eager`, all
+Each heartbeat of a member lists the partitions that it holds, and the coordinator's reply lists those that it may hold.
+The member gives up revoked partitions at its next poll, and only then does another member get them. With `eager`, all
 members first give up all partitions whenever one joins or leaves.
 
 Each join or leave begins a new generation. A commit is fenced unless the member still holds the partition, since the
@@ -23,14 +23,14 @@ class Holder(NamedTuple):
 
 
 class Member(NamedTuple):
-    """A consumer."""
+    """A member of a consumer group."""
 
     static: str  # the name that it keeps when it restarts, or ""
     session_ns: int  # how long it may be silent
 
 
 class Group:
-    """What the keeper knows of a group."""
+    """The coordinator's state of a consumer group: its members and the assignment of partitions."""
 
     def __init__(self, partitions: int) -> None:
         self.partitions = partitions
@@ -59,15 +59,15 @@ class Group:
     def join(self, member: str, static: str, session_ns: int) -> None:
         """Add a member. One that returns under its static name gets its former partitions."""
         new = Member(static, session_ns)
-        before = next((one for one, known in self.members.items() if static and known.static == static), None)
-        if before is None:
+        former = next((name for name, entry in self.members.items() if static and entry.static == static), None)
+        if former is None:
             self.members[member] = new
             self.share_out()
             return
-        self.members = {(member if one == before else one): known for one, known in self.members.items()}
+        self.members = {(member if name == former else name): entry for name, entry in self.members.items()}
         self.members[member] = new
-        self.targets = {number: member if one == before else one for number, one in self.targets.items()}
-        self.give_up(before, ())
+        self.targets = {number: member if name == former else name for number, name in self.targets.items()}
+        self.give_up(former, ())
 
     def leave(self, member: str) -> None:
         """Remove a member that has left or timed out."""
@@ -82,9 +82,9 @@ class Group:
         if not members:
             self.targets = {}
             return
-        for place, member in enumerate(members):
-            most = (self.partitions + len(members) - 1 - place) // len(members)
-            shares[member] = [number for number, one in sorted(self.targets.items()) if one == member][:most]
+        for index, member in enumerate(members):
+            quota = (self.partitions + len(members) - 1 - index) // len(members)
+            shares[member] = [number for number, target in sorted(self.targets.items()) if target == member][:quota]
         free = sorted({*range(self.partitions)} - {number for share in shares.values() for number in share})
         for number in free:
             min(shares.values(), key=len).append(number)
@@ -98,7 +98,7 @@ class Group:
         }
 
     def given(self, member: str, *, eager: bool) -> dict[int, int]:
-        """The partitions that a member may hold from now on, and since which generation."""
+        """Assign a member its free target partitions. Returns all that it may hold: partition -> since generation."""
         if eager and any(holder.generation < self.generation for holder in self.holders.values()):
             return {}
         for number, target in self.targets.items():

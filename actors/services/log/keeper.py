@@ -1,4 +1,4 @@
-"""The keeper of a partitioned log, on one server or on several by Raft.
+"""The coordinator of a partitioned log (the system `keeper`), on one server or replicated by Raft.
 
 It tracks the leader of each partition (`leaders.py`), the consumers and their offsets (`members.py`), and the outcomes
 of producers' transactions (`producers.py`).
@@ -13,7 +13,7 @@ from splitbrain.actors.services.log.producers import Producers
 
 
 class Keeper(Producers):
-    """One server of it, or the leader of several."""
+    """The coordinator: Kafka's controller, group coordinator and transaction coordinator in one service."""
 
     settings_type = KeeperSettings
     only_coordinates = True

@@ -1,11 +1,11 @@
 """Picks the leader of each partition of a log, and tracks its in-sync replicas.
 
-Brokers send heartbeats to the keeper. When a leader falls silent, another in-sync replica takes over. A leader that has
-restarted continues under a new epoch, which voids its earlier proposals.
+Brokers send heartbeats to the coordinator. When a leader falls silent, another in-sync replica takes over. A leader
+that has restarted continues under a new epoch, which voids its earlier proposals.
 
-Nothing is committed while fewer than `min_in_sync` replicas are in sync. So the replicas that leave such a set, or
-whose leaving makes it so small, still have all committed records, and are **eligible** to lead. A broker that returns
-with a new disk is neither in sync nor eligible until it has caught up.
+Nothing is committed while fewer than `min_in_sync` replicas are in sync. So replicas that leave a set that is too
+small, or make it too small by leaving, still have all committed records, and are **eligible** to lead. A broker that
+returns with a new disk is neither in sync nor eligible until it has caught up.
 
 Source: Kafka's improvement proposal 966.
 """
@@ -25,28 +25,28 @@ LEAD = "lead/"  # LOG/PARTITION -> `Lead`
 BROKER = "broker/"  # node -> its incarnation
 DISK = "disk/"  # node -> its `disk_id`
 ELIGIBLE = "eligible/"  # LOG/PARTITION -> the replicas that have all committed records, though they are not in sync
-MIN_IN_SYNC = "min-in-sync/"  # log -> that setting of its brokers
+MIN_IN_SYNC = "min-in-sync/"  # log -> its brokers' setting `min_in_sync`
 
 
 class KeeperSettings(HeartbeatSettings, frozen=True):
-    """The settings of the keeper."""
+    """The settings of the coordinator."""
 
     unclean: bool = False  # whether an out-of-sync replica may lead if no other is left, which loses records
     transaction_ns: DurationNs = 10 * SECOND  # a transaction open for longer is aborted, since it blocks readers
 
 
 class Leaders(Heartbeats):
-    """The part of the keeper that picks leaders."""
+    """The part of the coordinator that picks leaders."""
 
     settings: KeeperSettings
 
     def start(self) -> None:
         super().start()
-        self.leads: dict[str, dict[int, Lead]] = defaultdict(dict)  # of each log
+        self.leads: dict[str, dict[int, Lead]] = defaultdict(dict)  # log -> partition -> `Lead`
         for name, lead in self.under(LEAD):
             log, _, number = name.rpartition("/")
             self.leads[log][int(number)] = Lead(*lead)
-        self.replicas: dict[str, Sequence[tuple[NodeId, ...]]] = {}  # of each log's partitions
+        self.replicas: dict[str, Sequence[tuple[NodeId, ...]]] = {}  # log -> the replicas of each partition
         self.news: dict[str, Promise] = {}  # by log: resolved at the next change of a `Lead`
         self.spawn(self.look_after_brokers())
 
@@ -59,19 +59,21 @@ class Leaders(Heartbeats):
 
         Returns: the `Lead` of each partition, as soon as one is new to the broker, or after one heartbeat interval.
         """
-        replicas, incarnation, known, *more = value
-        disk, min_in_sync = more or (0, 1)
+        replicas, incarnation, version_sum, *optional = value
+        disk, min_in_sync = optional or (0, 1)
         broker = self.request.client
         self.heard_ns[broker] = self.node.monotonic_ns()
         self.replicas[log] = replicas
         if not self.leads[log]:
             self.write({MIN_IN_SYNC + log: min_in_sync})
-            self.change(log, {number: Lead(1, 1, those[0], those) for number, those in enumerate(replicas)})
+            self.change(log, {number: Lead(1, 1, brokers[0], brokers) for number, brokers in enumerate(replicas)})
         self.check_disk(log, broker, disk)
-        if incarnation > self.rows.get(f"{BROKER}{broker}", 0):  # else a late copy
+        if incarnation > self.rows.get(
+            f"{BROKER}{broker}", 0
+        ):  # else it has not restarted, or this is a late duplicate
             self.write({f"{BROKER}{broker}": incarnation})
             self.lead_anew(log, broker)
-        if sum(lead.version for lead in self.leads[log].values()) <= known:
+        if sum(lead.version for lead in self.leads[log].values()) <= version_sum:
             news = self.news.setdefault(log, self.promise())
             await self._engine.without_worker(self.first([news, self.sleep(self.settings.beat_every_ns)]))
         return tuple(self.leads[log][number] for number in range(len(replicas)))
@@ -79,30 +81,32 @@ class Leaders(Heartbeats):
     def check_disk(self, log: str, broker: NodeId, disk: int) -> None:
         """Note a broker's disk. If it is a new one, begin an epoch without the broker in each of its partitions.
 
-        The new epoch voids what leaders know of its old log. A broker that was never heard has had no records.
+        The new epoch voids what leaders know of its old log. At its first heartbeat a broker has no records to lose.
         """
-        known: Any = self.rows.get(f"{DISK}{broker}")
-        if known is None:
+        last_disk: Any = self.rows.get(f"{DISK}{broker}")
+        if last_disk is None:
             self.write({f"{DISK}{broker}": disk})
-        elif disk > known:
-            held = [number for number, those in enumerate(self.replicas[log]) if broker in those and len(those) > 1]
+        elif disk > last_disk:
+            held = [
+                number for number, brokers in enumerate(self.replicas[log]) if broker in brokers and len(brokers) > 1
+            ]
             self.change(log, {number: self.without_broker(log, number, broker) for number in held}, emptied=broker)
-            self.write({f"{DISK}{broker}": disk})  # last: a keeper that fails before it must do all this again
+            self.write({f"{DISK}{broker}": disk})  # last, so that a crash before this repeats the change
 
     def without_broker(self, log: str, number: int, broker: NodeId) -> Lead:
         """A partition's next epoch, in which a broker is not in sync. It has no leader if no other has all records."""
         lead = self.leads[log][number]
-        in_sync = tuple(one for one in lead.in_sync if one != broker)
-        candidates = in_sync or tuple(one for one in self.eligible(log, number) if one != broker)
+        in_sync = tuple(replica for replica in lead.in_sync if replica != broker)
+        candidates = in_sync or tuple(replica for replica in self.eligible(log, number) if replica != broker)
         if not candidates:
             return next_leader(lead, NOBODY, ())
-        leader = max(candidates, key=lambda one: (one == lead.leader, self.is_alive(one)))
+        leader = max(candidates, key=lambda replica: (replica == lead.leader, self.is_alive(replica)))
         return next_leader(lead, leader, in_sync or (leader,))
 
     def eligible(self, log: str, number: int) -> tuple[NodeId, ...]:
         """The replicas of a partition that are not in sync, but have all committed records."""
-        found: Any = self.rows.get(f"{ELIGIBLE}{log}/{number}", ())
-        return tuple(found)
+        replicas: Any = self.rows.get(f"{ELIGIBLE}{log}/{number}", ())
+        return tuple(replicas)
 
     def lead_anew(self, log: str, broker: NodeId) -> None:
         """Begin a new epoch of each partition that a restarted broker leads."""
@@ -135,7 +139,7 @@ class Leaders(Heartbeats):
         number, (version, in_sync) = int(name), value
         lead = self.lead_of(key)
         if self.is_current(lead, version) and lead.leader == self.request.client:
-            alive = tuple(one for one in in_sync if one == lead.leader or self.is_alive(one))
+            alive = tuple(replica for replica in in_sync if replica == lead.leader or self.is_alive(replica))
             self.change(log, {number: lead._replace(version=lead.version + 1, in_sync=alive)})
         else:
             self.confirm()
@@ -180,7 +184,7 @@ class Leaders(Heartbeats):
     def without_the_silent(self, log: str, number: int) -> Lead:
         """A partition's `Lead` without silent brokers. A silent leader stays if no other has all committed records."""
         lead = self.leads[log][number]
-        alive = tuple(one for one in lead.in_sync if self.is_alive(one))
+        alive = tuple(replica for replica in lead.in_sync if self.is_alive(replica))
         if alive and alive == lead.in_sync:
             return lead
         if lead.leader in alive:
@@ -188,7 +192,7 @@ class Leaders(Heartbeats):
         if alive:
             return next_leader(lead, alive[0], alive)
         unclean = self.replicas[log][number] if self.settings.unclean and log in self.replicas else ()
-        others = [one for one in (*self.eligible(log, number), *unclean) if self.is_alive(one)]
+        others = [replica for replica in (*self.eligible(log, number), *unclean) if self.is_alive(replica)]
         return next_leader(lead, others[0], (others[0],)) if others else lead
 
 

@@ -1,4 +1,4 @@
-"""Servers that carry out transactions on a log, each of which reads some records and writes others.
+"""Servers that run transactions on a log, each of which reads some records and writes others.
 
 A transaction is a list of steps: `("send", partition, value)` is answered with `("send", partition, (offset, value))`,
 and `("poll",)` with `("poll", partition, ((offset, value), ...))`, or with itself if there was nothing. The sent
@@ -19,22 +19,22 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
 
 
 class LogClientSettings(ServiceSettings, frozen=True):
-    """The settings of these servers."""
+    """The settings of servers that run transactions on a log."""
 
     log: str = "log"  # the service that they read and write
-    group: GroupSettings = GroupSettings()  # the times of their group
+    group: GroupSettings = GroupSettings()  # the settings of their consumer group
     wait_ns: DurationNs = 20 * MS  # how long each poll waits for records
     patience_ns: DurationNs = 1 * SECOND  # how long a batch is retried
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [(f"group.{field}", why) for field, why in self.group.problems()]
-        found += [("wait_ns", "it must be above 0")] if self.wait_ns <= 0 else []
-        return super().problems() + found
+        problems = [(f"group.{field}", why) for field, why in self.group.problems()]
+        problems += [("wait_ns", "it must be above 0")] if self.wait_ns <= 0 else []
+        return super().problems() + problems
 
 
 class LogClient(Service):
-    """One server. It runs one transaction at a time."""
+    """A transactional consumer and producer. It runs one transaction at a time."""
 
     settings_type = LogClientSettings
     settings: LogClientSettings
@@ -54,25 +54,25 @@ class LogClient(Service):
 
     async def on_txn(self, _: str, steps: Any) -> Value:
         """Run a transaction. Raises Refused if it had no effect."""
-        before, mine = self.last, self.promise()
-        self.last = mine
+        previous, finished = self.last, self.promise()
+        self.last = finished
         try:
-            await before
+            await previous
             if self.node.monotonic_ns() >= self.request.until_ns:
                 raise Busy("too-late")
             return await self.carry_out(steps)
         finally:
-            mine.end()
+            finished.end()
 
     def refuse_copy(self, command: Command) -> None:
-        """Kept for subclasses that call it: the engine answers copies."""
+        """Do nothing: the engine answers duplicates. Kept for subclasses that call it."""
 
     async def carry_out(self, steps: Any) -> Value:
-        """Carry out all steps, one after another, then commit them."""
+        """Run the steps in order, then commit them."""
         answers, command = list[Any](), self.request.command
         try:
-            for name, *given in steps:
-                answers.append((name, *(await self.send(*given) if name == "send" else await self.poll())))
+            for name, *arguments in steps:
+                answers.append((name, *(await self.send(*arguments) if name == "send" else await self.poll())))
             await self.producer.commit(self.consumer.done(), request=(command.process, command.serial))
         except Failed as why:
             await self.producer.abort()
@@ -87,6 +87,8 @@ class LogClient(Service):
         return partition, (offset, value)
 
     async def poll(self) -> tuple[Any, ...]:
-        """Read some records of one partition, if any come soon."""
+        """Read some records of one partition, if any arrive within `wait`."""
         records = await self.consumer.poll(self.settings.wait_ns)
-        return (str(records[0].partition), tuple((one.offset, one.value) for one in records)) if records else ()
+        return (
+            (str(records[0].partition), tuple((record.offset, record.value) for record in records)) if records else ()
+        )

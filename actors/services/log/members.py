@@ -1,4 +1,4 @@
-"""The part of the keeper that tracks the members and the committed offsets of consumer groups."""
+"""The part of the coordinator that tracks the members and the committed offsets of consumer groups."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -13,14 +13,14 @@ from splitbrain.actors.settings import MS
 GROUP = "group/"  # group -> `Group.row`
 OFFSET = "offset/"  # GROUP/PARTITION -> the next offset that the group is to read
 COMMIT = "commit/"  # GROUP/PARTITION -> (member, serial, epoch) of the commit of that offset
-LOOKS_EVERY_NS = 10 * MS  # for members that are silent
+LOOKS_EVERY_NS = 10 * MS  # interval of the check for expired sessions
 
 
 class Members(RowsService):
-    """See `groups.py`."""
+    """Serves the heartbeats, leave requests and offset commits of consumers. `groups.py` has the assignment rules."""
 
     def start(self) -> None:
-        """See `Actor.start`: every member's session timeout starts afresh."""
+        """Load the groups. Every member's session timeout starts afresh."""
         super().start()
         self.groups = {name: Group.of(row) for name, row in self.under(GROUP)}
         self.until_ns: dict[tuple[str, str], int] = {}  # (group, member) -> end of its session
@@ -49,14 +49,16 @@ class Members(RowsService):
             if number > 1:
                 raise Refused("unknown-member")
             group.join(member, static, session_ns)
-        if number > self.beats.get((name, member), 0):  # else it is a late copy
+        if number > self.beats.get((name, member), 0):  # else it is a late duplicate
             self.beats[name, member] = number
             self.hear_member(name, member)
             group.give_up(member, holds)
-        given = group.given(member, eager=eager)
+        assignment = group.given(member, eager=eager)
         self.keep(name, before)
-        found: Any = tuple((one, since, *self.position(name, one)) for one, since in given.items())
-        return found  # type: ignore[no-any-return]
+        reply: Any = tuple(
+            (partition, since, *self.position(name, partition)) for partition, since in assignment.items()
+        )
+        return reply  # type: ignore[no-any-return]
 
     def position(self, name: str, number: int) -> tuple[Value, ...]:
         """A group's committed offset in a partition, or -1, and its epoch if that is known."""
@@ -87,23 +89,23 @@ class Members(RowsService):
         serial: int = 0,
         epochs: Sequence[int] = (),
     ) -> dict[str, Value]:
-        """The rows of offsets that a member commits. An offset falls if its partition was truncated.
+        """The rows that store a member's commit. An offset may decrease if its partition was truncated.
 
         Args:
             commits: each as (partition, since which generation it is held, next offset).
-            serial: grows with each commit of the member, so that late copies change nothing.
+            serial: grows with each commit of the member, so that late duplicates change nothing.
             epochs: for each commit, the epoch of the last batch that was read; 0: unknown.
         """
         if name not in self.groups:
             raise Refused("fenced")
         self.groups[name].fence(member, commits)
-        found: dict[str, Any] = {}
+        rows: dict[str, Any] = {}
         for (number, _, offset), epoch in zip(commits, epochs or [0] * len(commits), strict=True):
             key = f"{name}/{number}"
             last: Any = self.rows.get(COMMIT + key)
             if last is None or last[0] != member or (serial, offset) > (last[1], self.rows[OFFSET + key]):
-                found |= {OFFSET + key: offset, COMMIT + key: (member, serial, epoch)}
-        return found
+                rows |= {OFFSET + key: offset, COMMIT + key: (member, serial, epoch)}
+        return rows
 
     async def look_after_members(self) -> None:
         """Periodically evict members whose session has expired."""
@@ -112,7 +114,7 @@ class Members(RowsService):
             now_ns = self.node.monotonic_ns()
             for (name, member), until_ns in list(self.until_ns.items()):
                 if until_ns <= now_ns:
-                    if member in self.groups[name].members:  # else it is back under its static name
+                    if member in self.groups[name].members:  # else it has rejoined under its static name
                         self.node.emit(Evicted(name, member, "silent"))
                     self.drop(name, member)
 
@@ -126,7 +128,7 @@ class Members(RowsService):
             self.keep(name, before)
 
     def keep(self, name: str, before: Any) -> None:
-        """Write a group if it has changed."""
+        """Store a group if it differs from the row `before`, and emit `Rebalanced` for a new generation."""
         group = self.groups[name]
         if group.row != before:
             self.write({GROUP + name: group.row})

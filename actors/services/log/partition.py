@@ -1,4 +1,4 @@
-"""One replica of a partition: batches of records in the order in which its leaders took them.
+"""One replica of a partition: batches of records in the order in which its leaders appended them.
 
 A record's offset is its position, and does not change when other records are removed. A batch names its producer, so
 that each replica can detect duplicates and knows which transactions are open.
@@ -15,7 +15,7 @@ from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Message, Value
 
 Kind: TypeAlias = Literal["plain", "open", "commit", "abort"]
-"""Records, records of a transaction, or the mark that ends one."""
+"""A batch holds plain records, records of a transaction (`open`), or the marker that commits or aborts one."""
 
 NOBODY = -1
 """The producer id of batches that have no serial numbers."""
@@ -25,14 +25,14 @@ class Batch(Message, frozen=True):
     """Records that were written together. A removed record keeps its offset, with the key None."""
 
     first: int  # offset
-    epoch: int  # of the leader that took it
+    epoch: int  # of the leader that appended it
     producer: int
-    life: int  # the producer's epoch; earlier ones are fenced
-    serial: int  # of the first record, among those that this life has written to the partition
+    life: int  # the producer epoch; earlier ones are fenced
+    serial: int  # of the first record, counted per producer epoch and partition
     kind: Kind
     keys: tuple[str | None, ...]
     values: tuple[Value, ...]
-    at_ns: int = 0  # when that leader took it, by its clock
+    at_ns: int = 0  # when that leader appended it, by its wall clock
     gap: int = 0  # offsets after its records whose batches were removed
 
     @property
@@ -42,7 +42,7 @@ class Batch(Message, frozen=True):
 
 
 class Written(NamedTuple):
-    """A producer's last batch."""
+    """A partition's state of one producer, from its last batch. `life` is the producer epoch."""
 
     life: int
     serial: int  # of that batch
@@ -66,11 +66,11 @@ class Origin(NamedTuple):
 
 
 class Removed(NamedTuple):
-    """What a leader has removed."""
+    """How far retention and compaction have removed records, as offsets."""
 
-    start: int = 0  # all before this offset
+    start: int = 0  # all records before this offset
     compacted: int = 0  # before this offset, all but the last record of each key
-    buried: int = 0  # before this offset, deletions too
+    buried: int = 0  # before this offset, tombstones too
 
 
 FIRST = attrgetter("first")
@@ -93,21 +93,23 @@ class Partition:
         self.end = origin.first  # the next record's offset
         self.written: dict[int, Written] = dict(origin.writers)
         self.open: dict[int, int] = {}  # producer -> the first offset of its open transaction
-        self.aborted: set[tuple[int, int]] = set()  # transactions, as (producer, life)
+        self.aborted: set[tuple[int, int]] = set()  # transactions, as (producer id, producer epoch)
 
     # writing
 
     def copy_of(self, producer: int, life: int, serial: int) -> int | None:
-        """The offset of the original if this batch is a duplicate, else None. Raises Refused if it must not be
-        written."""
-        known = self.written.get(producer)
-        if producer == NOBODY or known is None:
+        """The offset of the original if this batch is a duplicate, else None.
+
+        Raises: Refused if the producer epoch `life` is fenced, or the serial is out of order.
+        """
+        last = self.written.get(producer)
+        if producer == NOBODY or last is None:
             return None
-        if life < known.life:
+        if life < last.life:
             raise Refused("fenced")
-        if life == known.life and serial == known.serial < known.next:
-            return known.first
-        if serial != (known.next if life == known.life else 0):
+        if life == last.life and serial == last.serial < last.next:
+            return last.first
+        if serial != (last.next if life == last.life else 0):
             raise Refused("out-of-order")
         return None
 
@@ -120,14 +122,14 @@ class Partition:
 
     def note(self, batch: Batch) -> None:
         """Update the state of the batch's producer and transaction."""
-        producer, life = batch.producer, batch.life
+        producer, producer_epoch = batch.producer, batch.life
         if producer == NOBODY:
             return
         self.written[producer] = written_by(batch)
         if batch.kind in ("commit", "abort"):
             self.open.pop(producer, None)
             if batch.kind == "abort":
-                self.aborted.add((producer, life))
+                self.aborted.add((producer, producer_epoch))
         elif batch.kind == "open":
             self.open.setdefault(producer, batch.first)
 
@@ -155,14 +157,14 @@ class Partition:
 
     def fork(self, end: int, epoch: int) -> Fork | None:
         """Where a log that ends at `end` with a batch of `epoch` diverges from this one; None if it does not."""
-        own = self.until(epoch)
-        return None if end == 0 or (own.epoch == epoch and end <= own.end) else own
+        shared = self.until(epoch)
+        return None if end == 0 or (shared.epoch == epoch and end <= shared.end) else shared
 
     def until(self, epoch: int) -> Fork:
         """The last epoch in this log that is at most `epoch`, and where it ends."""
-        place = bisect_right(self.batches, epoch, key=EPOCH)
-        if place:
-            return Fork(self.batches[place - 1].epoch, self.batches[place - 1].end)
+        index = bisect_right(self.batches, epoch, key=EPOCH)
+        if index:
+            return Fork(self.batches[index - 1].epoch, self.batches[index - 1].end)
         return Fork(self.origin.epoch, self.origin.first) if self.origin.epoch <= epoch else Fork(0, 0)
 
     def epoch_before(self, offset: int) -> int:
@@ -178,9 +180,9 @@ class Partition:
         """Whether this log has removed something that a follower needs, so that the follower must start over.
 
         Args:
-            end, epoch: as `fork` has them.
-            buried: before this offset it has no record whose deletion it may have missed.
-            settled: before this offset it knows how all transactions have ended.
+            end, epoch: where the follower's log ends, and the epoch of its last batch.
+            buried: before this offset the follower has no record whose tombstone it may have missed.
+            settled: before this offset the follower knows how all transactions have ended.
         """
         lacks_deletion = buried < self.removed.buried and 0 < end < self.removed.buried
         lacks_mark = settled < end < self.removed.compacted
@@ -195,7 +197,7 @@ class Partition:
     def remove(self, removed: Removed) -> None:
         """Remove what the leader has removed.
 
-        Compaction waits until this replica has the whole range, and the marks of the transactions in it.
+        Compaction waits until this replica has the whole range, and the markers of the transactions in it.
         """
         before = self.removed
         self.removed = Removed(max(before.start, removed.start), before.compacted, max(before.buried, removed.buried))
@@ -206,33 +208,33 @@ class Partition:
 
     def drop(self, start: int) -> None:
         """Remove the batches that end before an offset."""
-        count = next((place for place, batch in enumerate(self.batches) if batch.end > start), len(self.batches))
+        count = next((index for index, batch in enumerate(self.batches) if batch.end > start), len(self.batches))
         if not count:
             return
         dropped, self.batches = self.batches[:count], self.batches[count:]
         writers = dict(self.origin.writers) | {
-            one.producer: written_by(one) for one in dropped if one.producer != NOBODY
+            batch.producer: written_by(batch) for batch in dropped if batch.producer != NOBODY
         }
-        known = tuple((producer, written) for producer, written in writers.items() if producer in self.written)
-        self.origin = Origin(dropped[-1].end, dropped[-1].epoch, known)
+        remembered = tuple((producer, written) for producer, written in writers.items() if producer in self.written)
+        self.origin = Origin(dropped[-1].end, dropped[-1].epoch, remembered)
         self.forget_aborted()
 
     def compact(self, until: int) -> None:
-        """Before an offset, keep only the last record of each key, and drop deletions before `removed.buried`.
+        """Before an offset, keep only the last record of each key, and drop tombstones before `removed.buried`.
 
         Each producer's last batch there is kept even if empty, so that replicas can detect its duplicates.
         """
-        count = next((place for place, batch in enumerate(self.batches) if batch.end > until), len(self.batches))
+        count = next((index for index, batch in enumerate(self.batches) if batch.end > until), len(self.batches))
         last = self.last_ones(self.batches[:count])
         writers = {batch.producer: batch.first for batch in self.batches[:count]}  # later ones may be truncated
         kept: list[Batch] = []
         self.left = 0
         for batch in self.batches[:count]:
-            one = without(batch, last, self.removed.buried)
-            left = len(one.keys) - one.keys.count(None)
+            compacted = without(batch, last, self.removed.buried)
+            left = len(compacted.keys) - compacted.keys.count(None)
             self.left += left
             if left or (batch.producer in self.written and writers[batch.producer] == batch.first):
-                kept.append(one)
+                kept.append(compacted)
             elif kept and kept[-1].epoch == batch.epoch:
                 at_ns = max(kept[-1].at_ns, batch.at_ns)
                 kept[-1] = replace(kept[-1], gap=batch.end - kept[-1].first - len(kept[-1].keys), at_ns=at_ns)
@@ -258,16 +260,16 @@ class Partition:
         return self.origin.first <= offset <= self.end
 
     def since(self, offset: int, most: int | None = None) -> tuple[Batch, ...]:
-        """Batches from an offset on, until they have so many records."""
-        place = max(0, bisect_right(self.batches, offset, key=FIRST) - 1)
-        found, records = [], 0
-        while place < len(self.batches) and (most is None or records < most):
-            batch = self.batches[place]
+        """The batches from an offset on, until they hold at least `most` records."""
+        index = max(0, bisect_right(self.batches, offset, key=FIRST) - 1)
+        batches, records = [], 0
+        while index < len(self.batches) and (most is None or records < most):
+            batch = self.batches[index]
             if batch.end > offset:
-                found.append(batch)
+                batches.append(batch)
                 records += len(batch.keys)
-            place += 1
-        return tuple(found)
+            index += 1
+        return tuple(batches)
 
     def visible(self, offset: int, end: int, most: int, *, only_committed: bool) -> tuple[int, Any]:
         """What a reader sees from an offset to `end`: (the next offset, parts as (first offset, keys, values))."""
@@ -280,10 +282,9 @@ class Partition:
         return batches[-1].end if batches else offset, parts
 
     def behind(self, end: int, most: int) -> tuple[Batch, ...]:
-        """The batches that a follower lacks whose log ends at `end`. That may be inside a gap that compaction left
-        here."""
-        found = self.since(end, most)
-        return (empty(found[0], end), *found[1:]) if found and found[0].first < end else found
+        """The batches that a follower lacks if its log ends at `end`, which may be inside a gap left by compaction."""
+        batches = self.since(end, most)
+        return (empty(batches[0], end), *batches[1:]) if batches and batches[0].first < end else batches
 
     @property
     def settled(self) -> int:
@@ -301,28 +302,28 @@ class Partition:
 
 
 def written_by(batch: Batch) -> Written:
-    """The producer's state after this batch. A mark advances its life, so that late batches are refused."""
+    """The producer's state after this batch. A marker advances its epoch, so that late batches are fenced."""
     if batch.kind in ("commit", "abort"):
         return Written(batch.life + 1, 0, 0, batch.first)
     return Written(batch.life, batch.serial, batch.serial + len(batch.keys), batch.first)
 
 
 def without(batch: Batch, last: Mapping[str | None, int], buried: int) -> Batch:
-    """A batch without the records that are not the last ones of their keys, or are deletions before `buried`.
+    """Compact a batch: blank the records that a later one of their key supersedes, and tombstones before `buried`.
 
-    Its transaction was committed, and needs no mark any more.
+    A transactional batch becomes a plain one: whatever is left of it was committed, and needs no marker any more.
     """
     kept = [
         last.get(key) == offset and (value is not None or offset >= buried)
         for offset, (key, value) in enumerate(zip(batch.keys, batch.values, strict=True), batch.first)
     ]
     keys, values = (
-        tuple(one if stays else None for one, stays in zip(column, kept, strict=True))
+        tuple(cell if stays else None for cell, stays in zip(column, kept, strict=True))
         for column in (batch.keys, batch.values)
     )
     return replace(batch, keys=keys, values=values, kind="plain" if batch.kind == "open" else batch.kind)
 
 
 def empty(batch: Batch, first: int) -> Batch:
-    """A batch without records, from an offset on."""
+    """A batch without records that covers the offsets of `batch` from `first` on."""
     return Batch(first, batch.epoch, NOBODY, 0, 0, "plain", (), (), batch.at_ns, batch.end - first)

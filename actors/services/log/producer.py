@@ -1,4 +1,4 @@
-"""Producers: they gather records, and write those of each partition in order, one batch after another.
+"""Producers: they collect records into batches, and write each partition's batches in order, one at a time.
 
     self.producer = Producer(self, "log", acks="all")
     partition, offset = await self.producer.send(key, value)
@@ -24,7 +24,7 @@ from splitbrain.actors.services.until_answered import until_answered
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.state.ring import hash_of
 
-AT_ONCE = 500  # records of a batch, at most
+AT_ONCE = 500  # the most records in a batch
 ACKS = {"none": 0, "leader": 1, "all": -1}
 
 
@@ -40,7 +40,7 @@ class Transaction:
     """The state of a named producer's current transaction."""
 
     def __init__(self, *, has_failed: bool = False) -> None:
-        self.partitions: set[int] = set()  # already registered with the keeper
+        self.partitions: set[int] = set()  # already registered with the coordinator
         self.has_failed = has_failed  # a write has failed, so it can only be aborted
 
 
@@ -58,25 +58,30 @@ class Producer:
         patience_ns: int = 5 * SECOND,
         keeper: str = KEEPER,
     ) -> None:
-        """Args:
-        idempotent: whether brokers detect duplicate batches; only with `acks` of all.
-        name: if given, sent records belong to a transaction until `commit` or `abort`.
-        patience_ns: how long a batch is retried.
+        """Create a producer that writes to the service `log`.
+
+        Args:
+            idempotent: whether brokers detect duplicate batches; only with `acks` of all.
+            name: the transactional id. If given, sent records belong to a transaction until `commit` or `abort`.
+            patience_ns: how long a batch is retried.
+            keeper: the coordinator service.
         """
         self.service = service
         self.route = Route(service, log)
         self.acks = ACKS[acks]
-        self.numbers = (idempotent and acks == "all") or bool(name)  # else a lost batch blocks all later ones
+        self.numbers = (idempotent and acks == "all") or bool(
+            name
+        )  # whether batches carry serials; that needs acks: all
         self.name = name
         self.patience_ns = patience_ns
         self.keeper = keeper
         self.identity = NOBODY  # its producer id; NOBODY: it has none yet
         self.life = 0
-        self.ticket = 0  # orders the producers of its name; 0: it has none yet
+        self.ticket = 0  # orders the producers that share a name; 0: it has none yet
         self.registrations = 0
         self.serials: dict[int, int] = {}  # of the next record, by partition
         self.waiting: dict[int, deque[Waiting]] = defaultdict(deque)
-        self.writing: set[int] = set()  # partitions that are written to now
+        self.writing: set[int] = set()  # partitions with a write in progress
         self.transaction = Transaction()
         self.opening: Promise | None = None
 
@@ -84,10 +89,10 @@ class Producer:
         """Write a record. Returns: (partition, offset); without `acks` the offset is -1.
 
         Args:
-            partition: where to; None: the one that its key's hash picks.
+            partition: the partition to write to; None: the one that its key's hash picks.
 
         Raises: Failed if the outcome is unknown; Refused if it was not written, as Busy if the partition was
-            unavailable. After that a transaction takes no more.
+            unavailable. After a failure, a transaction accepts no more records.
         """
         transaction = self.transaction
         await self.route.find()
@@ -117,18 +122,18 @@ class Producer:
                     transaction.has_failed = True
                     self.fail(self.drop(), why)
             else:
-                for place, one in enumerate(batch):
-                    one.promise.end(first + place if self.acks else -1)
+                for index, record in enumerate(batch):
+                    record.promise.end(first + index if self.acks else -1)
         self.writing.discard(number)
 
     def fail(self, records: list[Waiting], why: Failed) -> None:
         """Fail the promises of these records."""
-        for one in records:
-            one.promise.end(why=type(why)(why.error))
+        for record in records:
+            record.promise.end(why=type(why)(why.error))
 
     def drop(self) -> list[Waiting]:
         """Remove and return all waiting records."""
-        dropped = [one for waiting in self.waiting.values() for one in waiting]
+        dropped = [record for waiting in self.waiting.values() for record in waiting]
         for waiting in self.waiting.values():
             waiting.clear()
         return dropped
@@ -138,7 +143,7 @@ class Producer:
         until_ns = self.service.node.monotonic_ns() + self.patience_ns
         me = await self.begin(number)
         serial = self.serials.get(number, 0)
-        keys, values = tuple(one.key for one in batch), tuple(one.value for one in batch)
+        keys, values = tuple(record.key for record in batch), tuple(record.value for record in batch)
         request = (self.acks, *me, serial, "open" if self.name else "plain", keys, values)
         in_doubt = False
         while True:
@@ -151,14 +156,14 @@ class Producer:
                     error = await self.give_up(me, why.error)
                     raise (Failed if in_doubt else Refused if is_over else Busy)(error) from None
             else:
-                if me == (self.identity, self.life):  # else it has a new life, with new serials
+                if me == (self.identity, self.life):  # else it has a new epoch, with new serials
                     self.serials[number] = serial + len(batch)
                 return first
             await self.service.sleep(PAUSE_NS)
 
     async def give_up(self, me: tuple[int, int], error: str) -> str:
-        """End the life in which a batch has failed. Returns the error for the batch's senders."""
-        if self.name and error == "fenced":  # a broker knows only that the life is over; the keeper knows why
+        """Abandon the (producer id, epoch) in which a batch has failed. Returns the error for the batch's senders."""
+        if self.name and error == "fenced":  # only the coordinator knows why the epoch has ended
             try:
                 await until_answered(
                     self.service, lambda: self.service.call(self.keeper, "include", self.name, (*me, ())), PAUSE_NS
@@ -166,7 +171,7 @@ class Producer:
             except Refused as why:
                 error = why.error
         if me == (self.identity, self.life):
-            self.identity = NOBODY  # a late copy must not look like the next batch
+            self.identity = NOBODY  # a late duplicate must not pass for the next batch
         return error
 
     async def once(self, number: int, request: Any) -> int:
@@ -183,17 +188,17 @@ class Producer:
             await self.route.ask("append", number, request)
 
     async def open(self) -> None:
-        """Get a producer id if it has none. An open transaction of an earlier life under its name is aborted.
+        """Get a producer id if it has none. An open transaction of an earlier epoch under its name is aborted.
 
         Raises: Refused if a later producer has its name.
         """
         if self.identity == NOBODY:
-            if self.opening is None or self.opening.done:  # else a second life would abort what this one sends
+            if self.opening is None or self.opening.done:  # else a second epoch would abort what this one sends
                 self.opening = self.service.spawn(self.begin_life())
             await self.opening
 
     async def begin_life(self) -> None:
-        """Get an id, or the next life of the one that the name has."""
+        """Register with the coordinator: get a producer id, or a new epoch of the id that belongs to the name."""
         if self.name and not self.ticket:
             self.ticket, _ = await until_answered(
                 self.service, lambda: self.service.call(self.keeper, "produce"), PAUSE_NS
@@ -204,9 +209,9 @@ class Producer:
         self.serials = {}
 
     async def begin(self, number: int) -> tuple[int, int]:
-        """Get a producer id if one is needed, and register the partition for the transaction with the keeper.
+        """Get a producer id if one is needed, and register the partition of the transaction with the coordinator.
 
-        Returns: the (id, life) that may write. Raises Refused if the transaction was aborted meanwhile.
+        Returns: the (producer id, epoch) to write with. Raises Refused if the transaction was aborted meanwhile.
         """
         transaction = self.transaction
         if self.numbers:
@@ -220,7 +225,7 @@ class Producer:
         return me
 
     async def insist_on(self, function: str, value: Any) -> Any:
-        """Call the keeper until it replies. Raises Refused if it refuses."""
+        """Call the coordinator until it replies. Raises Refused if it refuses."""
         service, me = self.service, (self.identity, self.life)
         try:
             return await until_answered(
@@ -239,9 +244,9 @@ class Producer:
         The caller must first wait for its sends.
 
         Args:
-            request: (process, serial) of the client's request; only one copy of a request is committed.
+            request: (process, serial) of the client's request; a request is committed only once.
 
-        Raises: Refused if it was not committed; then call `abort`. With "copy", another copy was committed before.
+        Raises: Refused if it was not committed; then call `abort`. With "copy", a duplicate was committed before.
             With "reassigned", the consumer has lost a partition. With "fenced", it will never commit again.
         """
         if self.transaction.has_failed:
@@ -265,7 +270,7 @@ class Producer:
         self.transaction = Transaction()
 
     async def end(self, *, committed: bool, offsets: tuple[Any, ...] = (), request: tuple[int, ...] = ()) -> None:
-        """End the transaction; the next one is another life."""
+        """Commit or abort the transaction. The next one has a new producer epoch."""
         await self.open()
         self.life = await self.insist_on("end", (self.identity, self.life, committed, offsets, *request))
         self.serials = {}

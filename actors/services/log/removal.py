@@ -2,7 +2,7 @@
 
 Offsets never change: a removed record leaves a gap. Followers remove the same records when they learn of it.
 
-Source: Kafka's design, and its improvement proposal 534 for how long a deletion stays.
+Source: Kafka's design, and its improvement proposal 534 for how long a tombstone stays.
 """
 
 from collections import deque
@@ -19,15 +19,15 @@ class Cleaner:
         self.policy = policy
         self.partition = partition
         self.measured = 0  # the offset up to which batches are in `sizes`
-        self.sizes: deque[tuple[int, int]] = deque()  # (end, bytes) of batches that are there
-        self.size = 0  # of all of them
+        self.sizes: deque[tuple[int, int]] = deque()  # (end, bytes) of each retained batch
+        self.size = 0  # the sum of `sizes`, in bytes
         self.compactions: deque[tuple[int, int]] = deque()  # (up to which offset, when)
 
     def due(self, now_ns: int, monotonic_ns: int) -> Removed:
         """What is to be removed by now. The last batch stays in any case.
 
         Args:
-            now_ns: the wall clock, as batches have it.
+            now_ns: the wall clock, to compare with `Batch.at_ns`.
             monotonic_ns: a clock that never jumps.
         """
         partition, policy = self.partition, self.policy
@@ -43,8 +43,7 @@ class Cleaner:
         return Removed(start, until, buried)
 
     def until(self) -> int:
-        """The end of the last batch that may be removed: all before it is committed, and its transactions have
-        ended."""
+        """The end of the last batch that may be removed: it lies before the last stable offset, and is not the last."""
         stable = self.partition.stable
         but_last = islice(reversed(self.partition.batches), 1, None)
         return next((batch.end for batch in but_last if batch.end <= stable), 0)
@@ -62,15 +61,15 @@ class Cleaner:
 
     def large(self) -> int:
         """The offset before which all records are beyond `retention_size`."""
-        start, most = 0, self.policy.retention_size
-        if most is not None:
+        start, limit_bytes = 0, self.policy.retention_size
+        if limit_bytes is not None:
             until = self.until()
             for batch in self.partition.since(self.measured):
                 is_mark = batch.kind in ("commit", "abort")
                 self.sizes.append((batch.end, 0 if is_mark else size_of(batch.keys, batch.values)))
                 self.size += self.sizes[-1][1]
             self.measured = self.partition.end
-            while self.sizes and self.size - self.sizes[0][1] >= most and self.sizes[0][0] <= until:
+            while self.sizes and self.size - self.sizes[0][1] >= limit_bytes and self.sizes[0][0] <= until:
                 start, size = self.sizes.popleft()
                 self.size -= size
         return start

@@ -7,11 +7,11 @@ from splitbrain.actors.message import Message
 from splitbrain.actors.node import Node
 from splitbrain.actors.services.log.partition import Batch, Fork, Origin, Partition, Removed
 
-FEWEST = 1_000  # items on a disk before a rewrite is worthwhile
+FEWEST = 1_000  # the fewest items on a disk for which a snapshot is worthwhile
 
 
 class Fetch(Message, frozen=True):
-    """A follower has everything before `end`, where a batch of the epoch `last` ends, and asks for more."""
+    """A follower's request for more records. Its log ends at `end`, with a batch of the epoch `last`."""
 
     partition: int
     epoch: int
@@ -69,12 +69,12 @@ class Disk:
         self.partitions = partitions
         stored = node.load()
         self.id = disk_id(node, stored)
-        for one in stored.snapshot or ():
-            partition = partitions[one.partition]
-            partition.begin_anew(one.origin)
-            for batch in one.batches:
+        for kept in stored.snapshot or ():
+            partition = partitions[kept.partition]
+            partition.begin_anew(kept.origin)
+            for batch in kept.batches:
                 partition.add(batch)
-            partition.removed = one.removed
+            partition.removed = kept.removed
         items = stored.logs.get("log", [])
         for saved in items:
             carry_out(saved, partitions[saved.partition])
@@ -88,10 +88,13 @@ class Disk:
 
     def shrink(self) -> None:
         """Replace the items by a snapshot, if most of their batches have been removed."""
-        if self.items < FEWEST or self.items < 2 * sum(len(one.batches) for one in self.partitions.values()):
+        if self.items < FEWEST or self.items < 2 * sum(
+            len(partition.batches) for partition in self.partitions.values()
+        ):
             return
         kept = tuple(
-            Kept(number, one.origin, one.removed, tuple(one.batches)) for number, one in self.partitions.items()
+            Kept(number, partition.origin, partition.removed, tuple(partition.batches))
+            for number, partition in self.partitions.items()
         )
         self.node.snapshot(kept, log="log", drop=self.items)
         self.items = 0

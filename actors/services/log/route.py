@@ -7,7 +7,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS
 
-KEEPER = "keeper"  # the service that knows producers and groups
+KEEPER = "keeper"  # the default name of the coordinator service
 PAUSE_NS = 20 * MS  # pause before a retry
 
 
@@ -18,10 +18,10 @@ class Route:
         self.service = service
         self.log = log
         self.leaders: tuple[NodeId, ...] = ()
-        self.partitions = 0  # their number, once any broker was asked
+        self.partitions = 0  # their number; 0 until a broker has answered
 
     async def find(self) -> None:
-        """Ask brokers for the leaders until one knows them."""
+        """Request the partitions' leaders from brokers until one knows them."""
         while not self.leaders:
             try:
                 self.leaders, _ = await self.service.call(self.log, "leads")
@@ -30,7 +30,7 @@ class Route:
                 await self.service.sleep(PAUSE_NS)
 
     async def ask(self, function: str, partition: int, value: Any, *, timeout_ns: int = 0) -> Any:
-        """Ask a partition's leader, once. After a failure the leader is looked up anew, a little later."""
+        """Call a partition's leader once. A failure that may mean a new leader is raised only after a pause."""
         await self.find()
         try:
             return await self.service.call(

@@ -1,4 +1,4 @@
-"""Servers that write what clients send to a log, and show what its consumers made of it."""
+"""Servers that write clients' records to a log, and read back the effects of its consumers."""
 
 from typing import Any, Literal
 
@@ -11,18 +11,18 @@ from splitbrain.actors.settling import SettlingClient
 
 
 class SenderSettings(ServiceSettings, frozen=True):
-    """The settings of these servers."""
+    """The settings of servers that write to a log."""
 
     log: str = "log"  # the service that they write to
     acks: Literal["none", "leader", "all"] = "all"  # which replicas must have a record before the reply
     idempotent: bool = True  # whether brokers detect duplicate batches; needs acks: all
     patience_ns: DurationNs = 5 * SECOND  # how long a batch is retried
-    effects: str = "inbox"  # the service that `read` asks
+    effects: str = "inbox"  # the service that `read` calls
     mutant: MutantName | None = None
 
 
 class Sender(Service):
-    """One server, with a producer for all that it is sent."""
+    """One server, whose requests all share one producer."""
 
     settings_type = SenderSettings
     settings: SenderSettings
@@ -31,7 +31,7 @@ class Sender(Service):
     @classmethod
     def needs_services(cls, settings: SenderSettings) -> tuple[str, ...]:
         keeper = (KEEPER,) if settings.idempotent and settings.acks == "all" else ()
-        effects = () if settings.effects == "inbox" else (settings.effects,)  # the usual one only where clients read
+        effects = () if settings.effects == "inbox" else (settings.effects,)  # needed only if clients read
         return settings.log, *keeper, *effects
 
     def start(self) -> None:

@@ -9,7 +9,7 @@ from splitbrain.actors.service import ServiceSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Size
 
 DAY = 86_400 * SECOND
-_Bytes: TypeAlias = Annotated[Size, Most((1 << 64) - 1)]  # what a message can hold
+_Bytes: TypeAlias = Annotated[Size, Most((1 << 64) - 1)]  # the largest integer that a message can hold
 
 
 class BrokerSettings(ServiceSettings, frozen=True):
@@ -29,16 +29,20 @@ class BrokerSettings(ServiceSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
-        found += [(name, "there must be 1 at least") for name in ("partitions", "replicas") if getattr(self, name) < 1]
+        problems = super().problems()
+        problems += [
+            (name, "there must be 1 at least") for name in ("partitions", "replicas") if getattr(self, name) < 1
+        ]
         names = ("lag_ns", "fetch_every_ns", "producer_expiry_ns", "retention_ns")
         times = {name: getattr(self, name) for name in names}
-        found += [(name, "it must be 1ms at least") for name, time in times.items() if time is not None and time < MS]
-        found += [("retention_size", "it must be 1B at least")] if self.retention_size == 0 else []
-        found += [("tombstones_ns", "a time from 0 on")] if self.tombstones_ns < 0 else []
+        problems += [
+            (name, "it must be 1ms at least") for name, time in times.items() if time is not None and time < MS
+        ]
+        problems += [("retention_size", "it must be 1B at least")] if self.retention_size == 0 else []
+        problems += [("tombstones_ns", "a time from 0 on")] if self.tombstones_ns < 0 else []
         if not 1 <= self.min_in_sync <= max(1, self.replicas):
-            found.append(("min_in_sync", f"from 1 to {self.replicas}, the number of replicas"))
-        return found
+            problems.append(("min_in_sync", f"from 1 to {self.replicas}, the number of replicas"))
+        return problems
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         if self.replicas > servers:
@@ -53,4 +57,4 @@ class BrokerSettings(ServiceSettings, frozen=True):
 
 def replicas_of(partition: int, settings: BrokerSettings, servers: Sequence[NodeId]) -> tuple[NodeId, ...]:
     """The brokers that hold a partition. The first is its preferred leader."""
-    return tuple(servers[(partition + place) % len(servers)] for place in range(min(settings.replicas, len(servers))))
+    return tuple(servers[(partition + index) % len(servers)] for index in range(min(settings.replicas, len(servers))))

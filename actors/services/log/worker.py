@@ -1,4 +1,4 @@
-"""Servers that read a log together, and have another service do what each record asks for.
+"""Servers that read a log as a consumer group, and have another service process each record.
 
 | `commit` | |
 |---|---|
@@ -26,25 +26,25 @@ from splitbrain.actors.settings import DurationNs, MutantName
 
 
 class WorkerSettings(ServiceSettings, frozen=True):
-    """The settings of these servers."""
+    """The settings of servers that consume a log."""
 
     log: str = "log"  # the service that they read
-    group: GroupSettings = GroupSettings()  # the times of their group
+    group: GroupSettings = GroupSettings()  # the settings of their consumer group
     commit: Literal["before", "after", "together"] = "after"  # when to commit, relative to the work on a record
     commit_every_ns: DurationNs = 0  # with after, the time between two commits; Kafka's clients use 5 s
     named_by: Literal["request", "place"] = "request"  # the name by which duplicates of a record are detected
-    looks_first: bool = False  # whether it first asks if a record was processed: two steps, not one
+    looks_first: bool = False  # whether it first checks if a record was processed: two steps, not one
     work_ns: DurationNs = 0  # the time that each record takes
     at_once: int = 1  # records that are done together, in the time of one
     to: str = "inbox"  # the service that processes the records; with `together` a log
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [(f"group.{field}", why) for field, why in self.group.problems()]
+        problems = [(f"group.{field}", why) for field, why in self.group.problems()]
         times = ("work_ns", "commit_every_ns")
-        found += [(name, "a time from 0 on") for name in times if getattr(self, name) < 0]
-        found += [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
-        return super().problems() + found
+        problems += [(name, "a time from 0 on") for name in times if getattr(self, name) < 0]
+        problems += [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
+        return super().problems() + problems
 
 
 class Worker(Service):
@@ -75,7 +75,9 @@ class Worker(Service):
                 continue  # another member may process them
             for first in range(0, len(records), self.settings.at_once):
                 self.consumer.report_progress(records[first].partition, records[first].offset)
-                for done in [self.spawn(self.work(one)) for one in records[first : first + self.settings.at_once]]:
+                for done in [
+                    self.spawn(self.work(record)) for record in records[first : first + self.settings.at_once]
+                ]:
                     await done
             is_behind = self.settings.commit == "after"
             if is_behind and self.node.monotonic_ns() >= due_ns:
@@ -107,7 +109,7 @@ class Worker(Service):
         return True
 
     async def work(self, record: Record) -> None:
-        """Do what a record asks for."""
+        """Have the service `to` process a record."""
         written: Any = record.value
         name, value = written  # as `sender.py` writes it
         if self.settings.named_by == "place":

@@ -1,4 +1,4 @@
-"""Cures of overload, one file each. Read `cure.py` first: the hooks that a cure may override.
+"""Mitigations of overload, one file each. Read `cure.py` first: `Cure` is their base class, and lists the hooks.
 
-`engine.py` calls these hooks. `service.py` has the base class of services whose settings turn cures on.
+`engine.py` calls these hooks. `service.py` has the base class of services whose settings turn mitigations on.
 """

@@ -1,7 +1,7 @@
 """A circuit breaker: a caller stops calling a service for a while if most calls to it fail.
 
 It is closed while calls succeed. When most of the latest ones have failed it opens: calls are refused at once, which
-spares the service the load and the caller the wait. After a rest it is half open: one call goes through, and its
+spares the service the load and the caller the wait. After a cooldown it is half open: one call goes through, and its
 outcome closes the breaker or opens it again.
 
 Source: Nygard, "Release It!", 2007.
@@ -20,8 +20,8 @@ class Circuit:
     def __init__(self, latest: int) -> None:
         self.is_closed = True
         self.since_ns = -1
-        self.rests_until_ns = 0  # if it is open
-        self.failed = deque[bool](maxlen=latest)  # of each of the latest calls
+        self.rests_until_ns = 0  # while open: the end of the cooldown
+        self.failed = deque[bool](maxlen=latest)  # whether each of the latest calls failed
 
 
 class Breaker(Cure):
@@ -30,9 +30,11 @@ class Breaker(Cure):
     refusal = "breaker-open"
 
     def __init__(self, failures: int = 10, latest: int = 20, rest_ns: int = SECOND) -> None:
-        """Args:
-        failures: so many among the `latest` calls open it.
-        rest_ns: for so long it stays open.
+        """Create a breaker with all circuits closed.
+
+        Args:
+            failures: a circuit opens when this many of the `latest` calls have failed.
+            rest_ns: the cooldown, for which it then stays open.
         """
         self.failures = failures
         self.rest_ns = rest_ns
@@ -44,12 +46,12 @@ class Breaker(Cure):
             return time_ns
         if now_ns < circuit.rests_until_ns:
             return 0
-        circuit.rests_until_ns = now_ns + time_ns  # half open: until this call has ended there is no other
+        circuit.rests_until_ns = now_ns + time_ns  # half open: only this trial call passes until it ends
         return time_ns
 
     def heard(self, service: str, *, well: bool, took_ns: int, now_ns: int) -> None:
         circuit = self.circuits[service]
-        if now_ns - took_ns <= circuit.since_ns:  # it began before the last change, and says nothing of the time since
+        if now_ns - took_ns <= circuit.since_ns:  # the call began before the last state change, so it is outdated
             return
         if circuit.is_closed:
             circuit.failed.append(not well)
@@ -59,6 +61,6 @@ class Breaker(Cure):
             self.change(circuit, closed=well, now_ns=now_ns)
 
     def change(self, circuit: Circuit, *, closed: bool, now_ns: int) -> None:
-        """Close a circuit, or open it for a rest."""
+        """Close a circuit, or open it for a cooldown."""
         circuit.is_closed, circuit.since_ns, circuit.rests_until_ns = closed, now_ns, now_ns + self.rest_ns
         circuit.failed.clear()

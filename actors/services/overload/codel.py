@@ -1,4 +1,4 @@
-"""CoDel: a queue may be long for a moment, but not for long. It measures waiting time, not the queue's length.
+"""CoDel: tolerates bursts in a queue but not a standing queue. It measures waiting time, not queue length.
 
 It was made for routers: once packets have waited too long for a whole interval, it drops one, then further ones at
 shrinking intervals, until senders have slowed down. Callers of a service don't slow down because one of them was
@@ -40,9 +40,9 @@ class PacketCodel(Cure):
     """The control law for packets: the n-th drop in a row comes an interval / sqrt(n) after the one before."""
 
     def __init__(self) -> None:
-        self.long_from_ns = 0  # when waits will have been too long for an interval; 0: the last one was not
+        self.long_from_ns = 0  # when dropping may begin if waits stay above the target; 0: the last was below
         self.is_dropping = False
-        self.count = self.first_count = 0  # of drops in a row, from a number that depends on the last time
+        self.count = self.first_count = 0  # drops in a row; the start depends on the last episode
         self.next_drop_ns = 0
 
     def drops(self, asked: Asked, now_ns: int) -> bool:

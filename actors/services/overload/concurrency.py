@@ -7,7 +7,7 @@ The base is measured on requests that come while almost no other is in progress.
 are slower than the base, they may be waiting, or they may have become slower by themselves. A probe decides: it lowers
 the limit for a moment, which speeds up only requests that wait. `latencies.py` has the measurements.
 
-Sources: Brakmo and Peterson, "TCP Vegas", 1995; Netflix's library concurrency-limits has taken it over to requests.
+Sources: Brakmo and Peterson, "TCP Vegas", 1995; Netflix's library concurrency-limits applies it to requests.
 """
 
 from splitbrain.actors.service_caller import Asked
@@ -17,9 +17,9 @@ from splitbrain.actors.settings import SECOND
 
 FEW = 3  # requests that may always wait inside
 ALONE = 2  # requests in progress, up to which their latency counts as the base
-FAILING = 0.25  # share of the service's own calls, from which their failures count as a sign of overload
+FAILING = 0.25  # share of failed outgoing calls at which they count as a sign of overload
 PROBE_EVERY_NS = 5 * SECOND
-MOST_TRACKED = 10_000  # admitted requests; those that another cure drops never reach `worked`
+MOST_TRACKED = 10_000  # admitted requests; those that another mitigation drops never reach `worked`
 
 
 class VegasLimit(Cure):
@@ -31,7 +31,7 @@ class VegasLimit(Cure):
         self.usual = Mean()  # the latency of all functions
         self.slowdown = 1.0  # recent latency / base, over all functions
         self.failing = 0.0  # the share of recent calls that failed
-        self.admitted: dict[int, tuple[int, bool]] = {}  # by arrival: requests in progress with it, and if it was calm
+        self.admitted: dict[int, tuple[int, bool]] = {}  # arrival -> (concurrency then, `is_calm` then)
         self.refused_ns: int | None = None  # when a request was last refused
         self.probe: Probe | None = None
         self.probed_limit, self.next_probe_ns = 0.0, 0
@@ -55,10 +55,10 @@ class VegasLimit(Cure):
 
     def worked(self, asked: Asked, working: int, now_ns: int) -> None:
         function, took_ns = asked.command.function, max(1, now_ns - asked.came_ns)
-        met, is_calm = self.admitted.pop(asked.came_ns, (working, False))
+        concurrency, is_calm = self.admitted.pop(asked.came_ns, (working, False))
         is_failing = self.failing >= FAILING  # a time-out or a refusal ends a request early, and hides the wait
         latencies = self.latencies.setdefault(function, Latencies())
-        latencies.add(took_ns, is_unloaded=met <= ALONE, is_calm=is_calm and not is_failing)
+        latencies.add(took_ns, is_unloaded=concurrency <= ALONE, is_calm=is_calm and not is_failing)
         self.usual.add(took_ns)
         weight = min(1.0, took_ns / self.usual.ns)
         slowdown = max(latencies.slowdown, 2 * TOLERATED) if is_failing else latencies.slowdown
@@ -68,25 +68,29 @@ class VegasLimit(Cure):
                 self.probe.add(function, took_ns)
                 self.end_probe_if_done(self.probe, now_ns)
         elif self.slowdown <= TOLERATED:
-            is_careful = self.was_waiting and not is_calm  # near the limit that an overload has shown
-            self.limit += max(0.0, self.target(met) - self.limit) * (weight / self.limit / 2 if is_careful else 1)
+            is_careful = self.was_waiting and not is_calm  # near the limit that an overload revealed
+            self.limit += max(0.0, self.target(concurrency) - self.limit) * (
+                weight / self.limit / 2 if is_careful else 1
+            )
         elif is_failing or (self.refused_ns or 0) >= asked.came_ns:  # else the limit holds nothing back
-            self.limit += min(0.0, self.target(met) - self.limit) * weight / self.limit  # once for a limit's worth
+            self.limit += (
+                min(0.0, self.target(concurrency) - self.limit) * weight / self.limit
+            )  # one step per `limit` requests
             self.start_probe_if_due(now_ns)
 
     def target(self, met: int) -> float:
-        """The right limit, judged by a request that was one of `met`."""
+        """The ideal limit, estimated from a request that ran with `met` requests in progress."""
         return FEW + met * (2.0 if self.slowdown <= UNLOADED else TOLERATED / self.slowdown)
 
     def start_probe_if_due(self, now_ns: int) -> None:
-        """Probe when an overload begins, when the limit has halved, and at round times, which all servers share."""
+        """Probe when an overload begins, when the limit has halved, and at fixed times that all servers share."""
         if now_ns >= self.next_probe_ns or 2 * self.limit <= self.probed_limit:
-            before_ns = {function: one.recent.ns for function, one in self.latencies.items()}
+            before_ns = {function: latencies.recent.ns for function, latencies in self.latencies.items()}
             is_joint = self.next_probe_ns > 0 and 0 <= now_ns - self.next_probe_ns < FEW * self.usual.ns
             self.probe = Probe(max(ALONE, int(self.limit) // 2), now_ns, before_ns, is_joint)
 
     def end_probe_if_done(self, probe: Probe, now_ns: int) -> None:
-        """After enough requests, correct the bases. Go on with the lowest limit if half of it did not show them."""
+        """After enough requests, correct the base latencies, or probe again at `ALONE` if halving was not enough."""
         if probe.total_ns < max(FEW, probe.limit) * self.usual.ns:
             return
         self.was_waiting = probe.is_faster() or self.failing >= FAILING

@@ -1,4 +1,4 @@
-"""The hooks of a cure of overload: which requests are queued, which is next, and which calls are made."""
+"""The hooks of an overload mitigation: which requests are queued, which is next, and which calls are made."""
 
 from collections import deque
 from typing import ClassVar
@@ -7,9 +7,9 @@ from splitbrain.actors.service_caller import Asked
 
 
 class Cure:
-    """Acts before the queue of a service, or around its calls. The default of each hook changes nothing."""
+    """A mitigation of overload, which acts before a service's queue or around its calls. Each hook is optional."""
 
-    refusal: ClassVar[str] = "overloaded"  # the error of a call that this cure prevents
+    refusal: ClassVar[str] = "overloaded"  # the error of a call that this mitigation prevents
 
     # before the queue
 
@@ -18,11 +18,11 @@ class Cure:
         return True
 
     def choose(self, queued: deque[Asked]) -> Asked | None:
-        """Take the next request for a worker out of the queue; None: this cure has no preference."""
+        """Take the next request for a worker out of the queue; None: no preference."""
         return None
 
     def drops(self, asked: Asked, now_ns: int) -> bool:
-        """Whether to refuse a request after all, now that a worker would begin with it."""
+        """Whether to refuse an admitted request at the moment when a worker would start it."""
         return False
 
     def worked(self, asked: Asked, working: int, now_ns: int) -> None:
@@ -31,15 +31,15 @@ class Cure:
     # around a call
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
-        """The time-out of a call that is made for a request (None: for no request); 0: the call is not made."""
+        """The timeout of a call made on behalf of the request `asked` (or of none); 0: the call is not made."""
         return time_ns
 
     def hedge_ns(self, service: str, function: str) -> int | None:
-        """How long a call waits for an answer until a second server is asked too; None: for ever."""
+        """How long a call waits for an answer before it is sent to a second server too; None: no hedging."""
         return None
 
     def call_ended(self, service: str, function: str, *, well: bool, took_ns: int, now_ns: int) -> None:
-        """Like `heard`, for a cure that needs the function that was called. The default calls `heard`."""
+        """Like `heard`, for a mitigation that needs the function that was called. The default calls `heard`."""
         self.heard(service, well=well, took_ns=took_ns, now_ns=now_ns)
 
     def heard(self, service: str, *, well: bool, took_ns: int, now_ns: int) -> None:

@@ -1,6 +1,6 @@
 """Deadline propagation: no service works for a caller that has given up.
 
-Each request says how long its caller waits. Without this cure a service gives every call that it makes for the request
+Each request carries its caller's deadline. Without propagation a service gives every call that it makes for the request
 its own full time-out, and its queue is full of requests whose callers are gone.
 
 Source: "Addressing Cascading Failures" in "Site Reliability Engineering", O'Reilly, 2016: deadline propagation.
@@ -11,7 +11,7 @@ from splitbrain.actors.services.overload.cure import Cure
 
 
 class Deadlines(Cure):
-    """A request's deadline is that of all calls that are made for it."""
+    """Passes a request's deadline on to all calls made for it, and drops queued requests whose deadline is past."""
 
     refusal = "too-late"
 

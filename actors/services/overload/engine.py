@@ -1,4 +1,4 @@
-"""The engine of a service with cures: it calls their hooks at each step of a request and of a call."""
+"""The engine of a service with mitigations: it calls their hooks at each step of a request and of a call."""
 
 from collections.abc import Callable
 from functools import partial
@@ -23,12 +23,12 @@ class Over(First, eq=False):
 
 
 class ProtectedEngine(ServiceEngine):
-    """A `ServiceEngine` that applies cures."""
+    """A `ServiceEngine` that applies mitigations of overload."""
 
     cures: tuple[Cure, ...] = ()
 
     def protect(self, cures: tuple[Cure, ...]) -> None:
-        """Add these cures after the present ones. Raises RuntimeError once the service is at work."""
+        """Add mitigations after the existing ones. Raises RuntimeError once the service is running."""
         if self.desk is not None:
             raise RuntimeError("a service names its cures in `start`")
         self.cures += cures
@@ -91,14 +91,14 @@ class ProtectedEngine(ServiceEngine):
         return super().call(service, function, key, value, to=to, timeout_ns=timeout_ns)
 
     def call_until(self, until_ns: int, service: str, function: str, key: str, value: Any, *, to: NodeId) -> Promise:
-        """The second request of a hedged call: it has the deadline of the first, and the cures may refuse it."""
+        """Send the second request of a hedged call. It has the first one's deadline, and mitigations may refuse it."""
         left_ns = until_ns - self.node.monotonic_ns()
         if left_ns <= 0:
             return self.refusal(Deadlines.refusal)
         return self.call(service, function, key, value, to=to, timeout_ns=left_ns)
 
     def refusal(self, error: str) -> Promise:
-        """The promise of a call that is not made."""
+        """A promise that has already failed with Busy, for a call that is not made."""
         refused = Promise(self.flows)
         refused.end(why=Busy(error))
         return refused
@@ -110,20 +110,20 @@ class ProtectedEngine(ServiceEngine):
         ask: Callable[..., Promise],
         ask_again: Callable[..., Promise] | None = None,
     ) -> Promise:
-        """Call a server, and if it does not answer in time another one too, by `ask_again` if that is given."""
+        """Call a server, and a second one if there is no answer in `hedge_ns`. `ask_again` defaults to `ask`."""
         if service not in self.routes:
             self.find(service)
         route = self.routes[service]
         if len(route.servers) == 1 or route.leader is not None:
             return ask()
         server = self.choose(route, route.near)
-        others = [one for one in route.near if one != server] or [one for one in route.servers if one != server]
+        others = [peer for peer in route.near if peer != server] or [peer for peer in route.servers if peer != server]
         first = ask(to=server)
         second = partial(ask_again or ask, to=one_of(self.choices, others))
         return self.spawn(self.first_answer(first, hedge_ns, second))
 
     async def first_answer(self, first: Promise, hedge_ns: int, ask_other: Callable[[], Promise]) -> Any:
-        """The first server's answer, or the second one's if that is asked and answers sooner.
+        """The first server's answer, or the second one's if that is called and answers sooner.
 
         If both fail, the call fails definitely only if both failures are definite.
         """
@@ -137,14 +137,16 @@ class ProtectedEngine(ServiceEngine):
         try:
             return await first_of(self.flows, both)
         except Failed as last:
-            indefinite = [one.why for one in both if one.why is not None and not isinstance(one.why, Refused)]
+            indefinite = [call.why for call in both if call.why is not None and not isinstance(call.why, Refused)]
             raise (indefinite[0] if indefinite else last) from None
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
         assert isinstance(slot, Call)
         assert slot.open is not None
         meaning, now_ns = meaning_of(error), self.node.monotonic_ns()
-        well = error is None or (meaning is not None and meaning.answered)
+        answered = error is None or (meaning is not None and meaning.answered)
         for cure in self.cures:
-            cure.call_ended(slot.service, slot.open.function, well=well, took_ns=now_ns - slot.began_ns, now_ns=now_ns)
+            cure.call_ended(
+                slot.service, slot.open.function, well=answered, took_ns=now_ns - slot.began_ns, now_ns=now_ns
+            )
         super().end(slot, error, value)

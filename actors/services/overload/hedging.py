@@ -14,11 +14,13 @@ LATEST = 200  # calls from which the usual latency is estimated
 
 
 class Hedging(Cure):
-    """For calls of functions that may be done twice. Each function of each service has its own usual latency."""
+    """Hedges calls of functions that are safe to run twice. Latency is tracked per service and function."""
 
     def __init__(self, *functions: str, after: float = 0.95) -> None:
-        """Args:
-        after: the share of calls that end without a second one.
+        """Hedge the calls of `functions`.
+
+        Args:
+            after: the quantile of recent latencies after which the second request is sent.
         """
         self.functions = functions
         self.after = after

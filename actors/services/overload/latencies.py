@@ -21,7 +21,7 @@ class Mean:
     ns: float = 0.0
 
     def add(self, took_ns: int) -> None:
-        """One more request."""
+        """Add a request's latency to the mean."""
         self.ns += (took_ns - self.ns) * took_ns / (took_ns + MEMORY * self.ns)
 
 
@@ -39,7 +39,7 @@ class Latencies:
         return self.recent.ns / self.base.ns
 
     def add(self, took_ns: int, *, is_unloaded: bool, is_calm: bool) -> None:
-        """One more request.
+        """Record a request's latency.
 
         Args:
             is_unloaded: it came when almost no other was in progress.
@@ -54,7 +54,7 @@ class Latencies:
 
 @dataclass(slots=True)
 class Probe:
-    """A time with a lower limit, and the latencies of the requests that were admitted in it."""
+    """A period with a lowered limit, and the latencies of the requests that were admitted in it."""
 
     limit: int
     since_ns: int
@@ -64,21 +64,21 @@ class Probe:
     total_ns: int = 0
 
     def add(self, function: str, took_ns: int) -> None:
-        """One more request."""
+        """Record a request's latency."""
         self.took_ns.setdefault(function, []).append(took_ns)
         self.total_ns += took_ns
 
     def mean_ns(self, function: str) -> float:
         """The latency of a function, weighted as in `Mean`."""
-        return sum(one * one for one in self.took_ns[function]) / sum(self.took_ns[function])
+        return sum(took_ns * took_ns for took_ns in self.took_ns[function]) / sum(self.took_ns[function])
 
     @property
     def function(self) -> str:
         """The function that took most of the time."""
-        return max(self.took_ns, key=lambda one: sum(self.took_ns[one]))
+        return max(self.took_ns, key=lambda function: sum(self.took_ns[function]))
 
     def confirms(self, base_ns: float) -> bool:
-        """Whether requests were waiting before, and this base of `function` is not too high."""
+        """Whether the probe shows that requests were waiting, and that `base_ns` is not too high for `function`."""
         return self.is_faster() and UNLOADED * self.mean_ns(self.function) >= base_ns
 
     def is_faster(self) -> bool:

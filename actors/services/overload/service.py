@@ -1,4 +1,4 @@
-"""Services with cures of overload: those that the file turns on, and those that the service itself names in `start`."""
+"""Services with overload mitigations: those that the experiment file turns on, and those added in `start`."""
 
 from collections.abc import Callable
 from typing import ClassVar, Literal
@@ -17,24 +17,26 @@ from splitbrain.actors.services.overload.shedding import Shedding
 
 
 class ProtectedSettings(ServiceSettings, frozen=True):
-    """The settings of a service that can have cures. One more cure is the `budget` of `retry`, as for clients."""
+    """The settings of a service with overload mitigations. A retry budget is set under `retry`, as for clients."""
 
     breaker: bool = False  # stop calling a service for a while if most calls to it fail
     deadlines: bool = False  # drop the work for a caller that has given up, also in further calls
     order: Literal["first-in", "last-in"] = "first-in"  # which of the requests that wait is next
     codel: Literal["none", "requests", "packets"] = "none"  # the rule for refusing requests that waited too long
-    adaptive: bool = False  # find out how many requests can be in work at once, and refuse more
+    adaptive: bool = False  # find out how many requests can run at once, and refuse more
     important: tuple[str, ...] = ()  # functions for which half of the queue is kept
-    hedged: tuple[str, ...] = ()  # functions of others that are asked of a second server if the first one is slow
+    hedged: tuple[str, ...] = ()  # functions whose calls also go to a second server if the first one is slow
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.important and self.queue is None:
-            found.append(("important", "without `queue` no request is refused; set how many may wait"))
+            problems.append(("important", "without `queue` no request is refused; set how many may wait"))
         if self.workers is None:
             waiting = {"order": self.order != "first-in", "codel": self.codel != "none"}
-            found += [(name, "it needs `workers`, or no request waits") for name, is_set in waiting.items() if is_set]
-        return found
+            problems += [
+                (name, "it needs `workers`, or no request waits") for name, is_set in waiting.items() if is_set
+            ]
+        return problems
 
 
 CURES: dict[str, Callable[[ProtectedSettings], Cure]] = {
@@ -48,11 +50,11 @@ CURES: dict[str, Callable[[ProtectedSettings], Cure]] = {
     ),
     "hedged": lambda settings: Hedging(*settings.hedged),
 }
-"""Setting -> the cure that it turns on when it is not the default."""
+"""Setting -> the mitigation that it turns on when it is not the default."""
 
 
 class ProtectedService(Service):
-    """A service whose settings turn on cures. One of your own names further ones in `start`, by `protect`."""
+    """A service whose settings turn on mitigations. A subclass can add more by calling `protect` in `start`."""
 
     settings_type = ProtectedSettings
     engine_type = ProtectedEngine
@@ -60,11 +62,11 @@ class ProtectedService(Service):
 
     def __init__(self, node: Node, settings: ProtectedSettings) -> None:
         super().__init__(node, settings)
-        usual = ProtectedSettings()
-        is_on = {name: getattr(settings, name) != getattr(usual, name) for name in self.cures}
+        defaults = ProtectedSettings()
+        is_on = {name: getattr(settings, name) != getattr(defaults, name) for name in self.cures}
         self.protect(*(cure(settings) for name, cure in self.cures.items() if is_on[name]))
 
     def protect(self, *cures: Cure) -> None:
-        """Apply these cures before the queue and around all calls."""
+        """Apply these mitigations before the queue and around all calls."""
         assert isinstance(self._engine, ProtectedEngine)
         self._engine.protect(cures)

@@ -16,9 +16,11 @@ class Shedding(Cure):
     """Keeps half of the queue, rounded up, for important requests."""
 
     def __init__(self, queue: int, is_important: Callable[[Asked], bool], *, workers: int | None = None) -> None:
-        """Args:
-        queue: how many requests may wait, as the service's settings say.
-        workers: as the settings say; without it, an empty queue is open to all, since a worker may be free.
+        """Create a shedder for a service with these settings.
+
+        Args:
+            queue: how many requests may wait.
+            workers: how many requests may run; without it, an empty queue is open to all, since a worker may be free.
         """
         self.half = queue // 2
         self.workers = workers
