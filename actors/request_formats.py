@@ -15,7 +15,7 @@ class Append(NamedTuple):
     """A request to append, without the name of the stream."""
 
     expected: int | None  # the version that the stream must have; None: any
-    name: str  # of the request that it serves, such as 7.12; "": of this one. One append is carried out for each name
+    name: str  # id of the request that it serves, such as 7.12; "": this request's. Each id appends only once
     form: int
     kinds: tuple[str, ...]
     data: tuple[Value, ...]
@@ -27,22 +27,24 @@ def append_in(value: Any) -> Append | None:
     """The `Append` in a request's value; None if it is malformed."""
     if not isinstance(value, tuple) or len(value) != len(Append._fields):
         return None
-    asked = Append(*value)
-    columns = isinstance(asked.kinds, tuple) and isinstance(asked.data, tuple) and len(asked.kinds) == len(asked.data)
-    texts = (asked.name, asked.refused, *asked.kinds) if columns else (None,)
+    append = Append(*value)
+    columns = (
+        isinstance(append.kinds, tuple) and isinstance(append.data, tuple) and len(append.kinds) == len(append.data)
+    )
+    texts = (append.name, append.refused, *append.kinds) if columns else (None,)
     if not all(isinstance(text, str) for text in texts):
         return None
-    is_named = not asked.name or asked.name.partition(".")[2].isdecimal()
-    return asked if is_named and isinstance(asked.form, int) and isinstance(asked.expected, int | None) else None
+    is_named = not append.name or append.name.partition(".")[2].isdecimal()
+    return append if is_named and isinstance(append.form, int) and isinstance(append.expected, int | None) else None
 
 
 class Policy(NamedTuple):
-    """What a log may remove."""
+    """The retention and compaction policy of a log."""
 
-    retention_ns: int | None = None  # records that are older
-    retention_size: int | None = None  # records that are followed by this many bytes
-    compact: bool = False  # records whose key has a later one
-    tombstones_ns: int = 0  # with `compact`, records without a value that are older: they delete their key
+    retention_ns: int | None = None  # remove records that are older than this
+    retention_size: int | None = None  # remove records that are followed by this many bytes
+    compact: bool = False  # remove records whose key has a later record
+    tombstones_ns: int = 0  # with `compact`, remove tombstones (records without a value) older than this
 
 
 def size_of(keys: Sequence[str | None], values: Sequence[Value]) -> int:

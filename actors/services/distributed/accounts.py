@@ -1,11 +1,12 @@
-"""Accounts at one place. They take part in transfers by two-phase commit and by sagas, and transfer among themselves.
+"""The accounts at one service: a participant in two-phase commit and in sagas. It also makes local transfers.
 
-**Two-phase commit.** `prepare` locks the accounts of a transaction and promises to carry it out; the promise is on disk
-before the answer leaves. From then on only the coordinator can end it, by `commit` or `abort`; a participant that gets
-neither asks for the outcome. A request that meets a lock is refused instead of waiting, so there are no deadlocks.
+**Two-phase commit.** `prepare` locks the accounts of a transaction and votes yes: a promise to commit on request, which
+is on disk before the answer leaves. From then on only the coordinator can end the transaction, by `commit` or `abort`;
+a participant that gets neither queries the outcome. A request that meets a lock is refused instead of waiting, so there
+are no deadlocks.
 
-**Saga.** `do` carries out a step at once, visibly to all; `undo` takes it back. Each has a key, and happens once. A
-step that was undone before it was done, or was refused, is recorded as undone, so a late copy of it is refused.
+**Saga.** `do` applies a step at once, visibly to all; `undo` compensates it. Each step has a key, and happens once. A
+step that was undone before it was done, or was refused, is recorded as undone, so a late duplicate of it is refused.
 """
 
 from typing import Any, ClassVar
@@ -20,7 +21,7 @@ from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, ans
 from splitbrain.actors.settings import MS, DurationNs
 
 BALANCE = "balance/"  # account -> money
-PROMISE = "promise/"  # transaction -> (coordinator, changes), until its end is known
+PROMISE = "promise/"  # prepared transaction -> (coordinator, changes), until it is decided
 ENDED = "ended/"  # process -> the last of its transactions that has ended here, as (serial, incarnation)
 STEPS = "steps/"  # process -> (serial, ((step, its state), ...)) of its last saga
 
@@ -30,13 +31,13 @@ DONE, UNDONE = "done", "undone"
 class AccountsSettings(RowsSettings, frozen=True):
     """The settings of accounts."""
 
-    ask_after_ns: DurationNs = 500 * MS  # a prepared participant without a decision asks after this time
+    ask_after_ns: DurationNs = 500 * MS  # a prepared participant queries the outcome after this time
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.ask_after_ns < MS:
-            found.append(("ask_after_ns", "it must be 1ms at least"))
-        return found
+            problems.append(("ask_after_ns", "it must be 1ms at least"))
+        return problems
 
 
 class Accounts(RowsService):
@@ -48,22 +49,22 @@ class Accounts(RowsService):
 
     @classmethod
     def settle_times(cls, settings: AccountsSettings, duration_ns: int) -> SettleTimes:
-        """See `Actor.settle_times`: a participant may have to ask for a decision."""
+        """A prepared participant may have to query the coordinator for the outcome."""
         asking = SettleTimes(after_fault_ns=2 * settings.ask_after_ns)
         return super().settle_times(settings, duration_ns).at_least(asking)
 
     def start(self) -> None:
-        """See `Actor.start`: the accounts of promised transactions are locked again."""
+        """Lock the accounts of prepared transactions again, and query their outcomes."""
         super().start()
         self.locks: dict[str, str] = {}  # account -> the transaction that holds it
         for name, (coordinator, changes) in self.under(PROMISE):
             self.lock(name, changes)
             self.spawn(self.find_out(name, coordinator))
 
-    # alone
+    # local transactions
 
     async def on_transfer(self, _: str, value: Any) -> Value:
-        """Carry out a transfer between accounts that are all here. Returns: their new balances."""
+        """Execute a transfer between accounts that are all here. Returns: their new balances."""
         changes = changes_in(value)
 
         async def transfer(name: Name) -> Value:
@@ -87,13 +88,13 @@ class Accounts(RowsService):
         return self.seen(reads_in(value))
 
     def balance(self, account: str) -> int:
-        """The money of an account."""
-        held = self.rows.get(BALANCE + account, FIRST_BALANCE)
-        assert isinstance(held, int)
-        return held
+        """The current balance of an account."""
+        balance = self.rows.get(BALANCE + account, FIRST_BALANCE)
+        assert isinstance(balance, int)
+        return balance
 
     def seen(self, changes: Changes) -> Value:
-        """(account, balance) of each that is named."""
+        """(account, balance) of each account in `changes`."""
         return tuple((account, self.balance(account)) for account, _ in changes)
 
     def changed(self, changes: Changes) -> dict[str, Value]:
@@ -114,14 +115,14 @@ class Accounts(RowsService):
     # two-phase commit
 
     def on_prepare(self, key: str, value: tuple[str, Changes]) -> Value:
-        """Promise to carry out the transaction `key` if its coordinator says so. Returns: the balances before it."""
+        """Prepare the transaction `key`: lock its accounts and vote yes, or refuse. Returns: the balances before it."""
         coordinator, changes = value
         if PROMISE + key in self.rows:
             self.confirm()
             return self.seen(changes)
         process, *when = parts_of(key)
         if tuple(when) <= self.last_ended(process):
-            raise Refused("it has ended")  # a late copy
+            raise Refused("it has ended")  # a late duplicate
         self.refuse_locked(changes)
         self.changed(changes)
         self.vow(key, value)
@@ -131,7 +132,7 @@ class Accounts(RowsService):
         return self.seen(changes)
 
     def vow(self, name: str, promise: tuple[str, Changes]) -> None:
-        """Keep a promise on disk."""
+        """Write the prepare record to disk."""
         self.write({PROMISE + name: promise})
 
     def lock(self, name: str, changes: Changes) -> None:
@@ -139,11 +140,11 @@ class Accounts(RowsService):
         self.locks |= dict.fromkeys((account for account, _ in changes), name)
 
     def on_commit(self, key: str) -> None:
-        """Carry out a promise. If there is none, it is done already: only promised transactions are committed."""
+        """Commit a prepared transaction. An unknown one has committed already, since only prepared ones are sent."""
         self.decide(key, committed=True)
 
     def on_abort(self, key: str) -> None:
-        """Forget a promise, if there is one."""
+        """Abort a transaction, if it is prepared here."""
         self.decide(key, committed=False)
 
     def decide(self, name: str, *, committed: bool) -> None:
@@ -165,8 +166,8 @@ class Accounts(RowsService):
         return last  # type: ignore[no-any-return]
 
     async def find_out(self, name: str, coordinator: str) -> None:
-        """Ask the coordinator for the outcome of a transaction, until it is known."""
-        wait_ns = self.settings.ask_after_ns  # for the answer; it grows, since the trip may be long
+        """Query the coordinator for the outcome of a prepared transaction, until it is known."""
+        wait_ns = self.settings.ask_after_ns  # the call's timeout; it grows, since the trip may be long
         while True:
             await self.sleep(self.settings.ask_after_ns)
             if PROMISE + name not in self.rows:
@@ -182,7 +183,7 @@ class Accounts(RowsService):
     # sagas
 
     def on_do(self, key: str, value: Change) -> None:
-        """Carry out the step `key` of a saga."""
+        """Apply the step `key` of a saga."""
         state = self.step(key)
         if state == UNDONE:
             raise Refused("undone")
@@ -198,7 +199,7 @@ class Accounts(RowsService):
         self.write(rows | self.step_row(key, DONE))
 
     def on_undo(self, key: str, value: Change) -> None:
-        """Take the step `key` of a saga back if it was done, and make sure that it is never done later."""
+        """Compensate the step `key` of a saga if it was done, and make sure that it is never done later."""
         state = self.step(key)
         if state == UNDONE:
             self.confirm()
@@ -211,7 +212,7 @@ class Accounts(RowsService):
             self.node.emit(TakenBack(key))
 
     def wait_for_lock(self, change: Change) -> None:
-        """Let a saga ask again later if a transaction holds the account."""
+        """Raise Busy if a transaction holds the account, so that the saga retries later."""
         if change[0] in self.locks:
             raise Busy("locked")
 
@@ -220,11 +221,11 @@ class Accounts(RowsService):
         process, serial, number = parts_of(key)
         last, steps = self.steps_of(process)
         if serial < last:
-            raise Failed("forgotten")  # a late copy: that saga is over
+            raise Failed("forgotten")  # a late duplicate: that saga is over
         return steps.get(number) if serial == last else None
 
     def step_row(self, key: str, state: str) -> dict[str, Value]:
-        """The row that records a step's state, to recognise copies."""
+        """The row that records a step's state, to recognise duplicates."""
         process, serial, number = parts_of(key)
         last, steps = self.steps_of(process)
         steps = (steps if serial == last else {}) | {number: state}

@@ -1,4 +1,4 @@
-"""An inbox: events may come twice, and have their effect once. The effect and the key of its event are one record."""
+"""An idempotent inbox: an event may arrive twice but takes effect once, since its key is stored with its effect."""
 
 from typing import ClassVar
 
@@ -13,11 +13,11 @@ BLANK = "blank/"  # the same for an event without a value, since a row can't hol
 class InboxSettings(RowsSettings, frozen=True):
     """The settings of an inbox."""
 
-    knows_copies: bool = True  # whether it checks an event's key, and ignores copies
+    knows_copies: bool = True  # whether it checks an event's key, and ignores duplicates
 
 
 class Inbox(RowsService):
-    """Takes events, such as those of an `outbox`."""
+    """Receives events, such as those of an `outbox`."""
 
     settings_type = InboxSettings
     settings: InboxSettings
@@ -26,7 +26,8 @@ class Inbox(RowsService):
     def start(self) -> None:
         super().start()
         rows = [row for kind in (TAKEN, BLANK) for row, _ in self.under(kind)]
-        # The keys of the events that had their effect. Without `knows_copies` a row's name ends in a number of its own.
+        # The keys of the events that took effect. Without `knows_copies`, a row's name has a unique number as its
+        # suffix.
         self.done = {row if self.settings.knows_copies else row.rpartition("/")[0] for row in rows}
 
     def on_take(self, key: str, value: Value) -> None:

@@ -3,12 +3,12 @@
 | `publish` | |
 |---|---|
 | `polling` | an event is a row of its own. Every `poll` the relay publishes those that are there, and deletes them |
-| `log` | the relay reads the log of orders as it grows, and keeps the place up to which it has published them |
+| `log` | the relay reads the log of orders as it grows, and stores the position up to which it has published them |
 | `after` | no outbox: the order is written, then its event is published. A crash between them loses the event |
 | `before` | no outbox: the event is published, then the order is written. A crash between leaves it without an order |
 
 Both relays publish first, then mark the events as published. After a crash in between, an event is published again; so
-each has a key, by which the receiving `inbox` recognises a copy.
+each has a key, by which the receiving `inbox` recognises a duplicate.
 """
 
 from collections.abc import Mapping, Sequence
@@ -21,7 +21,7 @@ from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, ans
 from splitbrain.actors.settings import MS, DurationNs
 
 News: TypeAlias = tuple[str, Value]
-"""(key, what was ordered)"""
+"""An event: (its key, the order)."""
 
 ORDER = "order/"  # number -> event
 UNPUBLISHED = "event/"  # number -> event, until the polling relay has published it
@@ -52,16 +52,16 @@ class Outbox(RowsService):
 
     @classmethod
     def settle_times(cls, settings: OutboxSettings, duration_ns: int) -> SettleTimes:
-        """See `Actor.settle_times`: an event may wait for the next poll."""
+        """An event may have to wait for the next poll."""
         polls_ns = 2 * settings.poll_ns if settings.publish == "polling" else 0
         return super().settle_times(settings, duration_ns).at_least(SettleTimes(polls_ns, polls_ns))
 
     def start(self) -> None:
-        """See `Actor.start`: the relay goes on where it was."""
+        """Resume the relay from its stored state."""
         super().start()
         self.orders = len(self.under(ORDER))  # they are numbered from 1 on
         self.unpublished: dict[str, News] = dict(self.under(UNPUBLISHED))
-        self.news = self.promise()  # of a new order
+        self.news = self.promise()  # resolved by the next order
         if self.settings.publish == "polling":
             self.spawn(self.poll())
         elif self.settings.publish == "log":
@@ -100,7 +100,7 @@ class Outbox(RowsService):
     # relays
 
     async def poll(self) -> None:
-        """Look for new events every now and then."""
+        """Publish the unpublished events once every `poll`."""
         while True:
             events, self.unpublished = self.unpublished, {}
             if events:
@@ -119,7 +119,7 @@ class Outbox(RowsService):
             await self.publish(events, {PUBLISHED: published})
 
     async def publish(self, events: Sequence[News], marks: Mapping[str, Value]) -> None:
-        """Publish events, all at once, then mark them."""
+        """Publish events concurrently, then write the rows `marks`, which record that they are published."""
         for delivery in [self.spawn(self.insist(self.settings.to, "take", *event)) for event in events]:
             await delivery
         self.write(marks)

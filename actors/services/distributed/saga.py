@@ -1,8 +1,8 @@
-"""A saga: the steps of a transfer are carried out one after another, each at once and visibly to all.
+"""A saga: the steps of a transfer are applied one after another, each at once and visibly to all.
 
-First the accounts that give money, then those that get some. If a step is refused, or not answered after `tries`, those
-before it are taken back, the last one first, and with them the one that may have been carried out. After the last step
-that can be refused there is no way back: the **pivot**. From then on each step is asked for until it is done.
+Debits come first, then credits. If a step is refused, or not answered after `tries`, the steps are compensated in
+reverse order, including the one that may have been applied. After the last step that can be refused there is no way
+back: that step is the **pivot**. From then on each step is retried until it succeeds.
 
 The saga's direction is on disk. After a crash, a saga without a direction yet tries its steps again; one that has
 turned forward or back keeps that direction. Each step has a key, the saga and its number, so that it happens once.
@@ -25,7 +25,7 @@ OPEN, FORWARD, BACK = "open", "forward", "back"
 class SagaSettings(RowsSettings, frozen=True):
     """The settings of a saga."""
 
-    tries: int = 3  # how often a step is asked for before the saga turns back
+    tries: int = 3  # how often a step is tried before the saga turns back
 
     def problems(self) -> list[tuple[str, str]]:
         return super().problems() + ([("tries", "there must be 1 at least")] if self.tries < 1 else [])
@@ -38,25 +38,25 @@ class Saga(RowsService):
     settings: SagaSettings
 
     def start(self) -> None:
-        """See `Actor.start`: sagas go on where they were."""
+        """Resume the unfinished sagas."""
         super().start()
         for request, (direction, steps) in self.under(SAGA):
             name = Name(*map(int, request.split(".")))
             self.asked[name.process] = name.serial, self.spawn(self.carry_out(name, self.run(name, steps, direction)))
 
     async def on_transfer(self, _: str, value: Any) -> Value:
-        """Carry out a transfer."""
+        """Run a transfer as a saga."""
         steps = tuple(sorted(changes_in(value), key=lambda change: change[1] >= 0))  # debits come first
         if not by_place(steps).keys() <= self.node.services.keys():
             raise Refused("no such place")
         return await self.once(lambda name: self.begin(name, steps))
 
     async def on_read(self, _: str, value: Any) -> Value:
-        """Read accounts as they are: `value` has their names. Returns: (account, balance) of each."""
+        """Read accounts without isolation: `value` has their names. Returns: (account, balance) of each."""
         accounts = reads_in(value)
         calls = [
-            self.call(place, "look", "", tuple(account for account, _ in changes))
-            for place, changes in by_place(accounts).items()
+            self.call(service, "look", "", tuple(account for account, _ in changes))
+            for service, changes in by_place(accounts).items()
         ]
         balances: dict[str, int] = {}
         for call in calls:
@@ -79,7 +79,7 @@ class Saga(RowsService):
     async def run(self, name: Name, steps: Changes, direction: str = OPEN) -> None:
         """Run the steps, forward or back, from the saga's present direction."""
         numbered = tuple(enumerate(steps))
-        pivot = sum(change < 0 for _, change in steps)  # so many can be refused: those that take money
+        pivot = sum(change < 0 for _, change in steps)  # the number of debits: only they can be refused
         if direction == OPEN:
             direction = FORWARD if await self.attempt(name, numbered[:pivot]) else BACK
             self.turn(name, direction, steps)
@@ -93,7 +93,7 @@ class Saga(RowsService):
             raise Refused("taken back")
 
     async def attempt(self, name: Name, steps: Iterable[tuple[int, Change]]) -> bool:
-        """Carry out the steps up to the pivot. Returns: whether all are done."""
+        """Apply the steps up to the pivot. Returns: whether all succeeded."""
         for number, step in steps:
             if not await self.is_done(name, number, step):
                 return False
@@ -105,7 +105,7 @@ class Saga(RowsService):
             await self.insist(place_of(step), "undo", key_of(name, number), step)
 
     async def is_done(self, name: Name, number: int, step: Change) -> bool:
-        """Carry out a step. If it is not answered, it may be done all the same."""
+        """Try a step up to `tries` times. Returns whether it is known to be done; an unanswered one may be done too."""
         for _ in range(self.settings.tries):
             try:
                 await self.call(place_of(step), "do", key_of(name, number), step)
@@ -119,7 +119,7 @@ class Saga(RowsService):
 
 
 def place_of(step: Change) -> str:
-    """The service where a step is carried out."""
+    """The service that holds a step's account."""
     return step[0].partition("/")[0]
 
 

@@ -8,13 +8,13 @@ from typing import Any, TypeAlias
 from splitbrain.actors.flow import Refused
 
 Change: TypeAlias = tuple[str, int]
-"""(account, the money that it gets, or gives if that is below 0); 0 only reads it."""
+"""(account, amount): a credit if positive, a debit if negative; 0 only reads the account."""
 
 Changes: TypeAlias = tuple[Change, ...]
 
 
 def changes_in(value: Any) -> Changes:
-    """The changes that a request names."""
+    """The changes in a request's value. Raises Refused if it is malformed."""
     if not isinstance(value, tuple) or not value or not all(map(_is_change, value)):
         raise Refused("no transfer")
     return value
@@ -27,14 +27,14 @@ def reads_in(value: Any) -> Changes:
     return changes_in(tuple((account, 0) for account in value))
 
 
-def _is_change(one: Any) -> bool:
-    return isinstance(one, tuple) and len(one) == 2 and isinstance(one[0], str) and type(one[1]) is int
+def _is_change(item: Any) -> bool:
+    return isinstance(item, tuple) and len(item) == 2 and isinstance(item[0], str) and type(item[1]) is int
 
 
 def by_place(changes: Changes) -> dict[str, Changes]:
-    """The changes at each service."""
-    found: dict[str, Changes] = {}
+    """Group changes by the service that holds their account."""
+    grouped: dict[str, Changes] = {}
     for account, change in changes:
-        place = account.partition("/")[0]
-        found[place] = (*found.get(place, ()), (account, change))
-    return found
+        service = account.partition("/")[0]
+        grouped[service] = (*grouped.get(service, ()), (account, change))
+    return grouped

@@ -1,4 +1,4 @@
-"""The events of accounts, in three forms: an example of a schema that has changed twice."""
+"""The events of accounts in three schema versions ("forms"): an example of a schema that has changed twice."""
 
 from collections.abc import Mapping
 
@@ -21,14 +21,14 @@ FORMS = Upcasters(
 
 
 def moved(form: int, amount: int) -> tuple[str, Value]:
-    """The event of a movement, as code of some form writes it."""
+    """The event for a deposit or withdrawal, as written in the schema version `form`."""
     if form == FORMS.latest:
         return "moved", amount * CENTS
     return "deposited" if amount > 0 else "withdrawn", abs(amount) * (CENTS if form > 1 else 1)
 
 
 def balance(cents: int, kind: str, data: int) -> int:
-    """What an account holds after an event."""
+    """An account's balance after an event, in cents."""
     return cents + data if kind == "moved" else cents
 
 

@@ -17,7 +17,7 @@ from splitbrain.actors.message import Value
 class Appended(msgspec.Struct, frozen=True):
     """One record: events that were appended together, or the note that a request led to no events.
 
-    A record without a name belongs to no stream. It only says that all further records are later than `at_ns`.
+    A record without a name belongs to no stream. It only promises that all further records are later than `at_ns`.
     """
 
     stream: str
@@ -25,7 +25,7 @@ class Appended(msgspec.Struct, frozen=True):
     position: int  # of the store before them
     at_ns: int  # by the store's wall clock, and later than any record before
     name: str  # of the request
-    form: int  # of the events, see `upcasters.py`
+    form: int  # the events' schema version, see `upcasters.py`
     kinds: tuple[str, ...]
     data: tuple[Value, ...]  # one for each kind
     snapshot: tuple[int, Value] | None = None  # the stream's state after these events, as (its form, state)
@@ -61,14 +61,14 @@ class Page(NamedTuple):
 
 
 class Ordered:
-    """Records with events, indexed by the number of events before them."""
+    """A sequence of records, indexed by the number of events before each."""
 
     def __init__(self) -> None:
         self.records: list[Appended] = []
         self.ends: list[int] = []  # events up to the end of each record
 
     def add(self, record: Appended) -> None:
-        """One more record at the end."""
+        """Append a record."""
         self.records.append(record)
         self.ends.append(self.end + len(record.kinds))
 
@@ -86,21 +86,21 @@ class Ordered:
         """The number of events up to a time; None: of all."""
         if until_ns is None:
             return self.end
-        place = bisect_right(self.records, until_ns, key=lambda one: one.at_ns)
-        return self.ends[place - 1] if place else 0
+        count = bisect_right(self.records, until_ns, key=lambda record: record.at_ns)
+        return self.ends[count - 1] if count else 0
 
     def read(self, since: int, most: int, until_ns: int | None = None) -> Page:
         """At most `most` events after the first `since`, and none later than `until_ns`."""
         columns = [list[Any]() for _ in Page._fields]
-        for place in range(bisect_right(self.ends, since), len(self.records)):
-            record = self.records[place]
+        for index in range(bisect_right(self.ends, since), len(self.records)):
+            record = self.records[index]
             if most <= 0 or (until_ns is not None and record.at_ns > until_ns):
                 break
-            first = max(0, since - (self.ends[place] - len(record.kinds)))
+            first = max(0, since - (self.ends[index] - len(record.kinds)))
             kinds, data = record.kinds[first : first + most], record.data[first : first + most]
             count, version = len(kinds), record.version + first + 1
-            same = (repeat(one, count) for one in (record.at_ns, record.form))
-            events = repeat(record.stream, count), range(version, version + count), *same, kinds, data
+            constants = (repeat(field, count) for field in (record.at_ns, record.form))
+            events = repeat(record.stream, count), range(version, version + count), *constants, kinds, data
             for column, values in zip(columns, events, strict=True):
                 column.extend(values)
             most -= count
@@ -129,10 +129,14 @@ class Stream(Ordered):
         return Snapshot(self.end, state, self.end_ns)
 
     def snapshot(self, form: int, until_ns: int | None) -> Snapshot | None:
-        """The newest one of a form, and not later than `until_ns`."""
-        found = self.snapshots.get(form, [])
-        place = len(found) if until_ns is None else bisect_right(found, until_ns, key=lambda one: one.at_ns)
-        return found[place - 1] if place else None
+        """The newest snapshot of a schema version that is not later than `until_ns`; None if there is none."""
+        snapshots = self.snapshots.get(form, [])
+        count = (
+            len(snapshots)
+            if until_ns is None
+            else bisect_right(snapshots, until_ns, key=lambda snapshot: snapshot.at_ns)
+        )
+        return snapshots[count - 1] if count else None
 
 
 class StoredStreams:
@@ -150,7 +154,7 @@ class StoredStreams:
         return self.by_name.get(name) or self.stream_type()
 
     def add(self, record: Appended) -> None:
-        """One more record, the last one of its stream and of the store."""
+        """Append a record to its stream and to the store."""
         self.last_ns = record.at_ns
         if not record.name:
             return

@@ -1,6 +1,6 @@
 """A read model of a ledger's accounts: it answers at once, from rows that lag a little behind the events.
 
-From version 2 of its code on it also has each account's turnover. It builds that from all old events, and meanwhile
+Version 2 of its code also has each account's turnover. It builds that from all old events, and meanwhile
 answers from the old model (fault `upgrade`).
 """
 
@@ -21,19 +21,19 @@ from splitbrain.actors.settings import DurationNs, MutantName
 class BalancesSettings(ServiceSettings, frozen=True):
     """The settings of the read model."""
 
-    store: str = "events"  # the service whose events it shows
+    store: str = "events"  # the event store that it follows
     row_ns: DurationNs = 0  # CPU time for each row that some events change
     look_ns: DurationNs = 0  # CPU time to answer a read
     cores: int = 16  # answers and changes that it works on at once
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [(name, "it can't be below 0") for name in ("row_ns", "look_ns") if getattr(self, name) < 0]
-        return super().problems() + found + problems_of(self.cores)
+        problems = [(name, "it can't be below 0") for name in ("row_ns", "look_ns") if getattr(self, name) < 0]
+        return super().problems() + problems + problems_of(self.cores)
 
 
 class Balances(Service):
-    """One copy of the read model."""
+    """One replica of the read model."""
 
     settings_type = BalancesSettings
     settings: BalancesSettings

@@ -1,4 +1,4 @@
-"""An event store: streams to which events are appended, and which nothing else changes.
+"""An event store: append-only streams of events.
 
 An append may name the version that the stream must have. If another writer has appended meanwhile, nothing is done; so
 a decision takes effect only if the state that it was based on is still the latest (optimistic concurrency). A snapshot
@@ -9,7 +9,7 @@ stale but harmless, since an append that expects that version is refused. But it
 time, would stay wrong; so these answers wait until it has confirmed that it leads.
 
 A read up to a time always gets the same answer: before it is answered, the store records that all further events are
-later than that time, whatever its clock or the next leader's will say.
+later than that time, whatever its clock or the next leader's shows.
 """
 
 from collections.abc import Iterable
@@ -37,7 +37,7 @@ WAIT_NS = 100 * MS  # how long `follow` waits for new events before an empty ans
 
 
 class Log(Records):
-    """The records on each server of a group."""
+    """The records as the replicated state machine of a Raft group."""
 
     kinds: ClassVar = {"events": Appended}
 
@@ -51,11 +51,11 @@ class Log(Records):
         return Stored(logs={"events": list(self.records)})
 
     def peek(self, key: str) -> Value:
-        """See `StateMachine.peek`: the version of a stream."""
-        return sum(len(one.kinds) for one in self.records if one.stream == key)
+        """The version of the stream `key`."""
+        return sum(len(record.kinds) for record in self.records if record.stream == key)
 
     def items(self) -> tuple[Item, ...]:
-        return tuple(KeptValue("", msgspec.json.encode(one).decode()) for one in self.records)
+        return tuple(KeptValue("", msgspec.json.encode(record).decode()) for record in self.records)
 
     def load(self, items: Iterable[Item]) -> None:
         values = (str(item.value) for item in items if isinstance(item, KeptValue))
@@ -73,7 +73,7 @@ class EventStoreSettings(ReplicatedSettings, frozen=True):
 
 
 class EventStore(ReplicatedService):
-    """One server, or the leader of several."""
+    """The store: a single server, or the leader of a Raft group."""
 
     settings_type = EventStoreSettings
     settings: EventStoreSettings
@@ -88,26 +88,26 @@ class EventStore(ReplicatedService):
         self.streams = self.streams_type()
         for record in self.node.load().logs.get("events", []):
             self.streams.add(record)
-        self.news = self.promise()  # of the next events
+        self.news = self.promise()  # resolved at the next append
 
     def on_append(self, stream: str, value: Any) -> Outcome:
         """Append events, or record a refusal; `value` is an `Append`. Raises Refused for another version."""
-        asked = append_in(value)
-        if asked is None:
+        append = append_in(value)
+        if append is None:
             raise Refused("no append")
-        name = asked.name or self.request.name
+        name = append.name or self.request.name
         outcome = self.done(stream, name)
         if outcome is not None:
             return outcome._replace(again=True)
-        self.refuse_other_version(stream, asked.expected)
-        return self.append(stream, asked, name)
+        self.refuse_other_version(stream, append.expected)
+        return self.append(stream, append, name)
 
     def done(self, stream: str, name: str) -> Outcome | None:
-        """The earlier outcome of a request, if this is a copy of it."""
+        """The earlier outcome of the request `name` if this is a duplicate, else None."""
         process, _, serial = name.partition(".")
         last, outcome = self.streams.stream(stream).outcomes.get(process, (0, None))
         if int(serial) < last:
-            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
+            raise Failed("forgotten")  # an old duplicate: its caller has sent a later request since
         return outcome if int(serial) == last else None
 
     def refuse_other_version(self, stream: str, expected: int | None) -> None:
@@ -124,8 +124,8 @@ class EventStore(ReplicatedService):
         _, _, form, kinds, data, snapshot, refused = asked
         record = Appended(stream, version, self.streams.all.end, at_ns, name, form, kinds, data, snapshot, refused)
         self.keep(record)
-        found = self.streams.stream(stream)
-        return Outcome(found.end, found.end_ns, refused)
+        updated = self.streams.stream(stream)
+        return Outcome(updated.end, updated.end_ns, refused)
 
     def keep(self, record: Appended) -> None:
         """Write a record to the disk. Later messages leave only once it is there."""
@@ -153,7 +153,7 @@ class EventStore(ReplicatedService):
         self.node.append("events", [record])
 
     def on_read(self, stream: str, value: tuple[int, int | None]) -> Page:
-        """The next events of a stream. `value`: after which version, and until when. See `close_until` for errors."""
+        """The next page of a stream. `value` is (after which version, until when). Raises as `close_until` does."""
         since, until_ns = two_numbers(value)
         if until_ns is not None:
             self.close_until(until_ns)
@@ -165,22 +165,22 @@ class EventStore(ReplicatedService):
         Returns: the stream's version, the newest snapshot, and the next events after it.
         """
         form, until_ns = two_numbers(value)
-        found = self.streams.stream(stream)
-        snapshot = found.snapshot(form, until_ns)
-        return found.end_at(until_ns), snapshot, self.on_read(stream, (snapshot.version if snapshot else 0, until_ns))
+        stored = self.streams.stream(stream)
+        snapshot = stored.snapshot(form, until_ns)
+        return stored.end_at(until_ns), snapshot, self.on_read(stream, (snapshot.version if snapshot else 0, until_ns))
 
     async def on_follow(self, _: str, since: int) -> Page:
-        """The next events of all streams, after a position. If there are none yet it waits a while."""
+        """The next events of all streams after a position. Waits up to `WAIT_NS` if there are none yet."""
         if since >= self.streams.all.end:
-            await self._engine.without_worker(self.first([self.news, self.sleep(WAIT_NS)]))  # an append needs one
+            await self._engine.without_worker(self.first([self.news, self.sleep(WAIT_NS)]))  # appends need a worker
         return self.streams.all.read(since, self.settings.page)
 
     def grows(self) -> dict[Growing, int]:
         return {"number of events": self.streams.all.end}
 
     def state(self) -> dict[str, Any]:
-        """See `Actor.state`: the version of each stream."""
-        return {"versions": {name: one.end for name, one in self.streams.by_name.items()}}
+        """The version of each stream."""
+        return {"versions": {name: stream.end for name, stream in self.streams.by_name.items()}}
 
 
 def two_numbers(value: Any) -> tuple[int, int | None]:

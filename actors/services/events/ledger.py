@@ -1,4 +1,4 @@
-"""Accounts of which only the movements are kept, as events. A balance is computed from them.
+"""Event-sourced accounts: only deposits and withdrawals are stored, and a balance is computed from them.
 
 Any server takes any request: it reads the newest snapshot and the events after it, decides, and appends its own event
 unless another writer was faster.
@@ -20,18 +20,18 @@ class LedgerSettings(ServiceSettings, frozen=True):
     """The settings of a ledger."""
 
     store: str = "events"  # the service that keeps its events
-    snapshot_every: int | None = 100  # events; none: never
+    snapshot_every: int | None = 100  # events between two snapshots; none: never
     expects_version: bool = True  # whether an append fails if the stream has changed since it was read
-    form: Annotated[int, Most(FORMS.latest)] = FORMS.latest  # of the events that it writes, 1 to 3; it reads all
+    form: Annotated[int, Most(FORMS.latest)] = FORMS.latest  # the schema version that it writes, 1 to 3; it reads all
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.snapshot_every is not None and self.snapshot_every < 1:
-            found.append(("snapshot_every", "after 1 event at least; none: never"))
+            problems.append(("snapshot_every", "after 1 event at least; none: never"))
         if not 1 <= self.form <= FORMS.latest:
-            found.append(("form", f"events have the forms 1 to {FORMS.latest}"))
-        return found
+            problems.append(("form", f"events have the forms 1 to {FORMS.latest}"))
+        return problems
 
 
 class Ledger(Service):
@@ -50,7 +50,7 @@ class Ledger(Service):
         self.accounts = States(self.streams, balance, first=0, snapshot_every=self.settings.snapshot_every)
 
     async def on_move(self, account: str, amount: int) -> Value:
-        """Move money to an account, or from it if `amount` is below 0. Refused if there is too little."""
+        """Deposit `amount`, or withdraw it if it is negative. Raises Refused if the balance is too low."""
 
         def decide(cents: int) -> list[tuple[str, Value]]:
             event = moved(self.settings.form, amount)
@@ -64,7 +64,7 @@ class Ledger(Service):
         try:
             events, refused = decide(state.value), ""
         except Refused as why:
-            events, refused = [], why.error  # the store tells all copies of a request the same
+            events, refused = [], why.error  # stored, so that duplicates are refused too
         outcome = await self.streams.append(account, events, name=self.request.name, refused=refused)
         if outcome.refused:
             raise Refused(outcome.refused)
@@ -81,5 +81,5 @@ class Ledger(Service):
 
 
 def told(state: State) -> tuple[Any, ...]:
-    """A state in the form of an answer: (version, cents, time)."""
+    """The reply for an account's state: (version, cents, time)."""
     return state.version, state.value, state.at_ns

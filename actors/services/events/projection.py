@@ -1,4 +1,4 @@
-"""Read models: rows that are made from all events of a store, in their order and each once.
+"""Read models: rows derived from all events of a store, applied in order and exactly once.
 
     class Stock(Service):
         logs = {"stock": Rows}
@@ -30,7 +30,7 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.node import Stored
 from splitbrain.actors.services.events.streams import Event, Streams
 
-COMPACT_FROM = 1_000  # records of a log, after which it may begin anew with all rows
+COMPACT_FROM = 1_000  # the fewest records for which a log is compacted
 
 Row: TypeAlias = Callable[[str], Any]
 """The present value of a row; None if there is none."""
@@ -42,7 +42,7 @@ Show: TypeAlias = Callable[[Row, Event], Mapping[str, Value]]
 class Rows(msgspec.Struct, frozen=True):
     """One record of a read model's log."""
 
-    position: int  # the rows are made from all events up to here
+    position: int  # the rows reflect all events up to here
     changed: tuple[tuple[str, Value], ...]
 
 
@@ -59,16 +59,19 @@ class Projection:
         replaces: "Projection | None" = None,
         work: Callable[[int], Steps] | None = None,
     ) -> None:
-        """Args:
-        stored: the disk of the service.
-        log: the name of its own log, which the service's `logs` must declare as `Rows`.
-        work: awaited with a number of rows before they change, to spend the time for that.
+        """Restore a read model from its log.
+
+        Args:
+            stored: the disk of the service.
+            log: the name of the model's log, which the service's `logs` must declare as `Rows`.
+            show: computes the effect of an event on the rows.
+            work: awaited with a number of rows before they change, to model the time that this takes.
         """
         self.streams = streams
         self.node = streams.service.node
         self.log = log
         self.show = show
-        self.replaces = replaces  # until this one has caught up with the one that answers
+        self.replaces = replaces  # the old model, until this one has caught up
         self.work = work
         self.is_over = False
         self.position = 0
@@ -82,7 +85,7 @@ class Projection:
 
     @property
     def answering(self) -> "Projection":
-        """The one whose rows are shown: this one, or one that is yet to be replaced."""
+        """The model that serves reads: this one, or an older one that it has yet to replace."""
         return self if self.replaces is None else self.replaces.answering
 
     def row(self, key: str) -> Any:
@@ -90,7 +93,7 @@ class Projection:
         return self.answering.rows.get(key)
 
     async def follow(self) -> None:
-        """Go on from where it stopped, for as long as it is not replaced."""
+        """Apply new events from the stored position on, until this model is replaced."""
         if self.replaces is not None:
             self.streams.service.spawn(self.replaces.follow())
         while not self.is_over:
@@ -117,7 +120,7 @@ class Projection:
         return changed
 
     def take(self, record: Rows) -> None:
-        """Change the rows."""
+        """Apply a record to the rows in memory."""
         self.position = record.position
         for key, value in record.changed:
             if value is None:
@@ -126,7 +129,7 @@ class Projection:
                 self.rows[key] = value
 
     def write(self, record: Rows) -> None:
-        """Write a change to the disk. A long log begins anew with all rows."""
+        """Write a change to the disk. A long log is compacted into one record with all rows."""
         self.logged += 1
         if self.logged > max(COMPACT_FROM, len(self.rows)):
             self.node.cut(self.log, 0)
@@ -134,7 +137,7 @@ class Projection:
         self.node.append(self.log, [record])
 
     def take_over(self) -> None:
-        """Start answering, if this model has caught up with the one that answers."""
+        """Start serving reads, if this model has caught up with the one that serves them now."""
         old = self.answering
         if self.replaces is not None and self.is_ready(old):
             self.replaces.drop()

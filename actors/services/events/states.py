@@ -7,8 +7,8 @@
     state = await self.stock.load("lamps")
     await self.stock.change("lamps", lambda items: [("moved", -1)])
 
-Every `snapshot_every` events the state is kept as a snapshot, in the same record as the event that makes it due. So
-fewer events than that are replayed after the newest snapshot, however long the stream is and whatever crashes.
+Every `snapshot_every` events the state is kept as a snapshot, in the same record as the event that makes it due. So a
+load replays fewer events than that, however long the stream is and despite any crash.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -20,10 +20,10 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.services.events.streams import OtherVersion, Streams
 
 Apply: TypeAlias = Callable[[Any, str, Any], Any]
-"""(state, kind, data) -> the state after an event in the latest form. It must use nothing else."""
+"""(state, kind, data) -> the state after an event in the latest schema version. It must be a pure function."""
 
 Decide: TypeAlias = Callable[[Any], Sequence[tuple[str, Value]]]
-"""State -> the events that a request leads to in it; raises Refused if the state does not allow it."""
+"""State -> the events that a request produces; raises Refused if the state does not allow the request."""
 
 
 class State(NamedTuple):
@@ -41,10 +41,12 @@ class States:
     def __init__(
         self, streams: Streams, apply: Apply, *, first: Value = None, snapshot_every: int | None = 100
     ) -> None:
-        """Args:
-        apply: a change to it that invalidates old snapshots needs a new form of the events.
-        first: the state before all events.
-        snapshot_every: None: never.
+        """Create the states of the streams of a store.
+
+        Args:
+            apply: computes the next state. A change to it that invalidates old snapshots needs a new schema version.
+            first: the state before all events.
+            snapshot_every: the number of events between snapshots; None: no snapshots.
         """
         self.streams = streams
         self.apply = apply
@@ -52,12 +54,12 @@ class States:
         self.snapshot_every = snapshot_every
 
     async def load(self, stream: str, until_ns: int | None = None) -> State:
-        """The present state of a stream, or the one that it had at some time. Raises what a call does."""
+        """The state of a stream, now or at `until_ns`. Raises Failed if a call to the store fails."""
         version, snapshot, events = await self.streams.load(stream, until_ns)
         since, value, at_ns = snapshot or (0, self.first, 0)
         read = since
         while True:
-            value = self.replay(value, ((one.kind, one.data) for one in events))
+            value = self.replay(value, ((event.kind, event.data) for event in events))
             if events:
                 read, at_ns = events[-1].version, events[-1].at_ns
             if read >= version:
@@ -67,9 +69,10 @@ class States:
         return State(version, value, at_ns, version - since)
 
     async def change(self, stream: str, decide: Decide) -> State:
-        """Append the present request's events, once for all its copies; decide again if another writer was faster.
+        """Append the current request's events, once for all its duplicates. Decides again after a version conflict.
 
-        Returns: the state after its events. Raises what `decide` does, and what a call does.
+        Returns: the state after its events.
+        Raises: Refused if `decide` does; Failed if a call to the store fails, or conflicts last until the deadline.
         """
         service, request = self.streams.service, self.streams.service.request
         while service.node.monotonic_ns() < request.until_ns:
@@ -89,17 +92,17 @@ class States:
                 continue
             if outcome.refused:
                 raise Refused(outcome.refused)
-            if outcome.again:  # and perhaps it was decided on another state
+            if outcome.again:  # a duplicate; the original may have been decided on another state
                 return await self.load(stream, outcome.at_ns)
             return State(outcome.version, after, outcome.at_ns)
         raise Failed("always-late")  # other writers were faster each time, and the caller has given up
 
     def replay(self, value: Any, events: Iterable[tuple[str, Any]]) -> Any:
-        """The state after some events in the latest form."""
+        """The state after applying events, which must be in the latest schema version."""
         for kind, data in events:
             value = self.apply(value, kind, data)
         return value
 
     def latest(self, kind: str, data: Value) -> tuple[str, Any]:
-        """An event of this service in the latest form."""
+        """Upcast an event that this service writes to the latest schema version."""
         return self.streams.forms.upcast(self.streams.writes, kind, data)

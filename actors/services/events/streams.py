@@ -18,11 +18,11 @@ from splitbrain.actors.services.events.event_store import OTHER_VERSION
 from splitbrain.actors.services.events.upcasters import Upcasters
 from splitbrain.actors.settings import MS
 
-PAUSE_NS = 20 * MS  # before a store is asked again that did not answer
+PAUSE_NS = 20 * MS  # pause before a failed call to the store is retried
 
 
 class Event(NamedTuple):
-    """An event in the latest form."""
+    """An event, upcast to the latest schema version."""
 
     stream: str
     version: int  # of the stream, with this event
@@ -39,10 +39,13 @@ class Streams:
     """All streams of one store."""
 
     def __init__(self, service: Service, store: str, forms: Upcasters | None = None, *, writes: int = 0) -> None:
-        """Args:
-        writes: the form of the events that this service appends; 0: the latest one.
+        """Create a client of the event store `store`.
 
-        Raises ValueError for a form that `forms` can't read.
+        Args:
+            forms: the upcasters between schema versions ("forms").
+            writes: the form of the events that this service appends; 0: the latest one.
+
+        Raises: ValueError for a form that `forms` can't read.
         """
         self.service = service
         self.store = store
@@ -61,24 +64,25 @@ class Streams:
         snapshot: tuple[Value] | None = None,
         refused: str = "",
     ) -> Outcome:
-        """Append events, as (kind, data), all or none of them. Returns: the stream's version, and the time.
-
-        Raises OtherVersion, and `Failed` where they may have been appended.
+        """Append events, as (kind, data), atomically.
 
         Args:
             expected: the version that the stream must have; None: any.
-            name: of the request that it serves, as `self.request.name` has it. The store carries out one append to a
-                stream for each name, and gives copies the same answer.
-            snapshot: the state after these events, alone in a tuple, to be kept; needs `expected`.
-            refused: why the request that it serves is refused; its copies get the same reason.
+            name: the id of the request that it serves, as in `self.request.name`. The store executes one append to a
+                stream for each id, and gives duplicates the same answer.
+            snapshot: the state after these events, alone in a tuple, to be stored; needs `expected`.
+            refused: why the request that it serves is refused; its duplicates get the same reason.
+
+        Returns: the stream's version, and the time of its last event.
+        Raises: OtherVersion for a version conflict; Failed if the events may have been appended.
         """
-        kinds, data = tuple(kind for kind, _ in events), tuple(one for _, one in events)
+        kinds, data = tuple(kind for kind, _ in events), tuple(payload for _, payload in events)
         if snapshot is not None and expected is None:
             raise ValueError("a snapshot needs an expected version: it would lack what others append meanwhile")
-        kept = None if snapshot is None else (self.forms.latest, *snapshot)
-        asked = Append(expected, name, self.writes, kinds, data, kept, refused)
+        stored_snapshot = None if snapshot is None else (self.forms.latest, *snapshot)
+        request = Append(expected, name, self.writes, kinds, data, stored_snapshot, refused)
         try:
-            return Outcome(*await self.service.call(self.store, "append", stream, asked))
+            return Outcome(*await self.service.call(self.store, "append", stream, request))
         except Refused as why:
             if why.error == OTHER_VERSION:
                 raise OtherVersion(why.error, why.value, told=why.told) from None

@@ -1,4 +1,4 @@
-"""Old events in their present form.
+"""Upcasters convert old events to the latest schema version, here called a form.
 
 Events stay as they were written, but code changes. Each change adds a step to the chain: for each kind of event, a
 function that converts its data to the next form. Kinds that a step does not name stay as they are.

@@ -1,4 +1,4 @@
-"""Which keys come most often, found with a few counters, however many keys there are.
+"""Finds the most frequent keys of a stream with a fixed number of counters.
 
 Source: Metwally, Agrawal, El Abbadi, "Efficient Computation of Frequent and Top-k Elements in Data Streams", ICDT 2005:
 the algorithm Space-Saving.
@@ -6,7 +6,7 @@ the algorithm Space-Saving.
 
 
 class HeavyHitters:
-    """Counts keys, each too high by no more than its error, which is no more than `total / counters`."""
+    """Approximate counts of keys. Each overestimates by at most its error, which is at most `total / counters`."""
 
     def __init__(self, counters: int) -> None:
         self.counters = counters
@@ -28,5 +28,5 @@ class HeavyHitters:
         self.counts[key], self.errors[key] = lowest + 1, lowest
 
     def above(self, share: float) -> list[str]:
-        """The keys that surely have this share of the total. One that has `share + 1 / counters` is never missing."""
+        """The keys certain to have at least this share of the total, including all with `share + 1 / counters`."""
         return [key for key, count in self.counts.items() if count - self.errors[key] >= share * self.total]

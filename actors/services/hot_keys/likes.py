@@ -1,4 +1,4 @@
-"""Servers that count likes on shards. Each detects hot keys, and applies the cure that its settings name."""
+"""Servers that count likes on shards. Each detects hot keys, and applies the mitigation that `cure` selects."""
 
 from typing import Any, ClassVar, Literal
 
@@ -12,8 +12,8 @@ from splitbrain.actors.services.overload.service import ProtectedService, Protec
 from splitbrain.actors.settings import MS, DurationNs, MutantName, Share
 from splitbrain.actors.state.ring import hash_of
 
-COUNTERS = 20  # of the sketch: it is wrong by a share of 5% at most
-WINDOW = 100  # requests, after which it begins anew
+COUNTERS = 20  # size of the sketch, whose error is then at most 5% of the requests
+WINDOW = 100  # requests after which the sketch is reset
 
 
 class LikesSettings(ProtectedSettings, frozen=True):
@@ -21,20 +21,20 @@ class LikesSettings(ProtectedSettings, frozen=True):
 
     cure: Literal["none", "salt", "split", "cache", "coalesce"] = "none"  # what is done about a hot key
     hot: Share = 0.1  # a key with more than this share of a server's requests is hot
-    lifetime_ns: DurationNs = 100 * MS  # how long the cure `cache` keeps a count
+    lifetime_ns: DurationNs = 100 * MS  # how long `cure: cache` keeps a count
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.hot <= 0:
-            found.append(("hot", "it must be above 0"))
+            problems.append(("hot", "it must be above 0"))
         if self.lifetime_ns <= 0:
-            found.append(("lifetime_ns", "it must be above 0"))
-        return found
+            problems.append(("lifetime_ns", "it must be above 0"))
+        return problems
 
 
 class Counter:
-    """Without a cure: each key has one home, by its hash."""
+    """The strategy without mitigation: each key is counted on one home shard, chosen by its hash."""
 
     def __init__(self, likes: "Likes") -> None:
         self.likes = likes
@@ -65,7 +65,7 @@ class Counter:
 
 
 class Salted(Counter):
-    """A hot key is counted by all shards, each a part of it. A read must ask them all."""
+    """Writes to a hot key are spread over all shards. A read must query them all, and add up the parts."""
 
     def __init__(self, likes: "Likes") -> None:
         super().__init__(likes)
@@ -74,7 +74,7 @@ class Salted(Counter):
 
     async def like(self, key: str) -> None:
         if key not in self.salted and key in self.likes.hot:
-            await self.ask("salt", key, timeout_ns=PATIENCE_NS)  # readers ask there first
+            await self.ask("salt", key, timeout_ns=PATIENCE_NS)  # readers query the home shard first
             self.salted.add(key)
         if key in self.salted:
             await self.likes.call("shard", "add", key, 1, to=one_of(self.draws, self.shards))
@@ -91,11 +91,11 @@ class Salted(Counter):
 
 
 class Split(Counter):
-    """A hot key moves to the spare server. That helps its former neighbours, and itself if one server is enough."""
+    """Moves a hot key to the spare server. That relieves its old shard, and the key too if one server suffices."""
 
     async def like(self, key: str) -> None:
         if key in self.likes.hot and key not in self.moved:
-            self.moved[key] = self.home(key)  # so that this server asks for the move only once
+            self.moved[key] = self.home(key)  # so that this server requests the move only once
             self.moved[key] = await self.ask("move", key, self.spare, timeout_ns=PATIENCE_NS)
         await super().like(key)
 
@@ -141,7 +141,7 @@ CURES: dict[str, type[Counter]] = {
 
 
 class Likes(ProtectedService):
-    """Counts likes, and reads their number. The last server of `shard` is a spare one, which has no keys at first."""
+    """Counts likes and reads the counts. The last server of `shard` is a spare, which has no keys at first."""
 
     settings_type = LikesSettings
     settings: LikesSettings
@@ -158,7 +158,7 @@ class Likes(ProtectedService):
         self.counter = self.hot_key_cures[self.settings.cure](self)
 
     async def on_like(self, key: str) -> None:
-        """Count one more."""
+        """Add a like to a key."""
         self.watch(key)
         await self.counter.like(key)
 
@@ -168,11 +168,11 @@ class Likes(ProtectedService):
         return await self.counter.read(key)
 
     def watch(self, key: str) -> None:
-        """Note a request, and now and then which keys are hot."""
+        """Count a request in the sketch, and update the hot keys at the end of each window."""
         self.hitters.add(key)
         if self.hitters.total == WINDOW:
             before, self.hot = self.hot, self.hitters.above(self.settings.hot)
             self.hitters = HeavyHitters(COUNTERS)
-            for found in self.hot:
-                if found not in before:
-                    self.node.emit(FoundHot(found))
+            for hot_key in self.hot:
+                if hot_key not in before:
+                    self.node.emit(FoundHot(hot_key))

@@ -1,4 +1,4 @@
-"""Shards: each server has a part of the keys, and counts their likes."""
+"""Shards: each server counts the likes of a subset of the keys."""
 
 from typing import ClassVar
 
@@ -8,7 +8,7 @@ from splitbrain.actors.services.overload.service import ProtectedService
 from splitbrain.actors.settings import SECOND
 
 SALTED, MOVED = "salted/", "moved/"
-PATIENCE_NS = 10 * SECOND  # for calls that relieve a hot shard: they and their answers wait in its queue
+PATIENCE_NS = 10 * SECOND  # timeout of calls that relieve a hot shard, since they wait in its queue
 
 
 class Shard(ProtectedService):
@@ -21,12 +21,12 @@ class Shard(ProtectedService):
         self.moving: dict[str, Promise] = {}
 
     def write(self, key: str, number: int) -> None:
-        """Keep a number, on the disk first."""
+        """Store a row in memory and on disk."""
         self.rows[key] = number
         self.node.append("rows", [(key, number)])
 
     async def on_add(self, key: str, count: int) -> None:
-        """Count likes."""
+        """Add `count` likes to a key."""
         await self.stays(key)
         self.write(key, self.rows.get(key, 0) + count)
 
@@ -36,7 +36,7 @@ class Shard(ProtectedService):
         return self.rows.get(key, 0), SALTED + key in self.rows
 
     def on_salt(self, key: str) -> None:
-        """From now on other servers count this key too, and readers must ask all."""
+        """Mark a key as salted: other shards now count it too, so readers must query them all."""
         self.write(SALTED + key, 1)
 
     async def on_move(self, key: str, to: NodeId) -> NodeId:

@@ -11,7 +11,7 @@ from splitbrain.actors.settings import MutantName
 class BrowserSettings(ServiceSettings, frozen=True):
     """The settings of browsers."""
 
-    of: str = "store"  # the service that they ask
+    of: str = "store"  # the service that they call
     mutant: MutantName | None = None
 
 
@@ -21,7 +21,7 @@ class Browser(Service):
     settings_type = BrowserSettings
     settings: BrowserSettings
     client_type = RegionClient
-    at_most_once = ("add", "remove", "change")  # passed on again, a retry might go to another region
+    at_most_once = ("add", "remove", "change")  # forwarded again, a retry might reach another region
 
     @classmethod
     def needs_services(cls, settings: BrowserSettings) -> tuple[str, ...]:
@@ -43,7 +43,7 @@ class Browser(Service):
         return await self.ask("remove", key, item)
 
     async def on_change(self, key: str, given: Value) -> Value:
-        """Carry out an operation of a replicated type."""
+        """Apply an operation of a replicated data type."""
         return await self.ask("change", key, given)
 
     async def on_read(self, key: str) -> Value:
@@ -51,7 +51,7 @@ class Browser(Service):
         return await self.ask("read", key, None)
 
     async def ask(self, function: str, key: str, value: Value) -> Value:
-        """Ask the region that the last answer named."""
+        """Call a server in the cached region, after a new lookup if the cached answer has expired."""
         if self.node.monotonic_ns() >= self.until_ns:
             await self.look_up()
         servers = self.places[self.region]
@@ -60,8 +60,8 @@ class Browser(Service):
         return answer
 
     async def look_up(self) -> None:
-        """Ask a resolver for the store's region. If none answers, keep the old answer."""
-        for resolver in (self.resolver, None):  # its own, or any other one
+        """Query a resolver for the store's region. If none answers, keep the old answer, or raise Busy without one."""
+        for resolver in (self.resolver, None):  # the nearby resolver, then any
             try:
                 region, left_ns = await self.call("resolver", "find", to=resolver)
                 break

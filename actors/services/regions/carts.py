@@ -1,7 +1,7 @@
 """Shopping carts in several regions, and ways to resolve concurrent changes to a cart.
 
 A cart is either a value that is read, changed and written back as a whole, or a set with operations to add and remove.
-A merge of one's own is a subclass:
+For a user-defined merge, write a subclass:
 
     class Carts(splitbrain.nodes.Carts):
         def merge(self, carts):
@@ -64,14 +64,14 @@ class Carts(Replica):
         return [([dot], cart) for dot, cart in value.siblings]
 
     def write(self, key: str, old: list[Dot], *carts: Cart) -> None:
-        """Write carts in the place of others."""
+        """Write carts that supersede the versions with the dots `old`."""
         if self.kind is LastWriter:
             self.change(key, lambda value, now: value.write(now, carts[0]))
         else:
             self.change(key, lambda value, now: value.write_over(now, old, *carts))
 
     async def on_add(self, key: str, item: Value) -> Value:
-        """Put an item into a cart; of several versions into the latest one. Returns the item."""
+        """Add an item to a cart, or to the latest of its siblings. Returns the item."""
         if self.kind is AddWinsSet:
             self.change(key, lambda value, now: value.add(now, item))
         else:

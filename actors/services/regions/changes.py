@@ -1,7 +1,7 @@
-"""The changes that a server knows, each with its place among those that were made at the same server.
+"""The changes that a server has, each numbered in the sequence of the server that made it (its origin).
 
-A server takes the changes of each origin in order and without a gap. So its count for each origin (a summary vector)
-shows exactly which changes it lacks, and any server can pass on the changes of any other.
+A server accepts the changes of each origin in order and without a gap. So its count for each origin (a summary vector)
+shows exactly which changes it lacks, and any server can relay the changes of any other.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -20,14 +20,14 @@ class Change(Message, frozen=True):
     key: str
     what: State  # to be joined to the key's value: a delta, or the whole state
     made: Stamp
-    command: tuple[int, int]  # (process, serial) that asked for it
+    command: tuple[int, int]  # (process, serial) of the request that caused it
 
 
 class Changes:
     """The changes of all origins."""
 
     def __init__(self) -> None:
-        self.made: dict[NodeId, list[tuple[int, Change]]] = {}  # by origin, each with the time when it came, in ns
+        self.made: dict[NodeId, list[tuple[int, Change]]] = {}  # origin -> (arrival time in ns, change)
 
     def known(self, origin: NodeId) -> int:
         """How many changes of an origin are here."""
@@ -35,11 +35,11 @@ class Changes:
 
     @property
     def vector(self) -> Vector:
-        """How many there are of each origin."""
+        """The summary vector: the number of changes of each origin."""
         return tuple((origin, len(self.made[origin])) for origin in sorted(self.made))
 
     def take(self, change: Change, now_ns: int) -> bool:
-        """Keep a change if it is the next one of its origin."""
+        """Store a change if it is the next one of its origin. Returns whether it was."""
         if change.number != self.known(change.origin) + 1:
             return False
         self.made.setdefault(change.origin, []).append((now_ns, change))

@@ -5,7 +5,7 @@ from splitbrain.actors.settling import SettlingClient
 
 
 class RegionClient(SettlingClient):
-    """Sends a change again only to the server that it asked first: another one may not have it yet, and do it twice."""
+    """Retries a change only at the same server: another may not have received it yet, and would apply it twice."""
 
     def ask_next(self, slot: Slot) -> None:
         if slot.open is None or slot.open.function == "read" or slot.target == NOBODY:

@@ -28,8 +28,8 @@ class DirectorySettings(ServiceSettings, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         times = ("lifetime_ns", "check_every_ns", "check_timeout_ns")
-        found = [(name, "it must be above 0") for name in times if getattr(self, name) <= 0]
-        return super().problems() + found + ([("failures", "at least 1 is needed")] if self.failures < 1 else [])
+        problems = [(name, "it must be above 0") for name in times if getattr(self, name) <= 0]
+        return super().problems() + problems + ([("failures", "at least 1 is needed")] if self.failures < 1 else [])
 
 
 class Directory(Service):
@@ -47,8 +47,8 @@ class Directory(Service):
         places = by_region(self.node, self.settings.of)
         kept = self.node.load().facts.get("states") or {}
         self.states = {region: str(kept.get(region, READY)) for region in places}
-        self._answered_ns: dict[str, int] = {}  # by region: when the last check that was answered was sent
-        self._failed_ns: dict[str, int] = {}  # by region: when the first check after that one failed
+        self._answered_ns: dict[str, int] = {}  # region -> when the last answered check was sent
+        self._failed_ns: dict[str, int] = {}  # region -> when the first check after that one failed
         for region, servers in places.items():
             self.spawn(self.watch(region, servers))
 
@@ -58,27 +58,27 @@ class Directory(Service):
         failures = 0
         while True:
             sent_ns = self.node.monotonic_ns()
-            found = await self.look_at(servers)
-            failures = failures + 1 if found == DOWN else 0
+            state = await self.look_at(servers)
+            failures = failures + 1 if state == DOWN else 0
             if failures == 0:
                 self._answered_ns[region] = sent_ns
             elif failures == 1:
                 self._failed_ns[region] = self.node.monotonic_ns()
-            if found != DOWN or failures >= self.settings.failures:
-                self.mark(region, found)
+            if state != DOWN or failures >= self.settings.failures:
+                self.mark(region, state)
             await self.sleep(self.settings.check_every_ns)
 
     async def look_at(self, servers: list[int]) -> str:
         """The state of a region: that of its worst server."""
-        timeout_ns, found = self.settings.check_timeout_ns, READY
+        timeout_ns, worst = self.settings.check_timeout_ns, READY
         answers = [self.call(self.settings.of, "health", to=server, timeout_ns=timeout_ns) for server in servers]
         for answer in answers:
             try:
                 state = READY if await answer else BEHIND
             except Failed:
                 state = DOWN
-            found = max(found, state, key=STATES.index)
-        return found
+            worst = max(worst, state, key=STATES.index)
+        return worst
 
     def mark(self, region: str, state: str) -> None:
         """Mark a region as ready, behind or down."""
@@ -86,7 +86,10 @@ class Directory(Service):
             self.states[region] = state
             self.node.save(states=dict(self.states))
             now_ns, times = self.node.monotonic_ns(), (self._answered_ns, self._failed_ns)
-            ago_ns = [now_ns - one[region] if state == DOWN and region in one else -1 for one in times]
+            ago_ns = [
+                now_ns - by_region_ns[region] if state == DOWN and region in by_region_ns else -1
+                for by_region_ns in times
+            ]
             self.node.emit(RegionMarked(region, state, self.settings.of, *ago_ns))
 
     def on_find(self, _: str, trips: Any) -> tuple[str, int]:
@@ -95,6 +98,8 @@ class Directory(Service):
         Args:
             trips: pairs of a region and a round trip in ns.
         """
-        far = dict(trips)
-        best = min(self.states, key=lambda one: (STATES.index(self.states[one]), far.get(one, 1 << 62), one))
+        trips_ns = dict(trips)
+        best = min(
+            self.states, key=lambda region: (STATES.index(self.states[region]), trips_ns.get(region, 1 << 62), region)
+        )
         return best, self.settings.lifetime_ns

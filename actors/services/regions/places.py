@@ -1,4 +1,4 @@
-"""Where the servers of a service are."""
+"""Groups the servers of a service by region."""
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Node
@@ -6,7 +6,7 @@ from splitbrain.actors.node import Node
 
 def by_region(node: Node, service: str) -> dict[str, list[NodeId]]:
     """Region -> the servers of a service there."""
-    places: dict[str, list[NodeId]] = {}
+    servers: dict[str, list[NodeId]] = {}
     for server in node.services[service]:
-        places.setdefault(node.regions[server], []).append(server)
-    return places
+        servers.setdefault(node.regions[server], []).append(server)
+    return servers

@@ -1,8 +1,8 @@
 """A replica in each region: it answers at once, and sends changes to the others later (asynchronous replication).
 
 Each key holds a replicated data type, so that concurrent changes in several regions merge. A server sends its changes
-to the others as it makes them. Changes that are lost on the way, or were made while a region was away, arrive when that
-region asks for the ones that it lacks.
+to the others as it makes them. Changes that are lost on the way, or were made while a region was away, arrive by
+anti-entropy: each server regularly requests the ones that it lacks.
 """
 
 from collections.abc import Callable, Mapping
@@ -28,34 +28,34 @@ from splitbrain.actors.versions.vector import Vector
 
 
 class News(Message, frozen=True):
-    """Changes for another server, and when the sender sent them."""
+    """A batch of changes for another server, with the sender's clock."""
 
     changes: tuple[Change, ...]
     sent: Stamp
 
 
 class ReplicaSettings(ServiceSettings, frozen=True):
-    """The settings of every such replica."""
+    """The settings of a replica of a multi-region store."""
 
     sends: Literal["changes", "states"] = "changes"  # what other servers get: a key's delta, or its whole state
     waits_for: int = 0  # other servers that must have a change before it is acknowledged; 0: none
-    push_every_ns: DurationNs = 0  # how long changes are collected before they leave; 0: none waits
-    ask_every_ns: DurationNs = 1 * SECOND  # how often a server asks the others for what it lacks
-    batch: Int64 = 500  # the most changes in an answer to a server that asks for what it lacks
+    push_every_ns: DurationNs = 0  # how long changes are collected before they are sent; 0: sent at once
+    ask_every_ns: DurationNs = 1 * SECOND  # how often a server requests missing changes from the others
+    batch: Int64 = 500  # the most changes in the answer to such a request
     clock: Literal["hybrid", "wall"] = "hybrid"  # the clock that gives writes their stamps
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.waits_for < 0:
-            found.append(("waits_for", "it can't be below 0"))
+            problems.append(("waits_for", "it can't be below 0"))
         if self.push_every_ns < 0:
-            found.append(("push_every_ns", "it can't be below 0"))
+            problems.append(("push_every_ns", "it can't be below 0"))
         if self.ask_every_ns < 10 * MS:
-            found.append(("ask_every_ns", "it must be 10 ms at least: it only fetches changes that were lost"))
+            problems.append(("ask_every_ns", "it must be 10 ms at least: it only fetches changes that were lost"))
         if self.batch < 1:
-            found.append(("batch", "at least 1 is needed"))
-        return found
+            problems.append(("batch", "at least 1 is needed"))
+        return problems
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         too_many = self.waits_for >= max(servers, 1)
@@ -74,7 +74,7 @@ class Replica(Service):
 
     @classmethod
     def settle_times(cls, settings: ReplicaSettings, duration_ns: int) -> SettleTimes:
-        """See `Actor.settle_times`: a change waits for its push; a lost one may be too recent for the next round."""
+        """A change waits for its push; if that is lost, it may be too recent for the next anti-entropy round."""
         rounds_ns = 2 * settings.ask_every_ns + settings.timeout_ns
         return super().settle_times(settings, duration_ns).at_least(SettleTimes(2 * settings.push_every_ns, rounds_ns))
 
@@ -86,10 +86,10 @@ class Replica(Service):
         self.values: dict[str, State] = {}
         self.stamps: dict[str, Stamp] = {}  # key -> the latest stamp of its changes
         self.changes = Changes()
-        self.done: dict[int, int] = {}  # process -> the last serial of it that has changed something
+        self.done: dict[int, int] = {}  # process -> the serial of its last request that made a change
         self.unsent: list[Change] = []
         self.caught_up = not node.incarnation  # at first there is nothing to miss
-        self.news = self.promise()  # of the next changes from another server
+        self.news = self.promise()  # resolved when changes arrive from another server
         for change in self.recalled():
             self.take(change)
         if node.id == node.peers[0] and not node.incarnation:
@@ -105,11 +105,11 @@ class Replica(Service):
     # changes
 
     def value_of(self, key: str) -> Any:
-        """What a key holds, as its type."""
+        """The replicated data type that a key holds; an empty one for a new key."""
         return self.values.get(key) or self.kind()
 
     def now(self) -> Stamp:
-        """The stamp of what happens now."""
+        """A stamp for the current moment, from the clock that the settings select."""
         return Stamp(self.node.now_ns(), 0, self.node.id) if self.settings.clock == "wall" else self.clock.tick()
 
     def stamp_for(self, key: str) -> Stamp:
@@ -122,19 +122,19 @@ class Replica(Service):
     def change(self, key: str, operation: Callable[[Any, Stamp], State]) -> None:
         """Make a change. It is on this disk before it is acknowledged or sent; other servers get it later.
 
-        A request that comes twice changes something once. Raises Refused if the type can't take what it is given.
+        A duplicate request has no second effect. Raises Refused if the data type rejects the operation's argument.
         """
-        me, asked, value = self.node.id, self.request.command, self.value_of(key)
-        if asked.serial <= self.done.get(asked.process, 0):
+        me, command, value = self.node.id, self.request.command, self.value_of(key)
+        if command.serial <= self.done.get(command.process, 0):
             return
-        made = self.stamp_for(key)
+        stamp = self.stamp_for(key)
         try:
-            what = operation(value, made)
+            update = operation(value, stamp)
         except ValueError as why:
             raise Refused(str(why)) from why
         if self.settings.sends == "states":
-            what = value.join(what)
-        change = Change(me, self.changes.known(me) + 1, key, what, made, (asked.process, asked.serial))
+            update = value.join(update)
+        change = Change(me, self.changes.known(me) + 1, key, update, stamp, (command.process, command.serial))
         self.node.append("changes", [change])
         self.take(change)
         self.unsent.append(change)
@@ -174,8 +174,8 @@ class Replica(Service):
         if count:
             self.push_now()
             number = self.changes.known(self.node.id)
-            mine = self.node.id, number
-            waiting = {other: self.call(self.service, "taken", "", mine, to=other) for other in self.others}
+            needed = self.node.id, number
+            waiting = {other: self.call(self.service, "taken", "", needed, to=other) for other in self.others}
             for _ in range(count):  # the others may be waiting for this server's worker in the same way
                 del waiting[await self._engine.without_worker(self.first(list(waiting.values())))]
 
@@ -183,7 +183,7 @@ class Replica(Service):
         """Answer with this server's id once it has the given number of an origin's changes."""
         origin, number = wanted
         while self.changes.known(origin) < number:
-            await self._engine.without_worker(self.news)  # which may have to come by a request
+            await self._engine.without_worker(self.news)  # receiving the changes may need a worker
         return self.node.id
 
     def send_news(self, other: NodeId, changes: tuple[Change, ...]) -> None:
@@ -191,63 +191,63 @@ class Replica(Service):
         self.node.send(other, News(changes, self.now()))
 
     def take_news(self, _: NodeId, news: News) -> None:
-        """Changes from another server."""
-        with suppress(FarAhead):  # a wrong clock; its changes are as good as any
+        """Merge and store changes from another server."""
+        with suppress(FarAhead):  # the sender's clock is wrong, but its changes are valid
             self.clock.receive(news.sent)
         taken = [change for change in news.changes if self.take(change)]
         if taken:
             self.node.append("changes", taken)
-            came, self.news = self.news, self.promise()
-            came.end()
+            arrived, self.news = self.news, self.promise()
+            arrived.end()
 
     def on_lacking(self, _: str, vector: Any) -> Vector:
         """Send another server the changes that it lacks, and return this server's vector.
 
-        Recent changes are left out, since they may still be on their way to it; unless it is catching up.
+        Recent changes are left out, since they may still be in flight, unless that server is catching up.
         """
-        asker, known, hurry = vector
-        by_ns = self.node.monotonic_ns() - (0 if hurry else self.settings.ask_every_ns)
-        self.send_lacking(asker, dict(known), by_ns)
+        requester, known, is_catching_up = vector
+        by_ns = self.node.monotonic_ns() - (0 if is_catching_up else self.settings.ask_every_ns)
+        self.send_lacking(requester, dict(known), by_ns)
         return self.changes.vector
 
     def send_lacking(self, other: NodeId, known: Mapping[NodeId, int], came_by_ns: int) -> None:
-        """Send a server the next of those changes that it lacks and that have been here since a time."""
+        """Send a server a batch of the changes that it lacks, among those that arrived here by `came_by_ns`."""
         changes = tuple(islice(self.changes.beyond(known, came_by_ns), self.settings.batch))
         if changes:
             self.send_news(other, changes)
 
     async def keep_up(self) -> None:
-        """Ask the others for missing changes, for ever. If none answers, this server counts as not caught up.
+        """Run anti-entropy rounds for ever. If no other server answers, this server counts as not caught up.
 
         It has caught up when it has all changes reported in the last round by the servers that still answer.
         """
         before: dict[NodeId, Vector] = {}
         while True:
-            heard = await self.ask_others()
-            seen = [before[other] for other in heard if other in before]
-            if self.others and not heard:
+            vectors = await self.ask_others()
+            reported = [before[other] for other in vectors if other in before]
+            if self.others and not vectors:
                 self.tell_caught_up(False)
-            elif not self.others or (seen and all(map(self.changes.covers, seen))):
+            elif not self.others or (reported and all(map(self.changes.covers, reported))):
                 self.tell_caught_up(True)
-            before = heard
-            if self.caught_up or not heard:
+            before = vectors
+            if self.caught_up or not vectors:
                 await self.sleep(self.settings.ask_every_ns)
 
     def ask(self, other: NodeId) -> Promise:
-        """Ask another server for the changes that this one lacks, and for its vector."""
-        asked = (self.node.id, self.changes.vector, not self.caught_up)
-        return self.call(self.service, "lacking", "", asked, to=other)
+        """Request the changes that this server lacks from another server. The reply is that server's vector."""
+        request = (self.node.id, self.changes.vector, not self.caught_up)
+        return self.call(self.service, "lacking", "", request, to=other)
 
     async def ask_others(self) -> dict[NodeId, Vector]:
-        """Ask all other servers. Returns the vectors of those that answer."""
+        """Request missing changes from all other servers. Returns the vectors of those that answer."""
         answers = {other: self.ask(other) for other in self.others}
-        heard = {}
+        vectors = {}
         for other, answer in answers.items():
             try:
-                heard[other] = await answer
+                vectors[other] = await answer
             except Failed:
                 continue
-        return heard
+        return vectors
 
     def tell_caught_up(self, yes: bool) -> None:
         """Note whether this server has caught up, and emit `CaughtUp` if that has changed."""

@@ -1,6 +1,6 @@
-"""Resolvers: they ask the directory for the users of their region, and cache its answer for its lifetime.
+"""Resolvers: they query the directory for the users of their region, and cache its answer for its lifetime.
 
-Some cache it longer, whatever the directory says. Their users then stay with a region that is gone.
+Some ignore the lifetime and cache it longer (`keeps`). Their users then stay with a region that has failed.
 """
 
 from splitbrain.actors.flow import Failed
@@ -9,13 +9,13 @@ from splitbrain.actors.services.regions.places import by_region
 from splitbrain.actors.settings import SECOND, DurationNs
 
 MEASURE_EVERY_NS = 10 * SECOND
-TRIPS = 3  # at a time
+TRIPS = 3  # round trips in one measurement
 
 
 class ResolverSettings(ServiceSettings, frozen=True):
     """The settings of resolvers."""
 
-    of: str = "store"  # the service that users look for
+    of: str = "store"  # the service whose address users look up
     keeps_ns: DurationNs = 0  # how long they keep any answer at least; 0: they respect its lifetime
 
     def problems(self) -> list[tuple[str, str]]:
@@ -23,7 +23,7 @@ class ResolverSettings(ServiceSettings, frozen=True):
 
 
 class Resolver(Service):
-    """One server. It measures the round trips to the regions, in place of the tables that real directories buy."""
+    """One resolver. It measures the round trips to the regions, where a real GeoDNS would use geolocation tables."""
 
     settings_type = ResolverSettings
     settings: ResolverSettings
@@ -34,16 +34,16 @@ class Resolver(Service):
 
     def start(self) -> None:
         self.region, self.until_ns = "", 0
-        self.trips: dict[str, int] = {}  # the shortest to each region, in ns
+        self.trips: dict[str, int] = {}  # region -> the shortest round trip, in ns
         self.measured = self.promise()
         self.spawn(self.measure())
 
     async def measure(self) -> None:
-        """Measure the way to each region, now and then."""
+        """Periodically measure the round trip to each region."""
         service = self.settings.of
-        places = by_region(self.node, service)
+        regions = by_region(self.node, service)
         while True:
-            trips = [self.spawn(self.trip_to(region, servers[0])) for region, servers in places.items()]
+            trips = [self.spawn(self.trip_to(region, servers[0])) for region, servers in regions.items()]
             for trip in trips:
                 await trip
             self.measured.end()

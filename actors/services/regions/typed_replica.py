@@ -25,11 +25,11 @@ class TypedReplica(Replica):
         super().start()
 
     async def on_change(self, key: str, given: Any) -> None:
-        """Carry out an operation of the type."""
+        """Apply an operation of the data type, given as (operation, value)."""
         if not isinstance(given, tuple) or len(given) != 2 or given[0] not in self.kind.operations:
             raise Refused(f"{given!r} is not (operation, value), with one of {', '.join(self.kind.operations)}")
-        name, what = given
-        self.change(key, lambda value, now: getattr(value, name)(now, what))
+        name, argument = given
+        self.change(key, lambda value, now: getattr(value, name)(now, argument))
         await self.confirmed()
 
     def on_read(self, key: str) -> Value:

@@ -12,10 +12,10 @@ class Standby:
     def __init__(self, position: int) -> None:
         self.attempt = 0  # how often shipping was restarted
         self.began = position  # the position of the last restart
-        self.shipped = position  # up to where entries are on their way
+        self.shipped = position  # entries up to here have been sent
         self.confirmed_sent = -1  # the confirmed position last sent to it
-        self.saved = 0  # up to where it has the log
-        self.knows = 0  # up to where it knows that to be confirmed
+        self.saved = 0  # it has saved the log up to here
+        self.knows = 0  # the confirmed position that it has acknowledged
         self.seen = (-1, -1)  # `saved` and `knows` at the primary's last check
 
     def ship_from(self, position: int) -> None:
@@ -25,26 +25,26 @@ class Standby:
         self.confirmed_sent = -1
 
     def ship_again(self) -> None:
-        """Ship once more what it has not confirmed. An answer to the first copy counts as well: it may be slow."""
+        """Resend what it has not acknowledged. A slow answer to the first transmission still counts."""
         self.began = self.shipped = self.saved or self.began
 
 
 class Leading:
-    """A primary in its term."""
+    """The state of a primary during its term."""
 
     def __init__(self, began: int, standbys: Iterable[NodeId]) -> None:
         self.began = began  # the log's end before its own first entry
-        self.until_ns = 0  # how long its lease lasts
+        self.until_ns = 0  # when its lease expires
         self.standbys = {node: Standby(began) for node in standbys}
         self.waiting: list[tuple[int, Promise]] = []  # (position, a promise that ends when it is confirmed)
 
     def position_of(self, copies: int, own: int) -> int:
-        """Up to where so many servers have the log, the primary among them.
+        """The highest position that `copies` servers have saved, counting the primary.
 
         Args:
             own: the end of the primary's log.
         """
-        return sorted((own, *(one.saved for one in self.standbys.values())), reverse=True)[copies - 1]
+        return sorted((own, *(standby.saved for standby in self.standbys.values())), reverse=True)[copies - 1]
 
     def release(self, confirmed: int) -> None:
         """End the promises whose position is confirmed by now."""

@@ -1,8 +1,8 @@
-"""How long a primary may go on without its monitor, and the bound on clock drift that this needs."""
+"""The length of a primary's lease, and the bound on clock drift that the lease needs."""
 
 from splitbrain.actors.fault_model import Bound
 
-LEASE = 0.9  # of the monitor's session, which begins later; the rest is the margin for drift of both clocks
+LEASE = 0.9  # share of the monitor's session, which begins later; the rest is a margin for clock drift
 RATES = Bound(
     "clock_drift",
     "ppm",

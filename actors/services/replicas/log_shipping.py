@@ -6,9 +6,10 @@ promotes a standby when the primary falls silent. Writes that only the old prima
 back when it returns.
 
 The old primary stops by itself: it may write and read only while its lease from the monitor lasts, and standbys that
-know a later term reject its entries. A server with a new disk has forgotten its term, and asks the monitor first.
+know a later term reject its entries. A server with a new disk has forgotten its term, and must learn it from the
+monitor.
 
-Sources: the streaming replication of PostgreSQL; Raft for what a new primary may take for confirmed ("Commitment from
+Sources: the streaming replication of PostgreSQL; Raft for what a new primary may treat as confirmed ("Commitment from
 previous terms"); Gray and Cheriton, "Leases", 1989.
 """
 
@@ -31,7 +32,7 @@ from splitbrain.actors.services.replicas.messages import Lacking, Saved, Shipped
 from splitbrain.actors.services.replicas.write_ahead_log import NOBODY, Entry, WriteAheadLog
 from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
 
-AT_ONCE = 1_000  # entries in one message
+AT_ONCE = 1_000  # the most entries in one message
 ELSEWHERE = "elsewhere"
 
 
@@ -54,7 +55,7 @@ class LogShippingSettings(ServiceSettings, frozen=True):
 
 
 class RedirectingEngine(ServiceEngine):
-    """Sends callers to the primary."""
+    """A service engine that redirects callers to the primary."""
 
     def answer(self, asked: Asked, value: Value, error: str | None) -> None:
         if error != f"busy: {ELSEWHERE}":
@@ -67,7 +68,7 @@ class RedirectingEngine(ServiceEngine):
 
 
 class LogShipping(Service):
-    """One server."""
+    """One server of the database: the primary or a standby."""
 
     settings_type = LogShippingSettings
     settings: LogShippingSettings
@@ -85,13 +86,13 @@ class LogShipping(Service):
         return (RATES,)
 
     def start(self) -> None:
-        """See `Actor.start`: read the disk, and ask who is the primary."""
+        """Load the log and the term from disk, and start reporting to the monitor."""
         stored, me = self.node.load(), self.node.id
         self.log = WriteAheadLog(stored.logs.get("wal", []))
         self.term: int = stored.facts.get("term", 0)  # it rejects entries from primaries of earlier terms
         self.disk = disk_id(self.node, stored)
         self.values: dict[str, Value] = {}
-        self.confirmed = 0  # up to there the log is applied, and stays
+        self.confirmed = 0  # the log up to here is confirmed and applied
         self.primary: NodeId | None = None
         self.leading: Leading | None = None
         self.follows = False  # whether a primary has shipped anything since this start
@@ -106,33 +107,41 @@ class LogShipping(Service):
     async def follow_monitor(self) -> None:
         """Report this server's position to the monitor, and learn which server is the primary."""
         enough = 1 if self.copies == 1 else len(self.node.peers) - self.copies + 1
-        session_ns = patience_ns = SECOND
+        session_ns = timeout_ns = SECOND
         missed = 0  # answers missed in a row; one may be lost, more mean that this server is cut off
         while True:
-            asked_ns, hears = self.node.monotonic_ns(), missed <= 1
-            knows = NOBODY if self.primary is None else self.primary
-            report = (self.term, self.log.term_at(self.log.end), self.log.end, enough, knows, hears, self.disk)
+            sent_ns, is_connected = self.node.monotonic_ns(), missed <= 1
+            known_primary = NOBODY if self.primary is None else self.primary
+            report = (
+                self.term,
+                self.log.term_at(self.log.end),
+                self.log.end,
+                enough,
+                known_primary,
+                is_connected,
+                self.disk,
+            )
             try:
                 term, primary, session_ns = await self.call(
-                    self.settings.monitor, "beat", self.database, report, timeout_ns=patience_ns
+                    self.settings.monitor, "beat", self.database, report, timeout_ns=timeout_ns
                 )
             except Failed:
-                patience_ns, missed = session_ns, missed + 1
+                timeout_ns, missed = session_ns, missed + 1
                 continue
-            patience_ns = max(
-                session_ns // 3, 2 * (self.node.monotonic_ns() - asked_ns)
-            )  # else a lost one ends a lease
-            self.hear(term, primary, asked_ns + int(session_ns * LEASE) if hears else 0)
+            timeout_ns = max(
+                session_ns // 3, 2 * (self.node.monotonic_ns() - sent_ns)
+            )  # short, or one lost reply would end the lease
+            self.hear(term, primary, sent_ns + int(session_ns * LEASE) if is_connected else 0)
             missed = 0
 
     def hear(self, term: int, primary: NodeId, until_ns: int) -> None:
-        """Take the monitor's answer, which may be outdated: the primary, and the end of its lease."""
+        """Apply the monitor's answer, unless it is outdated: the term, its primary, and the end of the lease."""
         if term < self.term:
             return
         if term > self.term:
             self.enter(term)
         if primary == self.node.id and until_ns <= self.node.monotonic_ns():
-            primary = NOBODY  # the lease is over; the monitor answers at once a server that knows no primary
+            primary = NOBODY  # the lease has expired; reporting no primary gets an immediate answer
         self.primary = None if primary == NOBODY else primary
         if primary == self.node.id:
             if self.leading is None:
@@ -168,11 +177,11 @@ class LogShipping(Service):
             self.step_down()
 
     def may_go_on(self) -> bool:
-        """Whether this server is the primary, and surely the only one."""
+        """Whether this server is the primary and its lease is still valid."""
         return self.leading is not None and self.node.monotonic_ns() < self.leading.until_ns
 
     def as_primary(self) -> Leading:
-        """This server's state as the primary. Raises Busy, with the server to ask, if it is none or has no lease."""
+        """This server's state as the primary. Raises Busy, naming the primary if known, unless it holds a lease."""
         if self.leading is None or not self.may_go_on():
             raise Busy(ELSEWHERE, None if self.primary == self.node.id else self.primary)
         return self.leading
@@ -194,11 +203,11 @@ class LogShipping(Service):
             self.write(Entry(self.term, command.process, command.serial, key, value))
             last = self.log.requests[command.process]
         elif last.serial > command.serial:
-            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
+            raise Failed("forgotten")  # an old duplicate: its caller has sent a later request since
         await self.until_confirmed(max(last.position, leading.began + 1))
 
     async def until_confirmed(self, position: int) -> None:
-        """Wait until the log is confirmed up to there. Raises Failed if this server is the primary no more."""
+        """Wait until the log is confirmed up to `position`. Raises Failed if this server steps down first."""
         if self.confirmed < position:
             promise = self.promise()
             assert self.leading is not None
@@ -208,14 +217,14 @@ class LogShipping(Service):
     # the primary
 
     def write(self, entry: Entry) -> None:
-        """Write an entry as the primary, and ship it with all that comes at the same moment."""
+        """Append an entry as the primary. It is shipped together with all others written at the same instant."""
         self.log.add((entry,))
         self.node.append("wal", (entry,))
         self.confirm()
         self.node.set_timer("ship", 0)
 
     def confirm(self) -> None:
-        """Confirm the entries that enough servers have. Earlier primaries' count only along with one of this term."""
+        """Confirm the entries that enough servers have. Entries of earlier terms need one of this term after them."""
         assert self.leading is not None
         position = self.leading.position_of(self.copies, self.log.end)
         if position > max(self.confirmed, self.leading.began):
@@ -246,9 +255,9 @@ class LogShipping(Service):
             self.node.set_timer("ship", 0)
 
     def take_lacking(self, node: NodeId, lacking: Lacking) -> None:
-        """A standby can't go on from where it was shipped to; of several such answers the first one counts.
+        """Go back in the log for a standby that can't append what was shipped. Only one answer per attempt counts.
 
-        Each answer takes both logs back by a whole term: one primary has written all entries of it.
+        Each answer skips a whole term in both logs, since a single primary wrote all entries of a term.
         """
         if self.leading is None or lacking.term != self.term:
             return
@@ -258,22 +267,22 @@ class LogShipping(Service):
             self.node.set_timer("ship", 0)
 
     async def look_after_standbys(self) -> None:
-        """Ship again what a standby has not confirmed in time: a message was lost, or it was down."""
+        """Periodically resend what a standby has not acknowledged: a message was lost, or the standby was down."""
         while True:
             await self.sleep(self.settings.resend_ns)
             for standby in self.leading.standbys.values() if self.leading is not None else ():
-                has = standby.saved, standby.knows
-                if has == standby.seen != (self.log.end, self.confirmed):
+                progress = standby.saved, standby.knows
+                if progress == standby.seen != (self.log.end, self.confirmed):
                     standby.ship_again()
-                standby.seen = has
+                standby.seen = progress
                 standby.confirmed_sent = -1  # a restarted standby must learn how far it may apply its log
                 self.node.set_timer("ship", 0)
 
     # a standby
 
     def take_shipped(self, primary: NodeId, shipped: Shipped) -> None:
-        """The primary sends a part of its log: save and apply it."""
-        if shipped.term < self.term or (self.disk and not self.term):  # it may have known a later term before
+        """Save and apply a part of the primary's log, and acknowledge it."""
+        if shipped.term < self.term or (self.disk and not self.term):  # a new disk may have lost a later term
             return
         if shipped.term > self.term:
             self.enter(shipped.term)
@@ -294,7 +303,7 @@ class LogShipping(Service):
         self.node.send(primary, Saved(self.term, position, self.confirmed))
 
     def fits(self, shipped: Shipped) -> bool:
-        """Whether this server's log is the primary's up to where the shipped part begins."""
+        """Whether this server's log matches the primary's up to where the shipped part begins."""
         return self.log.has(shipped.after, shipped.last_term)
 
     def cut(self, position: int) -> None:
@@ -308,7 +317,7 @@ class LogShipping(Service):
             self.apply(position)
 
     def apply(self, position: int) -> None:
-        """Carry out what is confirmed by now."""
+        """Apply the entries up to a newly confirmed position."""
         if position > self.confirmed:
             new = self.log.entries[self.confirmed : position]
             self.values |= {entry.key: entry.value for entry in new if entry.process != NOBODY}

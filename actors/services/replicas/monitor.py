@@ -1,9 +1,9 @@
 """The monitor of databases with standbys: it chooses the primary, on one server or on several by Raft.
 
-Each server keeps reporting the end of its log. Each answer renews the primary's lease. When the primary has been silent
-for longer than its lease, a new term begins without a primary. Servers that know this term reject the old primary's
-entries, so their logs stop growing. Then the server with the most advanced log is promoted. Both steps are on the
-monitor's disk before they are announced, so no term ever has two primaries.
+Each server regularly reports the end of its log. Each answer renews the primary's lease. When the primary has been
+silent for longer than its lease, a new term begins without a primary. Servers that know this term reject the old
+primary's entries, so their logs stop growing. Then the server with the most advanced log is promoted. Both steps are on
+the monitor's disk before they are announced, so no term ever has two primaries.
 
 A server that returns with a new disk may lack writes that it has confirmed. So a new term begins, and the server does
 not count in a promotion until it has an entry of that term or a later one: all confirmed writes precede such an entry.
@@ -35,9 +35,9 @@ class Report(NamedTuple):
     """A server's report to the monitor."""
 
     term: int  # the latest that it knows: it rejects entries from primaries of earlier ones
-    last_term: int  # of its last entry
+    last_term: int  # the term of its last entry
     position: int  # the end of its log
-    enough: int  # any set of so many servers has every confirmed entry
+    enough: int  # any set of this many servers has every confirmed entry
     knows: NodeId  # the primary, as far as it knows
     hears: bool  # whether it got an answer recently; only then may the next answer give it a lease
     disk: int = 0  # its `disk_id`
@@ -70,11 +70,11 @@ class Monitor(Heartbeats):
         """
         server, report = self.request.client, Report(*value)
         if report.disk < self.disk_of(server)[0]:
-            raise Failed("forgotten")  # a late copy, about a log that is lost
+            raise Failed("forgotten")  # a late duplicate, about a log that is lost
         self.reports[database][server] = report
-        if report.hears:  # else it is no use as a primary, and must not hold up the choice of another one
+        if report.hears:  # else it is no use as a primary, and must not delay the choice of another one
             self.hear(database, server)
-        if database not in self.leads or self.leads[database].term < report.term:  # the first one, or its disk was lost
+        if database not in self.leads or self.leads[database].term < report.term:  # first report, or this disk was lost
             self.decide(database, Lead(report.term + 1, NOBODY))
         if report.disk > self.disk_of(server)[0]:
             self.take_new_disk(database, server, report.disk)
@@ -86,16 +86,16 @@ class Monitor(Heartbeats):
         return (*self.leads[database], self.settings.session_ns)
 
     def disk_of(self, server: NodeId) -> tuple[int, int]:
-        """(A server's `disk_id`, the term from which on an entry shows that its log is complete)."""
-        found: Any = self.rows.get(f"{DISK}{server}", (0, 0))
-        return found  # type: ignore[no-any-return]
+        """A server's (`disk_id`, term): an entry of that term or a later one shows that its log is complete."""
+        row: Any = self.rows.get(f"{DISK}{server}", (0, 0))
+        return row  # type: ignore[no-any-return]
 
     def take_new_disk(self, database: str, server: NodeId, disk: int) -> None:
-        """Begin a term because a server has lost its log. Another server that is the primary stays it."""
+        """Begin a new term because a server has lost its log. The primary stays, unless it is that server."""
         lead, term = self.leads[database], 0
         if lead != (1, NOBODY):  # else nothing was ever written
             self.decide(database, Lead(lead.term + 1, NOBODY if lead.primary == server else lead.primary))
-            term = lead.term + 1 if len(self.node.services[database]) > 1 else 0  # nobody could restore an only server
+            term = lead.term + 1 if len(self.node.services[database]) > 1 else 0  # a sole server can't be restored
         self.write({f"{DISK}{server}": (disk, term)})
 
     def hear(self, database: str, server: NodeId) -> None:
@@ -126,23 +126,25 @@ class Monitor(Heartbeats):
         """The server to promote; None until all live servers know the term, and there are enough of them."""
         alive = self.alive(database)
         reports = {server: self.reports[database].get(server) for server in alive}
-        known = {server: report for server, report in reports.items() if report is not None and report.term == term}
-        emptied = [server for server, report in known.items() if report.last_term < self.disk_of(server)[1]]
-        known = {server: report for server, report in known.items() if server not in emptied}
-        if not known or not self.is_enough(known, [server for server in alive if server not in emptied]):
+        candidates = {
+            server: report for server, report in reports.items() if report is not None and report.term == term
+        }
+        emptied = [server for server, report in candidates.items() if report.last_term < self.disk_of(server)[1]]
+        candidates = {server: report for server, report in candidates.items() if server not in emptied}
+        if not candidates or not self.is_enough(candidates, [server for server in alive if server not in emptied]):
             return None
-        return max(known, key=lambda server: (known[server].last_term, known[server].position, -server))
+        return max(candidates, key=lambda server: (candidates[server].last_term, candidates[server].position, -server))
 
     def is_enough(self, known: Mapping[NodeId, Report], alive: Sequence[NodeId]) -> bool:
-        """Whether the furthest of these has every confirmed entry, and no live server may be further."""
+        """Whether all live servers have reported, and they are enough to include every confirmed entry."""
         return len(known) == len(alive) and len(known) >= max(report.enough for report in known.values())
 
     def term_after(self, lead: Lead) -> int:
-        """The term in which another server takes the place of a silent primary."""
+        """The term in which another server replaces a silent primary."""
         return lead.term + 1
 
     def alive(self, database: str) -> list[NodeId]:
-        """The servers of a database that were heard lately."""
+        """The servers of a database whose session has not expired."""
         return [server for server in self.node.services[database] if self.was_heard(server)]
 
     def decide(self, database: str, lead: Lead) -> None:

@@ -16,7 +16,7 @@ TERM = attrgetter("term")
 
 
 class Entry(Message, frozen=True):
-    """One write, and the request that asked for it. A primary's first entry has no process and no key."""
+    """One write, with the id of its request. A primary's first entry is a no-op without process and key."""
 
     term: int  # of the primary that wrote it
     process: int
@@ -26,7 +26,7 @@ class Entry(Message, frozen=True):
 
 
 class Place(NamedTuple):
-    """The last request of a process: its serial, and the position up to which the log has it."""
+    """The last write of a process: its serial, and its position in the log."""
 
     serial: int
     position: int
@@ -58,7 +58,7 @@ class WriteAheadLog:
         self.add(kept)
 
     def term_at(self, position: int) -> int:
-        """The term of the last entry up to there; 0 at the beginning."""
+        """The term of the entry at a position; 0 at position 0."""
         return self.entries[position - 1].term if position else 0
 
     def until(self, term: int) -> int:
@@ -66,11 +66,13 @@ class WriteAheadLog:
         return bisect_right(self.entries, term, key=TERM)
 
     def has(self, position: int, term: int) -> bool:
-        """Whether this is the same log up to a position as another one that has an entry of this term there."""
+        """Whether this log has an entry of `term` at `position`, and so matches another such log up to there."""
         return position <= self.end and self.term_at(position) == term
 
     def known(self, after: int, entries: Sequence[Entry]) -> int:
-        """How many of the entries after a position are here already."""
-        mine = self.entries[after : after + len(entries)]
-        same = (place for place, entry in enumerate(entries) if place >= len(mine) or mine[place].term != entry.term)
-        return next(same, len(entries))
+        """How many of `entries`, which follow the position `after`, this log already has."""
+        local = self.entries[after : after + len(entries)]
+        mismatches = (
+            index for index, entry in enumerate(entries) if index >= len(local) or local[index].term != entry.term
+        )
+        return next(mismatches, len(entries))

@@ -1,4 +1,4 @@
-"""Servers that take writes for a store, and pass them on one by one, in batches, behind or by a queue."""
+"""Servers that accept writes for a store, and forward them singly, in batches, write-behind or through a queue."""
 
 from collections.abc import Callable, Coroutine
 from functools import partial
@@ -25,7 +25,7 @@ class IntakeSettings(ProtectedSettings, frozen=True):
 
 
 class Intake(ProtectedService):
-    """One intake server. Each row has its home among the store's servers, by its number."""
+    """One intake server. A row's number determines which of the store's servers holds it."""
 
     settings_type = IntakeSettings
     settings: IntakeSettings
@@ -39,23 +39,23 @@ class Intake(ProtectedService):
         self.begin_batch()
 
     def begin_batch(self) -> None:
-        """Start a new batch. It must work for no request, whose deadline would else apply to all rows."""
+        """Start a new batch. Call it outside any request, whose deadline would otherwise apply to all rows."""
         self.gathered: list[int] = []
-        self.came = self.promise()  # the first of them
+        self.came = self.promise()  # resolved by the batch's first row
         self.written: Promise = self.spawn(self.write_batch())
 
     async def on_send(self, _: str, row: int) -> None:
-        """Take a row."""
+        """Accept a row, and forward it as the setting `way` selects."""
         await WAYS[self.settings.way](self, row)
 
     async def on_read(self, _: str) -> Value:
         """All rows that the store has."""
-        asked = [self.call("store", "read", to=server) for server in self.node.services["store"]]
-        found: list[Any] = [await answer for answer in asked]
-        return tuple(sorted({row for rows in found for row in rows}))  # a queue may bring a row to two servers
+        calls = [self.call("store", "read", to=server) for server in self.node.services["store"]]
+        parts: list[Any] = [await answer for answer in calls]
+        return tuple(sorted({row for rows in parts for row in rows}))  # a queue may bring a row to two servers
 
     def home(self, row: int) -> NodeId:
-        """The server of the store that has a row. Neighbours stay together for a while, since they share a page."""
+        """The server that holds a row. Ten consecutive rows go to the same server, so that they can share a page."""
         servers = self.node.services["store"]
         return servers[row // 10 % len(servers)]
 
@@ -66,7 +66,7 @@ class Intake(ProtectedService):
         return self.written
 
     async def write_batch(self) -> None:
-        """Write what has been gathered a while after the first row, each server's rows together."""
+        """Wait for a first row, collect more for `every`, then write each server's rows in one call."""
         await self.came
         await self.sleep(self.settings.every_ns)
         rows = self.gathered
@@ -79,8 +79,8 @@ class Intake(ProtectedService):
 
     async def write(self, server: NodeId, rows: list[int]) -> None:
         """Write the rows of one server. With `behind` it retries until answered, since no client will."""
-        ask = partial(self.call, "store", "write", "", tuple(rows), to=server)
-        await (until_answered(self, ask, PAUSE_NS) if self.settings.way == "behind" else ask())
+        send = partial(self.call, "store", "write", "", tuple(rows), to=server)
+        await (until_answered(self, send, PAUSE_NS) if self.settings.way == "behind" else send())
 
 
 async def one_by_one(intake: Intake, row: int) -> None:
@@ -94,12 +94,12 @@ async def in_batches(intake: Intake, row: int) -> None:
 
 
 async def behind(intake: Intake, row: int) -> None:
-    """Like batches, but acknowledged at once. Rows that are still in memory at a crash are lost."""
+    """Write-behind: like batches, but acknowledged at once. A crash loses the rows that are still in memory."""
     intake.gather(row)
 
 
 async def by_queue(intake: Intake, row: int) -> None:
-    """A queue keeps the row, and the store gets it when it has time."""
+    """Put the row into a queue, from which the store receives it at its own pace."""
     await intake.call("queue", "send", "", row)
 
 

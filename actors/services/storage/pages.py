@@ -12,7 +12,7 @@ PAGE = "page"
 
 
 def text_of(rows: Iterable[int], size: int) -> str:
-    """Rows by their numbers, as a text of so many bytes."""
+    """Encode row numbers as a text that is padded to `size` bytes."""
     return " ".join(map(str, rows)).ljust(size)
 
 
@@ -22,7 +22,7 @@ def rows_in(text: str) -> list[int]:
 
 
 class Pages:
-    """Rows in the order of their numbers. A real one writes a log before that, and so a little more."""
+    """A storage engine with rows in pages, ordered by number. Unlike a real B-tree it has no write-ahead log."""
 
     def __init__(self, node: Node, facts: Mapping[str, Any], _: Iterable[str]) -> None:
         self.node = node

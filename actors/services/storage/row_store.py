@@ -31,13 +31,13 @@ class RowStore(ProtectedService):
         self.engine = ENGINES[self.settings.engine](self.node, stored.facts, stored.logs.get(LOG, []))
 
     def on_write(self, _: str, rows: tuple[int, ...]) -> None:
-        """Keep some rows. The answer leaves once they are on the disk; a row that is written twice is there once."""
+        """Store rows. The answer leaves once they are on disk. Writing a row twice stores it once."""
         if not isinstance(rows, tuple) or not all(isinstance(row, int) for row in rows):
             raise Refused("no rows")
         self.node.emit(RowsWritten(ROW_BYTES * len(rows), self.engine.write(rows)))
 
     def on_take(self, _: str, row: int) -> None:
-        """Keep a row that comes from a queue."""
+        """Store a row that comes from a queue."""
         self.on_write("", (row,))
 
     def on_read(self, _: str) -> Value:

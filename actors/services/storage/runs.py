@@ -15,12 +15,12 @@ from splitbrain.actors.services.storage.pages import ROW_BYTES, rows_in, text_of
 
 RUN = "run"
 LOG = "rows"
-IN_MEMORY = 100  # rows, before they become a run
-MERGED = 4  # runs of a size, which become one of the next size
+IN_MEMORY = 100  # rows in the memtable at which it is flushed to a run
+MERGED = 4  # runs of one level that are merged into a run of the next
 
 
 class Runs:
-    """Rows in memory, which the log has too, and runs on the disk by their size."""
+    """A storage engine with a memtable, backed by the log, and levels of sorted runs on disk."""
 
     def __init__(self, node: Node, facts: Mapping[str, Any], log: Iterable[str]) -> None:
         self.node = node
@@ -42,13 +42,13 @@ class Runs:
         return written
 
     def add_run(self, level: int, rows: Iterable[int]) -> int:
-        """Write a run, and merge those of its size if there are enough. Returns how many bytes went to the disk."""
+        """Write a run, or merge it with those of its level if that is full. Returns how many bytes went to the disk."""
         run, runs = sorted(set(rows)), self.levels.setdefault(level, [])
         if len(runs) < MERGED - 1:
             self.node.save(**{f"{RUN}{level}_{len(runs)}": text_of(run, ROW_BYTES * len(run))})
             runs.append(run)
             return ROW_BYTES * len(run)
-        self.node.save(**{f"{RUN}{level}_{place}": "" for place in range(len(runs))})
+        self.node.save(**{f"{RUN}{level}_{index}": "" for index in range(len(runs))})
         self.levels[level] = []
         return self.add_run(level + 1, [row for old in (*runs, run) for row in old])
 

@@ -1,12 +1,14 @@
-"""Serializable snapshot isolation (SSI): tracks which transactions have read values that others then replaced.
+"""Serializable snapshot isolation (SSI): tracks which transactions have read values that others then overwrote.
 
-Snapshots alone allow write skew. Each execution that is not serializable has three transactions, each concurrent with
-the next: one reads what a pivot replaces, the pivot reads what a third one replaces, and the third one is the first of
-the cycle to commit. If the first one only reads, the structure is dangerous only if the third one had committed before
-its snapshot; that it only reads is known once it has committed.
+Snapshots alone allow write skew. Every execution that is not serializable contains a dangerous structure: three
+transactions, each concurrent with the next. The first reads what the pivot overwrites, the pivot reads what the third
+overwrites, and the third is the earliest of the cycle to commit. If the first is read-only, the structure is dangerous
+only if the third committed before the first took its snapshot. A transaction is known to be read-only once it has
+committed.
 
 As in PostgreSQL, a structure is broken as soon as it is complete and its third transaction has committed. The pivot is
-doomed, or the first one if the pivot has committed. A doomed transaction is aborted at its next step or at its commit.
+doomed, or the first transaction if the pivot has committed. A doomed transaction is aborted at its next step or at its
+commit.
 
 Sources: Cahill, Röhm, Fekete, "Serializable isolation for snapshot databases", SIGMOD 2008; Ports and Grittner,
 "Serializable snapshot isolation in PostgreSQL", VLDB 2012, §3 and §4.
@@ -21,7 +23,7 @@ NEVER = 1 << 62
 
 
 class Member:
-    """A serializable transaction, and those that it has an antidependency with. Times are ticks, see below."""
+    """A serializable transaction with its reads and antidependencies. Times are ticks of `Antidependencies`."""
 
     __slots__ = ("began", "commit", "doomed", "ended", "first_out", "ins", "keys", "number", "outs", "ranges", "writes")
 
@@ -34,9 +36,9 @@ class Member:
         self.doomed = False  # it must not commit
         self.keys: dict[str, None] = {}  # the keys that it has read
         self.ranges: list[Range] = []
-        self.ins: dict[int, Member] = {}  # they have read what it replaces
-        self.outs: dict[int, Member] = {}  # they replace what it has read
-        self.first_out = NEVER  # when the first of `outs` committed, once this one has
+        self.ins: dict[int, Member] = {}  # transactions that have read what this one overwrites
+        self.outs: dict[int, Member] = {}  # transactions that overwrite what this one has read
+        self.first_out = NEVER  # when the first of `outs` committed; set at this one's commit
 
     @property
     def acted(self) -> int:
@@ -51,18 +53,18 @@ class Antidependencies:
         self.ticks = 0
         self.active: dict[int, Member] = {}  # oldest snapshot first
         self.over: deque[Member] = deque()  # committed, but concurrent with an active one; in order of commit
-        self.commits: dict[int, Member] = {}  # of those, by the number of the commit
+        self.commits: dict[int, Member] = {}  # those of `over` that wrote, by commit number
         self.readers: dict[str, dict[int, Member]] = {}  # key -> its readers
         self.scanners: dict[int, Member] = {}  # the readers of ranges
 
     def begin(self, number: int) -> Member:
-        """A transaction takes its snapshot."""
+        """Start tracking a transaction, at the moment when it takes its snapshot."""
         self.ticks += 1
         member = self.active[number] = Member(number, self.ticks)
         return member
 
     def read(self, member: Member, key: str, newer: Iterable[int], writer: Member | None) -> None:
-        """A transaction reads a key in its snapshot.
+        """Record that a transaction reads a key in its snapshot.
 
         Args:
             newer: the commits since its snapshot that have replaced the value.
@@ -73,12 +75,12 @@ class Antidependencies:
         self.replaced(member, newer, writer)
 
     def read_range(self, member: Member, low: str, high: str) -> None:
-        """A transaction reads a range; `replaced` is called for each of the keys in it."""
+        """Record a range read. The caller must also call `replaced` for each key in the range."""
         member.ranges.append((low, high))
         self.scanners[member.number] = member
 
     def replaced(self, member: Member, newer: Iterable[int], writer: Member | None) -> None:
-        """What a transaction reads was replaced by others, which it does not see."""
+        """Record the antidependencies of a reader on the commits `newer` and the open `writer`, which it can't see."""
         for commit in newer:
             if commit in self.commits:
                 self.join(member, self.commits[commit])
@@ -86,7 +88,7 @@ class Antidependencies:
             self.join(member, writer)
 
     def write(self, member: Member, key: str) -> None:
-        """A transaction replaces a value that others may have read."""
+        """Record a write, and the antidependencies of all concurrent readers of the key."""
         member.writes = True
         for reader in self.readers.get(key, {}).values():
             self.join(reader, member)
@@ -105,10 +107,12 @@ class Antidependencies:
             writer.ins[reader.number] = reader
 
     def doom_pivots(self, third: Member) -> None:
-        """A transaction has committed: doom the pivots of the structures in which it is the first to do so."""
+        """After `third` commits, doom the pivots of the structures in which it is the earliest to commit."""
         for pivot in third.ins.values():
             firsts = pivot.ins.values()
-            if pivot.ended == NEVER and any(one is third or (one.ended == NEVER and not one.doomed) for one in firsts):
+            if pivot.ended == NEVER and any(
+                first is third or (first.ended == NEVER and not first.doomed) for first in firsts
+            ):
                 pivot.doomed = True
 
     def is_dangerous(self, member: Member) -> bool:
@@ -116,7 +120,7 @@ class Antidependencies:
         return member.doomed
 
     def end(self, member: Member, commit: int | None) -> None:
-        """A transaction is over.
+        """Record a commit or an abort, and forget the transactions that no active one is concurrent with.
 
         Args:
             commit: its number among the commits, 0 if it has written nothing; None: it was aborted.
@@ -160,7 +164,7 @@ class Antidependencies:
 
 def first_commit(members: Iterable[Member]) -> int:
     """When the first of these transactions committed; NEVER if none has."""
-    return min((one.ended for one in members), default=NEVER)
+    return min((member.ended for member in members), default=NEVER)
 
 
 def completes_structure(reader: Member, writer: Member) -> bool:

@@ -2,7 +2,7 @@
 
 The history has one operation `txn` for each attempt. Its value and its result are micro-operations `(f, key, value)`,
 with f `append`, `r` or `w`, or `range` with the key `(low, high)`. An attempt that the store aborts ends with fail, and
-the next one follows after a pause. An attempt that never asked to commit can't commit any more: that is a fail, too.
+the next one follows after a pause. An attempt that ends before its commit was sent can never commit, so it fails too.
 """
 
 from bisect import insort
@@ -33,35 +33,35 @@ class TransactionWorkload(Workload, frozen=True):
 
     functions: ClassVar = ("txn",)
 
-    level: Level | None = None  # the isolation level; without it the store's own
+    level: Level | None = None  # the isolation level; without it the store's default
     tries: Annotated[int, Most(_MAX_TRIES)] = 10  # the most tries of an aborted transaction, the first included
     try_again_ns: DurationNs = 5 * MS  # the mean pause before the second try; it grows linearly with each further one
     roll_back: Share = 0.0  # transactions that their client aborts after the last step
 
-    known_before: ClassVar[bool] = False  # whether all steps are known before the first answer
+    known_before: ClassVar[bool] = False  # whether all steps are known before the first is answered
 
     def plan(self, draws: Any) -> Value:
         """Draw what the next transaction is to do; all its tries do the same."""
         raise NotImplementedError
 
     def steps(self, plan: Value, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
-        """The next steps of a transaction; none: it is finished. They may depend on what was read.
+        """The next steps of a transaction, which may depend on what it has read; empty when it is finished.
 
         Args:
             done: its micro-operations so far; none at first.
-            unique: gives a new number of this run each time.
+            unique: each call returns a number that is unique in this run.
         """
         raise NotImplementedError
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.read_at == "near" and not self.known_before:
-            found.append(("read_at", "only transactions whose steps are known before go to near servers"))
+            problems.append(("read_at", "only transactions whose steps are known before go to near servers"))
         if not 1 <= self.tries <= _MAX_TRIES:
-            found.append(("tries", f"there are from 1 to {_MAX_TRIES:,} tries"))
+            problems.append(("tries", f"there are from 1 to {_MAX_TRIES:,} tries"))
         if self.try_again_ns < 0:
-            found.append(("try_again_ns", "a pause can't be below 0"))
-        return found
+            problems.append(("try_again_ns", "a pause can't be below 0"))
+        return problems
 
 
 class Attempt(msgspec.Struct):
@@ -70,7 +70,7 @@ class Attempt(msgspec.Struct):
     plan: Value
     intended_ns: int
     number: int = 1
-    transaction: int = 0  # as the store calls it
+    transaction: int = 0  # its number at the store; 0: not begun
     rolls_back: bool = False
     todo: tuple[Step, ...] = ()
     step: int = 0  # the number of steps sent so far
@@ -79,25 +79,25 @@ class Attempt(msgspec.Struct):
 
 
 class TransactionClient(Client):
-    """A pool of such clients. Workloads without transactions run as with any other system."""
+    """A pool of client processes that run transactions. Other workloads run as with any other system."""
 
     volatile: ClassVar = {**Client.volatile, "attempts": dict[int, Attempt], "again": dict[int, Attempt]}
     events: ClassVar = (*Client.events, TriedAgain)
 
     def __init__(self, node: Any, settings: Any) -> None:
         super().__init__(node, settings)
-        self.attempts: dict[int, Attempt] = {}  # under way, by the place of their slot
-        self.again: dict[int, Attempt] = {}  # to be begun
+        self.attempts: dict[int, Attempt] = {}  # in progress, by slot index
+        self.again: dict[int, Attempt] = {}  # retries that have yet to begin, by slot index
 
     @property
     def workload(self) -> TransactionWorkload:
-        """The workload, where it is one of transactions."""
+        """The workload, which must be a `TransactionWorkload`."""
         workload = self.settings.workload
         assert isinstance(workload, TransactionWorkload)
         return workload
 
     def unique(self) -> int:
-        """A new number of this run."""
+        """A number that is unique in this run."""
         self.issued += 1
         return self.issued * self.settings.pools + self.settings.pool + 1
 
@@ -108,13 +108,13 @@ class TransactionClient(Client):
             self.attempt(number, Attempt(self.workload.plan(self.calls), intended_ns))
 
     def attempt(self, number: int, attempt: Attempt) -> None:
-        """Begin a transaction, or begin it anew."""
+        """Begin an attempt of a transaction in the slot `number`."""
         slot, workload = self.slots[number], self.workload
         self.attempts[number] = attempt
         attempt.todo = workload.steps(attempt.plan, (), self.unique)
         attempt.rolls_back = workload.roll_back > 0 and self.calls.random() < workload.roll_back
-        asked = tuple(micro for step in attempt.todo for micro in recorded(step, None))
-        self.node.emit(Invoke(slot.process, self.settings.name, "txn", "", asked, attempt.intended_ns))
+        micro_operations = tuple(micro for step in attempt.todo for micro in recorded(step, None))
+        self.node.emit(Invoke(slot.process, self.settings.name, "txn", "", micro_operations, attempt.intended_ns))
         if attempt.number > 1:
             self.node.emit(TriedAgain(slot.process, attempt.number))
         slot.until_ns = self.node.monotonic_ns() + workload.timeout_ns
@@ -126,7 +126,7 @@ class TransactionClient(Client):
             self.ask_for(slot, "begin", workload.level or "")
 
     def ask_for(self, slot: Slot, function: str, key: str, value: Value = None) -> None:
-        """Send the next part of a transaction; all parts go to the server that began it."""
+        """Send the next request of a transaction. All its requests go to the server that began it."""
         slot.serial += 1
         slot.open = Command(slot.process, slot.serial, function, key, value)
         route = self.routes[""]
@@ -136,7 +136,7 @@ class TransactionClient(Client):
         self.launch(slot, target, self.node.monotonic_ns())
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
-        """See `Client.end`: what has ended may be one part of a transaction."""
+        """Handle the end of a request: go on with its transaction, or close the attempt."""
         attempt = self.attempts.get(self.places[slot.process])
         if attempt is None:
             super().end(slot, error, value)
@@ -157,7 +157,7 @@ class TransactionClient(Client):
         self.go_further(slot, attempt)
 
     def go_further(self, slot: Slot, attempt: Attempt) -> None:
-        """Ask for the next step, or for the end."""
+        """Send the next step, or else the commit or abort."""
         name = str(attempt.transaction)
         if not attempt.todo and attempt.step:
             attempt.todo = self.workload.steps(attempt.plan, attempt.done, self.unique)
@@ -168,14 +168,14 @@ class TransactionClient(Client):
             self.ask_for(slot, "abort" if attempt.rolls_back else "commit", name)
 
     def on_reply(self, server: NodeId, reply: Reply) -> None:
-        """See `Client.on_reply`: a transaction is where it was begun, even if another server was asked since."""
+        """Note which server replied: it holds the transaction, even if the request was resent to another since."""
         slot = self.slot_of(reply.process, reply.serial)
         if slot is not None:
             slot.target = server
         super().on_reply(server, reply)
 
     def on_redirect(self, server: NodeId, redirect: Redirect) -> None:
-        """See `Caller.on_redirect`: a server that no longer leads has lost its open transactions."""
+        """Follow a redirect, unless it comes from the transaction's server: a deposed leader has lost it."""
         slot = self.slot_of(redirect.process, redirect.serial)
         if slot is not None and slot.to == slot.target == server:
             self.end(slot, LOST, None)
@@ -183,11 +183,11 @@ class TransactionClient(Client):
             super().on_redirect(server, redirect)
 
     def told(self, slot: Slot, error: str | None) -> str | None:
-        """See `Caller.told`: the store refuses all copies of a request, or none."""
+        """The error to record. A refusal is definite: the store refuses all duplicates of a request, or none."""
         return error if is_refusal(error) else super().told(slot, error)
 
     def close(self, slot: Slot, attempt: Attempt, error: str | None) -> None:
-        """An attempt is over: record it, and see whether there is another one."""
+        """Record the end of an attempt, and schedule a retry if it was aborted and tries are left."""
         number = self.places[slot.process]
         assert slot.open is not None
         del self.attempts[number]
@@ -205,7 +205,7 @@ class TransactionClient(Client):
         self.end_whole(slot, error, attempt.done)
 
     def end_whole(self, slot: Slot, error: str | None, done: tuple[Step, ...]) -> None:
-        """Record a transaction, with all that it has done."""
+        """Record the transaction in the history, with its micro-operations."""
         super().end(slot, error, done)
 
     def leave(self, slot: Slot, attempt: Attempt) -> None:
@@ -216,7 +216,7 @@ class TransactionClient(Client):
             self.node.send(server, Request(Command(slot.process, slot.serial, "abort", str(attempt.transaction), None)))
 
     def go_on(self, number: int) -> None:
-        """See `Client.go_on`: a transaction that was aborted comes first, after a pause."""
+        """Start a slot's next operation. The retry of an aborted transaction comes first, after a pause."""
         attempt, now_ns = self.again.get(number), self.node.monotonic_ns()
         if attempt is None or now_ns >= self.stop_ns:
             self.again.pop(number, None)

@@ -11,7 +11,7 @@ from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, DurationNs
 
 SOLD, ORDER = "sold/", "order/"
-MANY = 500  # orders in one transaction
+MANY = 500  # the most orders in one transaction
 
 
 class CounterSettings(ServiceSettings, frozen=True):
@@ -22,12 +22,12 @@ class CounterSettings(ServiceSettings, frozen=True):
     durable: bool = False  # whether each sale is on its own disk before it is acknowledged
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.stock < 1:
-            found.append(("stock", "at least 1 item is needed"))
+            problems.append(("stock", "at least 1 item is needed"))
         if self.reconcile_ns <= 0:
-            found.append(("reconcile_ns", "it must be above 0"))
-        return found
+            problems.append(("reconcile_ns", "it must be above 0"))
+        return problems
 
 
 class Counter(Service):
@@ -42,7 +42,7 @@ class Counter(Service):
         return ("db",)
 
     def start(self) -> None:
-        """See `Actor.start`: it goes on from what the store knows, and from its own disk."""
+        """Resume from the sales in the store and on the local disk."""
         self.sold: dict[str, int] = {}
         self.stored_sales: dict[str, int] = {}  # product -> the sales that the store has
         self.answers: dict[str, int] = {}  # request -> the item that it got
@@ -50,10 +50,10 @@ class Counter(Service):
         self.spawn(self.work())
 
     async def work(self) -> None:
-        """Read what was sold, then sell and report to the store."""
+        """Recover the sales so far, open for business, and reconcile with the store periodically."""
         logged = self.node.load().logs.get("sales", [])
-        found = await self.ask((("range", all_of(SOLD), None),))
-        self.stored_sales = {key.removeprefix(SOLD): count for key, count in found}
+        counts = await self.ask((("range", all_of(SOLD), None),))
+        self.stored_sales = {key.removeprefix(SOLD): count for key, count in counts}
         self.sold = dict(self.stored_sales)
         for product, item, request in logged:
             self.sold[product] = max(item, self.sold.get(product, 0))
@@ -64,7 +64,7 @@ class Counter(Service):
             await self.reconcile()
 
     async def ask(self, steps: Any) -> Any:
-        """Have the store carry out a transaction, however long that takes. Returns: what its last step has read."""
+        """Run a transaction on the store, retrying until it succeeds. Returns: what its last step has read."""
         while True:
             try:
                 done = await self.call("db", "txn", "", steps)
@@ -74,7 +74,7 @@ class Counter(Service):
                 return done[-1][2]
 
     async def reconcile(self) -> None:
-        """Write all sales since the last time to the store. Writing them twice has the same effect."""
+        """Write all new sales to the store. The writes are idempotent."""
         for product, sold in list(self.sold.items()):
             while (first := self.stored_sales.get(product, 0)) < sold:
                 last = min(sold, first + MANY)
@@ -98,5 +98,5 @@ class Counter(Service):
 
 
 def all_of(kind: str) -> tuple[str, str]:
-    """The range of all keys with a beginning such as `sold/`."""
+    """The range of all keys with a prefix such as `sold/`."""
     return kind, kind[:-1] + chr(ord(kind[-1]) + 1)

@@ -25,7 +25,7 @@ class Commits(Records):
 
     values: dict[str, Value] = {}
     ended: Ended = msgspec.field(default_factory=Ended)
-    answers: dict[int, SavedAnswer] = {}  # process -> the answer to its last request that was a whole transaction
+    answers: dict[int, SavedAnswer] = {}  # process -> the answer to its last one-shot transaction
 
     def add(self, record: Commit) -> None:
         answer = record.answer
@@ -44,7 +44,7 @@ class Commits(Records):
         return Stored(snapshot=Checkpoint(values, tuple(ended.latest), ended.forgotten, tuple(self.answers.values())))
 
     def read(self, command: Command) -> Answer | None:
-        """See `Records.read`: a read-only transaction sees the state at some past moment."""
+        """Serve a read-only one-shot transaction from this server's state, which is consistent but may be stale."""
         steps: Any = command.value
         if command.function != "txn" or not isinstance(steps, tuple) or not all(map(is_plain_read, steps)):
             return None

@@ -1,4 +1,4 @@
-"""Isolation levels, each as what its reads see and what they lock."""
+"""The isolation levels, each defined by what its reads see and what they lock."""
 
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -8,11 +8,13 @@ Level: TypeAlias = Literal[
 
 
 class Rules(NamedTuple):
-    """What sets a level apart. At each of them a transaction locks what it writes, until it ends."""
+    """The read rules of a level. At every level a transaction locks what it writes until it ends."""
 
-    sees: Literal["written", "committed", "snapshot"]  # the latest write; the latest commit; those up to its first step
+    sees: Literal[
+        "written", "committed", "snapshot"
+    ]  # the latest write; the latest commit; commits before its first step
     locks_items: bool = False  # whether a read locks its key, until the end
-    locks_ranges: bool = False  # whether a range read locks its whole range, with the keys that are not there yet
+    locks_ranges: bool = False  # whether a range read locks its whole range, including absent keys
     tracked: bool = False  # whether antidependencies are tracked, so that a dangerous structure aborts
 
 

@@ -18,17 +18,17 @@ class Lives(Steps):
     settings: TransactionSettings
 
     def start(self) -> None:
-        """See `Actor.start`: commits are in the checkpoint and the log; all other transactions leave no trace."""
+        """Recover the commits from the checkpoint and the log. Uncommitted transactions leave no trace."""
         super().start()
         self.snapshots: dict[int, int] = {}  # open transaction -> the last commit that it sees, oldest first
         self.committed = Ended()
         self.begun = self.node.incarnation * A_LIFE
         self.watches = False
-        self.asked: dict[int, tuple[int, Promise]] = {}  # process -> its last request that was a whole transaction
+        self.asked: dict[int, tuple[int, Promise]] = {}  # process -> its last one-shot transaction: (serial, answer)
         self.recover()
 
     def recover(self) -> None:
-        """Read the disk."""
+        """Load the checkpoint and replay the log."""
         stored = self.node.load()
         if stored.snapshot is not None:
             checkpoint: Checkpoint = stored.snapshot
@@ -45,7 +45,7 @@ class Lives(Steps):
                 self.install(commit)
 
     def note_answer(self, answer: Answer) -> None:
-        """Remember an answer, for copies of its request."""
+        """Remember an answer, for duplicates of its request."""
         promise = self.promise()
         promise.end(answer.value, Refused(answer.refused) if answer.refused else None)
         remember(self.asked, answer.process, (answer.serial, promise))
@@ -53,7 +53,7 @@ class Lives(Steps):
     def begin(self, level: str) -> Transaction:
         """Begin a transaction, which is aborted if it stays idle for too long."""
         if self.logged >= self.settings.checkpoint_every:
-            self.make_checkpoint()  # now, since all that is in the log has been answered
+            self.make_checkpoint()  # safe now: every request in the log has been answered
         self.begun += 1
         transaction = Transaction(self.begun, LEVELS[level], self.node.monotonic_ns() + self.settings.idle_ns)
         self.open[self.begun] = transaction
@@ -67,27 +67,27 @@ class Lives(Steps):
         while self.open:
             await self.sleep(self.settings.idle_ns // 2)
             now_ns = self.node.monotonic_ns()
-            for transaction in [one for one in self.open.values() if one.until_ns <= now_ns]:
+            for transaction in [candidate for candidate in self.open.values() if candidate.until_ns <= now_ns]:
                 self.end(transaction, None, "idle")
         self.watches = False
 
     async def carry_out(self, transaction: Transaction, f: str, key: Any, value: Any) -> Value:
-        """Carry out one step. A refusal aborts the transaction."""
+        """Execute one step. A refusal aborts the transaction."""
         transaction.until_ns = max(transaction.until_ns, self.request.until_ns)
         if transaction.snapshot is None:
             self.take_snapshot(transaction)
         try:
             if not is_step(f, key, value):
                 raise Refused(f"no step {f}")
-            found: Value = await STEPS[f](self, transaction, key, value)
+            result: Value = await STEPS[f](self, transaction, key, value)
         except Refused as why:
             self.end(transaction, None, why.error)
             raise
         transaction.until_ns = self.node.monotonic_ns() + self.settings.idle_ns
-        return found
+        return result
 
     def take_snapshot(self, transaction: Transaction) -> None:
-        """A transaction sees what is committed by now."""
+        """Fix a transaction's snapshot at the latest commit."""
         transaction.snapshot = self.snapshots[transaction.number] = self.values.last
         if transaction.rules.tracked:
             transaction.member = self.watched.begin(transaction.number)
@@ -96,7 +96,7 @@ class Lives(Steps):
         """Commit a transaction, or abort it and raise Refused.
 
         Args:
-            answer: to the request that asked for all of it, if one did.
+            answer: for a one-shot transaction, the answer to store with the commit.
         """
         self.refuse_open_step(transaction)
         if self.is_dangerous(transaction):
@@ -108,7 +108,7 @@ class Lives(Steps):
         self.end(transaction, self.install(commit))
 
     def refuse_open_step(self, transaction: Transaction) -> None:
-        """Abort a transaction whose client did not wait for the last step: else a late copy might still commit it."""
+        """Abort a transaction whose last step is still running; else a late duplicate might still commit it."""
         if transaction.answer is not None and not transaction.answer.done:
             self.end(transaction, None, "a step is open")
             raise Refused("a step is open")
@@ -119,7 +119,7 @@ class Lives(Steps):
         self.node.append("commits", [commit])
 
     def install(self, commit: Commit) -> int:
-        """Let others see what a transaction has written. Returns: the number of the commit, 0 if it wrote nothing."""
+        """Make a commit's writes visible. Returns: the number of the commit, 0 if it wrote nothing."""
         self.committed.add(commit.transaction)
         if not commit.writes:
             return 0
@@ -127,7 +127,7 @@ class Lives(Steps):
         return self.values.commit(commit.writes, needed)
 
     def end(self, transaction: Transaction, commit: int | None, why: str = "") -> None:
-        """A transaction is over: its locks go to those that wait for them.
+        """Close a committed or aborted transaction, and release its locks.
 
         Args:
             commit: the number of its commit, 0 if it wrote nothing; None: it was aborted.
@@ -142,13 +142,13 @@ class Lives(Steps):
         self.locks.release(transaction.number)
 
     def make_checkpoint(self) -> None:
-        """Let the log begin anew."""
-        held = self.values
-        values = tuple((key, held.at(key, held.last)) for key in held.keys)
+        """Replace the log by a checkpoint of the committed state."""
+        versions = self.values
+        values = tuple((key, versions.at(key, versions.last)) for key in versions.keys)
         answers = tuple(
-            Answer(process, serial, one.value, one.why.error if isinstance(one.why, Refused) else "")
-            for process, (serial, one) in self.asked.items()
-            if one.done
+            Answer(process, serial, promise.value, promise.why.error if isinstance(promise.why, Refused) else "")
+            for process, (serial, promise) in self.asked.items()
+            if promise.done
         )
         checkpoint = Checkpoint(values, tuple(self.committed.latest), self.committed.forgotten, answers)
         self.node.snapshot(checkpoint, log="commits", drop=self.logged)

@@ -4,7 +4,7 @@ Waiters for a key queue in order of arrival. Only a transaction that has read th
 writes it, goes to the front: the others wait for it in any case.
 
 Range locks and key locks would starve each other, since some key of a busy range is always being written. So a
-newcomer, a transaction without locks, first waits until the earlier waiters that it would hold up have their locks.
+newcomer, a transaction without locks, first waits until the earlier waiters that it would block have their locks.
 Only other newcomers wait for a newcomer, so no cycle can close through one.
 """
 
@@ -23,7 +23,7 @@ Range: TypeAlias = tuple[str, str]
 
 
 class Wait:
-    """A lock that is not granted yet."""
+    """A pending request for a lock on a key or a range."""
 
     __slots__ = ("exclusive", "granted", "next", "owner", "ticket", "what")
 
@@ -32,11 +32,11 @@ class Wait:
         self.what = what
         self.exclusive = exclusive
         self.granted = granted
-        self.ticket = ticket  # grows with time
-        self.next: list[Wait] = []  # newcomers that let this one go first
+        self.ticket = ticket  # its position in the order of arrival
+        self.next: list[Wait] = []  # newcomers that wait for this request to be granted first
 
     def holds_up(self, other: "Wait") -> bool:
-        """Whether one is for a range, and the other for writing a key in it."""
+        """Whether the two requests conflict: one is for a range, the other for writing a key in that range."""
         if isinstance(self.what, tuple):
             low, high = self.what
             return other.exclusive and not isinstance(other.what, tuple) and low <= other.what < high
@@ -52,24 +52,24 @@ class Locks:
         self.items: dict[str, dict[Owner, bool]] = {}  # key -> holder -> whether exclusive
         self.writers: dict[str, Owner] = {}  # key -> its exclusive holder
         self.ranges: dict[Owner, list[Range]] = {}
-        self.keys: dict[Owner, dict[str, None]] = {}  # the keys that each one holds
+        self.keys: dict[Owner, dict[str, None]] = {}  # the keys that each transaction holds
         self.queues: dict[str, deque[Wait]] = {}  # the waiters for each key
         self.scans: dict[Owner, Wait] = {}  # the waiters for ranges
-        self.new_writers: dict[Owner, Wait] = {}  # newcomers that let others go first
+        self.new_writers: dict[Owner, Wait] = {}  # newcomers that yield to earlier waiters
         self.new_scans: dict[Owner, Wait] = {}
-        self.waits: dict[Owner, Wait] = {}  # all that wait
+        self.waits: dict[Owner, Wait] = {}  # all pending requests
         self.tickets = 0
 
     async def take(self, owner: Owner, key: str, *, exclusive: bool) -> None:
         """Lock a key, waiting for conflicting transactions to end. Raises Refused for a deadlock."""
-        mine = self.items.get(key, {}).get(owner)
-        ahead = mine is not None or self.has_range(owner, key)  # then at least no other transaction writes it
-        if mine or (ahead and not exclusive):
+        held_exclusively = self.items.get(key, {}).get(owner)
+        ahead = held_exclusively is not None or self.has_range(owner, key)  # it already has a read lock
+        if held_exclusively or (ahead and not exclusive):
             return
         await self.granted(self.new_wait(owner, key, exclusive=exclusive), ahead=ahead)
 
     async def take_range(self, owner: Owner, low: str, high: str) -> None:
-        """Lock a range against writes, also of keys that are not there yet. Raises Refused for a deadlock."""
+        """Lock a range against writes, including its absent keys. Raises Refused for a deadlock."""
         await self.granted(self.new_wait(owner, (low, high), exclusive=False))
 
     def new_wait(self, owner: Owner, what: str | Range, *, exclusive: bool) -> Wait:
@@ -78,7 +78,7 @@ class Locks:
         return Wait(owner, what, exclusive, self.promise(), self.tickets)
 
     async def granted(self, wait: Wait, *, ahead: bool = False) -> None:
-        """Ask for a lock, and wait for it unless that would be a deadlock."""
+        """Request a lock and wait for it. Raises Refused if waiting would deadlock, or the transaction ends."""
         if self.enter(wait, ahead=ahead):
             return
         self.waits[wait.owner] = wait
@@ -110,13 +110,13 @@ class Locks:
         return False
 
     def earlier(self, wait: Wait) -> Wait | None:
-        """The waiter that a newcomer lets go first; None if there is none, or the owner holds a lock already."""
+        """The waiter that a newcomer must yield to; None if there is none, or the owner holds a lock already."""
         if wait.owner in self.keys or wait.owner in self.ranges:
             return None
         if isinstance(wait.what, tuple):
             low, high = wait.what
             queues = (reversed(queue) for key, queue in self.queues.items() if low <= key < high)
-            # The last ones first, because those before them have their locks by then, too.
+            # Try the last waiters first: by the time they are granted, those before them have been too.
             others: Iterator[Wait] = chain(reversed(self.new_writers.values()), *queues)
         elif wait.exclusive and (self.scans or self.new_scans):
             others = chain(self.scans.values(), self.new_scans.values())
@@ -129,7 +129,7 @@ class Locks:
         return self.new_scans if isinstance(wait.what, tuple) else self.new_writers
 
     def follow(self, wait: Wait) -> None:
-        """A wait has ended: the newcomers that let it go first have their turn."""
+        """Resubmit the newcomers that yielded to a request which has now been granted or withdrawn."""
         for newcomer in wait.next:
             if self.newcomers(newcomer).pop(newcomer.owner, None) is not None:
                 self.enter(newcomer)
@@ -146,21 +146,21 @@ class Locks:
         """The holders of locks that conflict with this request.
 
         Args:
-            behind: whether an exclusive request is ahead in the key's queue, so that every lock on it is in the way.
+            behind: whether an exclusive request is ahead in the key's queue, so that every lock on it conflicts.
         """
         if isinstance(wait.what, tuple):
             low, high = wait.what
             yield from (owner for key, owner in self.writers.items() if low <= key < high and owner != wait.owner)
             return
-        alone = wait.exclusive or behind
+        needs_exclusive = wait.exclusive or behind
         for owner, exclusive in self.items.get(wait.what, {}).items():
-            if owner != wait.owner and (exclusive or alone):
+            if owner != wait.owner and (exclusive or needs_exclusive):
                 yield owner
-        if alone:
+        if needs_exclusive:
             yield from (owner for owner in self.ranges if owner != wait.owner and self.has_range(owner, wait.what))
 
     def is_deadlock(self, owner: Owner) -> bool:
-        """Whether a transaction waits for itself by way of others.
+        """Whether a transaction is on a cycle of the wait-for graph.
 
         Waiters ahead in a queue wait for nothing else, so it is enough to follow the holders that they wait for.
         """
@@ -200,7 +200,7 @@ class Locks:
         self.follow(wait)
 
     def release(self, owner: Owner) -> None:
-        """Give up all that a transaction holds or waits for."""
+        """Release all locks of a transaction, and withdraw its pending request."""
         self.withdraw(owner, "over")
         keys, ranges = self.keys.pop(owner, {}), self.ranges.pop(owner, [])
         for key in keys:
@@ -211,7 +211,7 @@ class Locks:
         self.advance_scans()
 
     def release_key(self, owner: Owner, key: str) -> None:
-        """Give up one key."""
+        """Release the lock on one key."""
         del self.keys[owner][key]
         self.let_go(owner, key)
         self.advance(key)

@@ -7,12 +7,12 @@ Step: TypeAlias = tuple[str, Any, Any]
 
 
 def is_tuple_of(length: int, value: Any) -> bool:
-    """Whether a value has so many parts."""
+    """Whether a value is a tuple of this length."""
     return isinstance(value, tuple) and len(value) == length
 
 
 def recorded(step: Step, found: Any) -> tuple[Step, ...]:
-    """A step as the history has it.
+    """The micro-operations that record a step in the history.
 
     Args:
         found: what the store answered; None before it has.
@@ -23,6 +23,6 @@ def recorded(step: Step, found: Any) -> tuple[Step, ...]:
     if f == "range":
         return ((f, key, found),)
     if f == "add":
-        was, now = found or (None, None)
-        return (("r", key, was), *((("w", key, now),) if now != was else ()))
+        before, after = found or (None, None)
+        return (("r", key, before), *((("w", key, after),) if after != before else ()))
     return (step,)

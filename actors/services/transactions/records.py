@@ -1,4 +1,4 @@
-"""Records of a transactional store: commits and checkpoints on its disk, and transactions that are open, in memory."""
+"""The records of a transactional store: commits and checkpoints on disk, open transactions in memory."""
 
 from typing import Any
 
@@ -9,11 +9,11 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.services.transactions.antidependencies import Member
 from splitbrain.actors.services.transactions.levels import Rules
 
-REMEMBERED = 10_000  # committed transactions, and processes, whose last request is answered again in the same way
+REMEMBERED = 10_000  # how many commits, and how many processes' last answers, are kept for duplicates
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """The result of a request that was a whole transaction. Its copies get the same, also after a crash."""
+    """The result of a one-shot transaction (a single request). Its duplicates get the same, even after a crash."""
 
     process: int
     serial: int
@@ -26,26 +26,26 @@ class Commit(msgspec.Struct, frozen=True):
 
     transaction: int
     writes: tuple[tuple[str, Value], ...]
-    answer: Answer | None = None  # to the request that was the whole transaction; it may be a refusal
+    answer: Answer | None = None  # of a one-shot transaction; it may be a refusal
 
 
 class Checkpoint(msgspec.Struct, frozen=True):
     """The state after the log's earlier records, which it replaces."""
 
     values: tuple[tuple[str, Value], ...]
-    committed: tuple[int, ...]  # the latest transactions
+    committed: tuple[int, ...]  # `Ended.latest`
     forgotten: int
     answers: tuple[Answer, ...]
 
 
 class Ended(msgspec.Struct):
-    """The transactions that were committed."""
+    """The most recently committed transactions, kept to answer a repeated commit."""
 
-    latest: dict[int, None] = {}  # in their order
-    forgotten: int = 0  # the largest number of one that is in `latest` no more
+    latest: dict[int, None] = {}  # an ordered set of their numbers, oldest first
+    forgotten: int = 0  # the largest number that was evicted from `latest`
 
     def add(self, number: int) -> None:
-        """One more was committed."""
+        """Add a committed transaction, and evict the oldest if there are too many."""
         self.latest[number] = None
         if len(self.latest) > REMEMBERED:
             oldest = next(iter(self.latest))

@@ -6,7 +6,7 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
 
 
 class TransactionSettings(ReplicatedSettings, frozen=True):
-    """`level` holds for transactions that name none when they begin."""
+    """The settings of a transactional store. `level` applies to transactions that begin without one."""
 
     level: Level = "serializable"  # the isolation level; serializable ones hold only if all transactions use the same
     idle_ns: DurationNs = SECOND  # time without a request after which a transaction is aborted
@@ -15,9 +15,9 @@ class TransactionSettings(ReplicatedSettings, frozen=True):
     locks_missing: bool = True  # whether `lock` locks a key without a value; PostgreSQL's `for update` does not
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.idle_ns < MS:
-            found.append(("idle_ns", "it must be 1ms at least"))
+            problems.append(("idle_ns", "it must be 1ms at least"))
         if self.checkpoint_every < 1:
-            found.append(("checkpoint_every", "there must be 1 commit at least"))
-        return found
+            problems.append(("checkpoint_every", "there must be 1 commit at least"))
+        return problems

@@ -59,7 +59,7 @@ class Steps(ReplicatedService):
         self.refuse_dangerous(transaction)
 
     def is_dangerous(self, transaction: Transaction) -> bool:
-        """Whether there might be no order of transactions if this one committed."""
+        """Whether SSI has doomed the transaction, because its commit might break serializability."""
         return transaction.member is not None and self.watched.is_dangerous(transaction.member)
 
     def refuse_dangerous(self, transaction: Transaction) -> None:
@@ -120,7 +120,7 @@ class Steps(ReplicatedService):
         self.check_unchanged(transaction, key)
 
     def check_unchanged(self, transaction: Transaction, key: str) -> None:
-        """Of two transactions that replace the same value of their snapshot the first one to commit wins."""
+        """Enforce first-committer-wins: raise Refused if the key was overwritten after the transaction's snapshot."""
         if self.values.newest(key) > self.sees_until(transaction):
             raise Refused("conflict")
 
@@ -134,10 +134,10 @@ class Steps(ReplicatedService):
 
     async def append(self, transaction: Transaction, key: str, value: Value) -> Value:
         """`append`: add an item to the list at a key."""
-        found = await self.claim(transaction, key)
-        if found is not None and not isinstance(found, tuple):
+        items = await self.claim(transaction, key)
+        if items is not None and not isinstance(items, tuple):
             raise Refused("no list")
-        self.keep(transaction, key, (*(found or ()), value))  # type: ignore[arg-type]
+        self.keep(transaction, key, (*(items or ()), value))  # type: ignore[arg-type]
         return None
 
     async def add(self, transaction: Transaction, key: str, value: tuple[int, int]) -> Value:
@@ -147,17 +147,17 @@ class Steps(ReplicatedService):
         Levels whose reads lock, or see uncommitted values, always lock first.
         """
         if not transaction.rules.locks_items and transaction.rules.sees != "written":
-            found, now = added(await self.read(transaction, key, None), *value)
-            if now is None:
-                return found, found
-        found, now = added(await self.claim(transaction, key), *value)
-        if now is None:
-            return found, found
-        self.keep(transaction, key, now)
-        return found, now
+            before, after = added(await self.read(transaction, key, None), *value)
+            if after is None:
+                return before, before
+        before, after = added(await self.claim(transaction, key), *value)
+        if after is None:
+            return before, before
+        self.keep(transaction, key, after)
+        return before, after
 
     def keep(self, transaction: Transaction, key: str, value: Value) -> None:
-        """A transaction writes a key that it has locked."""
+        """Buffer a write to a key that the transaction has locked."""
         transaction.writes[key] = value
         if transaction.member is not None:
             self.watched.write(transaction.member, key)
@@ -169,22 +169,22 @@ def added(found: Value, more: int, limit: int) -> tuple[float, float | None]:
     number = found or 0
     if not isinstance(number, int | float):
         raise Refused("no number")
-    now = number + more
-    is_beyond = now > limit if more > 0 else now < limit
-    return number, None if is_beyond else now
+    total = number + more
+    is_beyond = total > limit if more > 0 else total < limit
+    return number, None if is_beyond else total
 
 
 def is_step(f: Any, key: Any, value: Any) -> bool:
     """Whether a step is known, and has a key and a value of its kind."""
     if f == "range":
         return is_tuple_of(2, key) and all(isinstance(end, str) for end in key)
-    if f == "add" and not (is_tuple_of(2, value) and all(isinstance(one, int | float) for one in value)):
+    if f == "add" and not (is_tuple_of(2, value) and all(isinstance(number, int | float) for number in value)):
         return False
     return f in STEPS and isinstance(key, str)
 
 
 def is_plain_read(step: Any) -> bool:
-    """Whether a step of a whole transaction reads, and locks nothing for writing."""
+    """Whether a step of a one-shot transaction is a read that takes no exclusive lock."""
     return is_tuple_of(3, step) and step[0] in ("r", "range") and is_step(*step)
 
 

@@ -9,10 +9,10 @@ is acknowledged.
 |---|---|---|
 | `read-uncommitted` | the latest write, committed or not | nothing |
 | `read-committed` | the latest commit | nothing |
-| `repeatable-read` | the latest commit | the keys that they name; of a range, the keys that it has |
+| `repeatable-read` | the latest commit | the keys that they read; in a range, only existing keys |
 | `snapshot` | what was committed at its first step; it can't write what others have replaced since | nothing |
 | `serializable` | the same, and dangerous structures abort (SSI) | nothing |
-| `two-phase-locking` | the latest commit | all keys of their range, also those that are not there |
+| `two-phase-locking` | the latest commit | their keys and ranges, including absent keys |
 
 Sources: Berenson et al., "A critique of ANSI SQL isolation levels", SIGMOD 1995; for SSI see `antidependencies.py`.
 """
@@ -39,7 +39,7 @@ ONLY_READS = ("r", "lock", "range")
 
 
 class Transactions(Lives):
-    """One server, which holds all keys; or the leader of several."""
+    """The store: a single server that holds all keys, or the leader of a Raft group."""
 
     settings_type = TransactionSettings
     settings: TransactionSettings
@@ -49,7 +49,7 @@ class Transactions(Lives):
     any_order = ("abort",)  # a client that gives up does not wait for it
     records_type = Commits
     client_type = TransactionClient
-    events: ClassVar[tuple[type[Event], ...]] = (*ReplicatedService.events, TriedAgain)  # the last is its clients'
+    events: ClassVar[tuple[type[Event], ...]] = (*ReplicatedService.events, TriedAgain)  # its clients emit the last
 
     def on_begin(self, key: str) -> int:
         """Begin a transaction at the level `key`, or at that of the settings. Returns: its number."""
@@ -59,7 +59,7 @@ class Transactions(Lives):
         return self.begin(level).number
 
     async def on_step(self, key: str, value: Any) -> Value:
-        """Carry out one step of a transaction: `key` is its number, `value` is (number of the step, f, key, value)."""
+        """Execute one step of a transaction: `key` is its number, `value` is (number of the step, f, key, value)."""
         if not is_tuple_of(4, value) or not isinstance(value[0], int):
             raise Refused("no step")
         number, *step = value
@@ -71,8 +71,8 @@ class Transactions(Lives):
             transaction.step = number
             transaction.answer = self.spawn(self.carry_out(transaction, *step))
         assert transaction.answer is not None, "steps are numbered from 1 on"
-        found: Value = await transaction.answer  # of a copy as well
-        return found
+        result: Value = await transaction.answer  # a duplicate waits for the same answer
+        return result
 
     def on_commit(self, key: str) -> None:
         """Commit a transaction."""
@@ -82,7 +82,7 @@ class Transactions(Lives):
             self.commit(transaction)
         elif number not in self.committed.latest:
             if number <= self.committed.forgotten or number > self.begun:
-                raise Failed("unknown")  # it was too long ago, or a later leader of several has begun it
+                raise Failed("unknown")  # forgotten by now, or begun by a later leader
             raise Refused("no such transaction")
 
     def on_abort(self, key: str) -> None:
@@ -91,7 +91,7 @@ class Transactions(Lives):
             self.end(transaction, None, "aborted")
 
     async def on_txn(self, key: str, value: Any) -> Value:
-        """Carry out a whole transaction at the level `key`. `value` has its steps, the answer also what they read."""
+        """Run the steps in `value` as a one-shot transaction at the level `key`. Returns them with what they read."""
         if not isinstance(value, tuple) or not all(is_tuple_of(3, step) for step in value):
             raise Refused("no steps")
         return await self.once(key, value)
@@ -109,11 +109,11 @@ class Transactions(Lives):
         await self.once("", (("append", key, value),))
 
     async def once(self, level: str, steps: Any) -> Value:
-        """Carry out a request as one transaction, once for all its copies. Returns: its steps."""
+        """Run the current request as a one-shot transaction, once for all its duplicates. Returns: its steps."""
         process, serial = self.request.command.process, self.request.command.serial
         last, promise = self.asked.get(process, (0, None))
         if serial < last:
-            raise Failed("forgotten")  # an old copy: its caller has sent a later request since
+            raise Failed("forgotten")  # an old duplicate: its caller has sent a later request since
         if promise is None or serial > last:
             promise = self.spawn(self.whole(process, serial, level, steps))
             remember(self.asked, process, (serial, promise))
@@ -121,31 +121,34 @@ class Transactions(Lives):
         return done
 
     async def whole(self, process: int, serial: int, level: str, steps: Any) -> Any:
-        """Carry out a transaction at one go. If it might write, its answer is on the disk even if it did not."""
-        lasting = any(f not in ONLY_READS for f, _, _ in steps)
+        """Run a one-shot transaction. If any step may write, its answer goes to disk even if nothing was written."""
+        is_durable = any(f not in ONLY_READS for f, _, _ in steps)
         try:
-            transaction, carried_out = self.open[self.on_begin(level)], []
-            for f, at, given in steps:
-                found = await self.carry_out(transaction, f, at, given)
-                carried_out.append((f, at, found if f in READS else given))
-            done: Any = tuple(carried_out)
-            self.commit(transaction, Answer(process, serial, done) if lasting else None)
+            transaction, results = self.open[self.on_begin(level)], []
+            for f, key, value in steps:
+                result = await self.carry_out(transaction, f, key, value)
+                results.append((f, key, result if f in READS else value))
+            done: Any = tuple(results)
+            self.commit(transaction, Answer(process, serial, done) if is_durable else None)
         except Refused as why:
-            if lasting:
+            if is_durable:
                 self.log(Commit(0, (), Answer(process, serial, refused=why.error)))
             raise
         return done
 
     def state(self) -> dict[str, Any]:
-        """See `Actor.state`: the values, and what is under way."""
-        held = self.values
-        under_way = {one.number: {"step": one.step, "writes": one.writes} for one in self.open.values()}
-        values = {key: held.at(key, held.last) for key in held.keys}
-        return {"values": values, "open": under_way, "commits": held.last}
+        """The committed values, the open transactions and the number of commits."""
+        versions = self.values
+        in_progress = {
+            transaction.number: {"step": transaction.step, "writes": transaction.writes}
+            for transaction in self.open.values()
+        }
+        values = {key: versions.at(key, versions.last) for key in versions.keys}
+        return {"values": values, "open": in_progress, "commits": versions.last}
 
 
 def number_of(key: str) -> int:
-    """The number of a transaction, as its client names it."""
+    """Parse the transaction number in a request's key. Raises Refused if it is none."""
     if not key.isdecimal() or len(key) > LONGEST_NUMBER:
         raise Refused("no such transaction")
     return int(key)
@@ -153,5 +156,5 @@ def number_of(key: str) -> int:
 
 def _only(done: Any) -> Value:
     """What the only step of a transaction has read."""
-    found: Value = done[0][2]
-    return found
+    value: Value = done[0][2]
+    return value

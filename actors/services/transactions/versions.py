@@ -1,4 +1,4 @@
-"""Several versions of each value: a transaction may go on reading those of its snapshot while others commit."""
+"""Multi-version storage: a transaction can keep reading its snapshot while others commit."""
 
 from bisect import bisect_left, insort
 from collections.abc import Iterable, Mapping
@@ -25,10 +25,10 @@ class Versions:
         self.last = 0  # the number of the last commit
 
     def commit(self, writes: Mapping[str, Value] | Iterable[tuple[str, Value]], needed: int) -> int:
-        """Add what a transaction has written. Returns: its number.
+        """Add a transaction's writes. Returns: the number of the commit.
 
         Args:
-            needed: the oldest commit that a transaction may still read at; versions that it hides are dropped.
+            needed: the oldest commit that a transaction may still read at; versions superseded by then may be dropped.
         """
         self.last += 1
         for key, value in dict(writes).items():
@@ -43,7 +43,7 @@ class Versions:
         return self.last
 
     def at(self, key: str, number: int) -> Value:
-        """A key's value after that commit; None if there was none."""
+        """A key's value as of the commit `number`; None if it had none."""
         for version in reversed(self.by_key.get(key, ())):
             if version.number <= number:
                 return version.value
@@ -55,7 +55,7 @@ class Versions:
         return versions[-1].number if versions else 0
 
     def since(self, key: str, number: int) -> list[int]:
-        """The commits after that one which wrote a key."""
+        """The commits after `number` that wrote a key."""
         return [version.number for version in self.by_key.get(key, ()) if version.number > number]
 
     def between(self, low: str, high: str) -> list[str]:
