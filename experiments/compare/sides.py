@@ -42,7 +42,7 @@ def ready(sides: Sequence[Runs]) -> list[ComparableSide]:
             f"a comparison takes two sides, and there is {name} alone; name another run or group, or --group-by"
         )
     if len(sides) > MOST_SIDES:
-        raise BadRequest(f"{len(sides)} sides are more than one can look at; {MOST_SIDES} are allowed")
+        raise BadRequest(f"{len(sides)} sides are too many; {MOST_SIDES} are allowed")
     return [_ready(letter, given) for letter, given in zip(ascii_lowercase, sides, strict=False)]
 
 

@@ -101,8 +101,10 @@ def _print_differences(out: Console, comparison: Comparison) -> None:
         return
     letters = [side.letter for side in comparison.sides]
     table = TextTable("what differs", *map(comparison.title, letters))
-    for one in comparison.differs[:DIFFERENCES_SHOWN]:
-        table.add_row(one.path, *(words.value_text(one.path, one.values[letter]) for letter in letters))
+    for difference in comparison.differs[:DIFFERENCES_SHOWN]:
+        table.add_row(
+            difference.path, *(words.value_text(difference.path, difference.values[letter]) for letter in letters)
+        )
     out.print(table)
     if len(comparison.differs) > DIFFERENCES_SHOWN:
         out.print(f"and {len(comparison.differs) - DIFFERENCES_SHOWN} more: --json")

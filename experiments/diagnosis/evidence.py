@@ -82,15 +82,15 @@ def gather(stored: StoredRun) -> Evidence:
     """Read a run. Raises BadRequest if it was recorded without its messages, StoreError if it can't be read."""
     topology, steps = topology_of(stored.plan), list[tuple[Step, Message | None]]()
     traced, lost, syncs = list[Traced](), list[Message](), list[Sync]()
-    for happened in trace_items(stored):
-        if happened.step is not None:
-            steps.append((happened.step, happened.step.message))  # `Causes.forget` clears `step.message` later
-        elif happened.traced is not None:
-            traced.append(happened.traced)
-        elif happened.lost is not None:
-            lost.append(happened.lost)
-        elif happened.sync is not None:
-            syncs.append(happened.sync)
+    for item in trace_items(stored):
+        if item.step is not None:
+            steps.append((item.step, item.step.message))  # `Causes.forget` clears `step.message` later
+        elif item.traced is not None:
+            traced.append(item.traced)
+        elif item.lost is not None:
+            lost.append(item.lost)
+        elif item.sync is not None:
+            syncs.append(item.sync)
     events, log, still = list(entries(stored, REPORTS)), MessageLog(topology, steps, lost), find_standstills(steps)
     stops = sorted(changes(events), key=attrgetter("time_ns"))
     splitter = Splitter(

@@ -20,9 +20,9 @@ def locate(inquiry: SpikeInquiry, finding: Finding) -> tuple[str | None, tuple[N
         service, of_node = finding.service, Counter[NodeId]()
         for ends, time_ns in finding.at.items():
             of_node.update(dict.fromkeys(ends, round(time_ns)))
-        there = topology.services.get(service or "", ())
-        most_ns = max((of_node[node] for node in there), default=0)
-        hit = tuple(node for node in there if of_node[node] >= most_ns / 10)
+        servers = topology.services.get(service or "", ())
+        most_ns = max((of_node[node] for node in servers), default=0)
+        hit = tuple(node for node in servers if of_node[node] >= most_ns / 10)
     return service, () if hit == tuple(topology.services.get(service or "", ())) else hit
 
 
@@ -49,10 +49,12 @@ def _shared_end(inquiry: SpikeInquiry, finding: Finding) -> tuple[NodeId, ...]:
 def _bad_links(inquiry: SpikeInquiry, finding: Finding, nodes: Collection[NodeId]) -> tuple[float, int]:
     """The share and the number of these servers' active links that lose messages or have become slower."""
     spike, servers = inquiry.spike, inquiry.evidence.topology.servers
-    during = (one for one in inquiry.evidence.messages if spike.begin_ns <= one.left_ns <= spike.end_ns)
-    links = {(one.source, one.target) for one in during if one.source in nodes or one.target in nodes}
+    during = (sent for sent in inquiry.evidence.messages if spike.begin_ns <= sent.left_ns <= spike.end_ns)
+    links = {(sent.source, sent.target) for sent in during if sent.source in nodes or sent.target in nodes}
     if finding.cause == "network":
-        bad = [inquiry.slowdown(("network", one, other)) is not None for one, other in links if one != other]
+        bad = [
+            inquiry.slowdown(("network", source, target)) is not None for source, target in links if source != target
+        ]
     else:  # clients may reach both sides of a partition
         between = {frozenset(link) for link in links if link[0] != link[1] and all(end in servers for end in link)}
         cut = set(map(frozenset, inquiry.losses))

@@ -108,15 +108,15 @@ def _gathered(operations: Sequence[Timed], limit_ns: float, tolerated: float, le
 
 def _clusters(operations: Sequence[Timed], limit_ns: float) -> list[tuple[int, int]]:
     """The periods, in ns, in which much slower operations cluster; they would raise the baseline's p99."""
-    slow = [one.took_ns > WORSE * limit_ns for one in operations]
-    found, begin, last = [], 0, -ENOUGH
-    for index in (*(index for index, one in enumerate(slow) if one), len(slow) + ENOUGH):
+    slow = [operation.took_ns > WORSE * limit_ns for operation in operations]
+    periods, begin, last = [], 0, -ENOUGH
+    for index in (*(index for index, is_slow in enumerate(slow) if is_slow), len(slow) + ENOUGH):
         if index - last > ENOUGH // 5:
             if last >= 0 and sum(slow[begin : last + 1]) >= CLUSTER:
-                found.append((operations[begin].begin_ns, operations[last].begin_ns))
+                periods.append((operations[begin].begin_ns, operations[last].begin_ns))
             begin = index
         last = index
-    return found
+    return periods
 
 
 def _usual_ns(operations: Sequence[Timed]) -> int:

@@ -212,13 +212,13 @@ class Splitter:
         service = self._services[node]
         if what in ("network", "lost"):
             assert target is not None
-            place = WaitSite(what, service, self._services[target])
-            yield Portion(place, node, wait.begin_ns, wait.end_ns, wait.within, target)
+            site = WaitSite(what, service, self._services[target])
+            yield Portion(site, node, wait.begin_ns, wait.end_ns, wait.within, target)
             return
         within = self._at(node, wait).within
         for begin_ns, until_ns, still in self._standstills.within(node, wait.begin_ns, wait.end_ns):
-            place = WaitSite("standstill", service) if still else WaitSite(what, service, detail)
-            yield Portion(place, node, begin_ns, until_ns, within, node)
+            site = WaitSite("standstill", service) if still else WaitSite(what, service, detail)
+            yield Portion(site, node, begin_ns, until_ns, within, node)
 
     def _at(self, node: NodeId, wait: Wait) -> Wait:
         service = self._services[node]

@@ -62,26 +62,26 @@ def events(
     Args:
         end_ns: the end time for faults that were never healed.
     """
-    places = Tracks(topology)
-    yield from places.names()
+    tracks = Tracks(topology)
+    yield from tracks.names()
     for fault in faults:
         yield from _fault(fault, topology, end_ns)
     operations = flows = 0
-    for happened in happenings:
-        if happened.step is not None:
-            yield _slice(happened.step, places)
-            sender = happened.step.message.sender if happened.step.message is not None else None
+    for item in happenings:
+        if item.step is not None:
+            yield _slice(item.step, tracks)
+            sender = item.step.message.sender if item.step.message is not None else None
             if sender is not None:
                 flows += 1
-                yield from _flow(flows, sender, happened.step, places=places)
-        elif happened.sync is not None:
-            yield _sync(happened.sync, places)
-        elif happened.lost is not None:
-            yield _lost(happened.lost, topology, places)
-        elif happened.traced is not None:
-            for span in top_level_spans(happened.traced.span):
+                yield from _flow(flows, sender, item.step, tracks=tracks)
+        elif item.sync is not None:
+            yield _sync(item.sync, tracks)
+        elif item.lost is not None:
+            yield _lost(item.lost, topology, tracks)
+        elif item.traced is not None:
+            for span in top_level_spans(item.traced.span):
                 operations += 1
-                yield from _operation(operations, span, topology, places=places, whole=happened.traced.whole)
+                yield from _operation(operations, span, topology, tracks=tracks, whole=item.traced.whole)
 
 
 def lines(events: Iterable[Fields]) -> Iterator[str]:
@@ -99,7 +99,7 @@ def micros(time_ns: int) -> float:
     return time_ns / 1000
 
 
-def _slice(step: Step, places: Tracks) -> Fields:
+def _slice(step: Step, tracks: Tracks) -> Fields:
     """The slice of a handler run: the modelled CPU time for its message, then the handler's real time."""
     length_ns = max(LEAST_NS, step.end_ns - step.served_ns)
     args: Fields = {"step": step.number, "queued_us": micros(step.served_ns - step.arrived_ns)}
@@ -112,25 +112,25 @@ def _slice(step: Step, places: Tracks) -> Fields:
         "ph": "X",
         "ts": micros(step.served_ns),
         "dur": micros(length_ns),
-        **places.of(step.node),
+        **tracks.of(step.node),
         "args": args,
     }
 
 
-def _flow(number: int, sender: Step, after: Step, *, places: Tracks) -> Iterator[Fields]:
+def _flow(number: int, sender: Step, after: Step, *, tracks: Tracks) -> Iterator[Fields]:
     """An arrow from the slice that sent a message to the slice that handled it."""
     about = {"name": after.kind, "cat": "message", "id": number}
-    yield {**about, "ph": "s", "ts": micros(sender.served_ns), **places.of(sender.node)}
-    yield {**about, "ph": "f", "bp": "e", "ts": micros(after.served_ns), **places.of(after.node)}
+    yield {**about, "ph": "s", "ts": micros(sender.served_ns), **tracks.of(sender.node)}
+    yield {**about, "ph": "f", "bp": "e", "ts": micros(after.served_ns), **tracks.of(after.node)}
 
 
-def _sync(sync: Sync, places: Tracks) -> Fields:
+def _sync(sync: Sync, tracks: Tracks) -> Fields:
     length_ns = max(LEAST_NS, sync.end_ns - sync.start_ns)
     about = {"name": "sync", "cat": "disk", "ph": "X", "ts": micros(sync.start_ns), "dur": micros(length_ns)}
-    return {**about, **places.of_disk(sync.node)}
+    return {**about, **tracks.of_disk(sync.node)}
 
 
-def _lost(message: Message, topology: Topology, places: Tracks) -> Fields:
+def _lost(message: Message, topology: Topology, tracks: Tracks) -> Fields:
     """A message that was not handled, marked where it was sent."""
     outcome = (
         "dropped by its link" if message.due_ns is None else "not handled: its receiver was down, or the run ended"
@@ -141,7 +141,7 @@ def _lost(message: Message, topology: Topology, places: Tracks) -> Fields:
         "ph": "i",
         "s": "t",
         "ts": micros(message.left_ns),
-        **places.of(message.source),
+        **tracks.of(message.source),
         "args": {"fate": outcome, "bytes": message.bytes},
     }
 
@@ -159,11 +159,11 @@ def top_level_spans(span: Span) -> Iterator[Span]:
             waiting += child.children
 
 
-def _operation(number: int, span: Span, topology: Topology, *, places: Tracks, whole: bool) -> Iterator[Fields]:
+def _operation(number: int, span: Span, topology: Topology, *, tracks: Tracks, whole: bool) -> Iterator[Fields]:
     """An operation with the hops of its critical path and their parts, as nested asynchronous slices with one id."""
     operation = span.operation
     assert operation is not None
-    about = {"cat": "operation", "id": f"op{number}", **places.of(operation.node)}
+    about = {"cat": "operation", "id": f"op{number}", **tracks.of(operation.node)}
     args = {
         "process": operation.process,
         "outcome": operation.outcome,

@@ -75,14 +75,14 @@ def trace(operation: Operation, causes: Causes, made: Sequence[TracedCall] = (),
         name: the operation's id, which becomes `Span.id`.
     """
     begin, last = _steps(operation, causes)
-    way = Bounds(operation.process, begin, last, operation.invoke_ns, _end(operation))
-    children, whole = _children(way, causes, made)
+    bounds = Bounds(operation.process, begin, last, operation.invoke_ns, _end(operation))
+    children, whole = _children(bounds, causes, made)
     start_ns = min(operation.intended_ns, operation.invoke_ns)
     if start_ns < operation.invoke_ns:
         backlog = _span("backlog", "backlog", operation.node, start_ns=start_ns, end_ns=operation.invoke_ns)
         children.insert(0, backlog)
     title = f"{operation.function} {operation.key}"
-    span = _span("operation", title, operation.node, start_ns=start_ns, end_ns=way.end_ns, children=children)
+    span = _span("operation", title, operation.node, start_ns=start_ns, end_ns=bounds.end_ns, children=children)
     return Traced(operation=operation, span=_named(span, operation, name), whole=whole, root=name)
 
 
@@ -93,8 +93,8 @@ def trace_call(
     begin, last = _steps(operation, causes)
     start_ns = operation.invoke_ns if begin is None else begin.time_ns
     end_ns = _end(operation) if last is None else last.time_ns
-    way = Bounds(operation.process, begin, last, start_ns, end_ns)
-    children, whole = _children(way, causes, made)
+    bounds = Bounds(operation.process, begin, last, start_ns, end_ns)
+    children, whole = _children(bounds, causes, made)
     title = f"{service} {operation.function} {operation.key}".rstrip()
     span = _span("call", title, operation.node, start_ns=start_ns, end_ns=end_ns, children=children)
     return TracedCall(
@@ -170,7 +170,7 @@ class Path:
         self._causes = causes
         self._begin = way.begin
         self._anchors = causes.requests_since(way.process, way.start_ns)
-        self._made = {(one.last.node, one.last.number): one for one in made if one.last is not None}
+        self._made = {(call.last.node, call.last.number): call for call in made if call.last is not None}
 
     def hops(self) -> tuple[list[Hop], bool]:
         """The hops in order of time, and whether they reach back to the operation's beginning by known causes."""

@@ -97,7 +97,7 @@ def _tables(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Table]:
             continue
         error_cell = next((cell for cell in cells if cell in OF_SPREADSHEETS), None)
         if error_cell is not None:
-            skip_or_raise(HistoryError(f"{error_cell} is a spreadsheet's error, and no value", line=number), skip)
+            skip_or_raise(HistoryError(f"{error_cell} is a spreadsheet's error code, not a value", line=number), skip)
             continue
         try:
             records.append({name: header.value(name, cell) for name, cell in zip(header.names, cells, strict=False)})
@@ -126,7 +126,7 @@ def _rows(lines: Iterator[tuple[int, str]], header: Header) -> Iterator[tuple[in
             if any(map(str.strip, cells)) and not (cells[0].startswith("#") and len(cells) == 1):
                 yield number, cells
     except csv.Error as error:
-        raise HistoryError(f"no table: {error}", line=number) from error
+        raise HistoryError(f"not valid CSV: {error}", line=number) from error
 
 
 def _next_row(reader: Iterator[list[str]]) -> list[str] | None:

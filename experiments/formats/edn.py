@@ -290,7 +290,7 @@ def _closed(opened: Open, text: str, reader: Reader) -> Any:
         raise HistoryError(f"a closing {text} where {CLOSING[opened.kind]} was due", line=reader.line())
     items = opened.items
     if opened.skip:
-        raise HistoryError("something is left out, but nothing follows", line=reader.line())
+        raise HistoryError("#_ or ^ has no form after it", line=reader.line())
     if opened.kind == "{":
         if len(items) % 2:
             raise HistoryError("a map with a key that has no value", line=reader.line())

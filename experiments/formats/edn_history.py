@@ -59,7 +59,7 @@ def event_of(form: Form) -> Event | None:
     """A map as an event; None for events of the nemesis. Raises BadEvent."""
     fields = form.value
     if not isinstance(fields, Map):
-        raise BadEvent(f"no map, but {str(fields)[:40]!r}", form)
+        raise BadEvent(f"expected a map, but found {str(fields)[:40]!r}", form)
     process, kind, function = (_word(fields.get(name)) for name in ("process", "type", "f"))
     if process in NEMESIS:
         return None

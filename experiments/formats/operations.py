@@ -22,9 +22,9 @@ from splitbrain.experiments.formats.values import SIMPLE, TooDeep, freeze, froze
 
 NUMBER = re.compile(r"0|[1-9][0-9]{0,17}")  # a client number that is written as a string
 FIELD_HINTS = {
-    "f": "which says what was asked: read, write, ...",
-    "client": "which says who asked, one operation at a time",
-    "call": "which says when it was asked",
+    "f": "which names the function: read, write, ...",
+    "client": "which names the caller, who has one operation open at a time",
+    "call": "which gives the time of the call",
     "type": "which says whether it is an invoke, ok, fail or info",
 }
 

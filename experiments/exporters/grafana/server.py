@@ -30,14 +30,14 @@ class Grafana:
     def __init__(self, url: str, token: str, *, timeout_s: float = TIMEOUT_S) -> None:
         """`url`: with its scheme, and a path if Grafana is served under one. Raises GrafanaError if it is invalid."""
         if not re.fullmatch(r"[!-~]+", token):  # otherwise a library's error message would reveal the token
-            raise GrafanaError("the token holds what no token does: blanks, line feeds or characters outside ASCII")
+            raise GrafanaError("the token has invalid characters: blanks, line feeds or characters outside ASCII")
         parts = urlsplit(url)
         try:
             port = parts.port
         except ValueError as error:
             raise GrafanaError(f"--url {url}: {error}") from error
         if parts.scheme not in ("http", "https") or not parts.hostname or parts.username or parts.query:
-            raise GrafanaError(f"--url {url} is no address of a Grafana server; write it as http://localhost:3000")
+            raise GrafanaError(f"--url {url} is not the address of a Grafana server; write it as http://localhost:3000")
         host = f"[{parts.hostname}]" if ":" in parts.hostname else parts.hostname
         path = parts.path.strip("/")
         self.url = url.rstrip("/")
@@ -54,7 +54,7 @@ class Grafana:
 
     def version(self) -> str:
         """The server's version, "" if it does not report one. Raises GrafanaError if it is older than LEAST_VERSION."""
-        health = self._fields(self._call("ask for its health", lambda: self._api.GET("/health")), "health")
+        health = self._fields(self._call("check its health", lambda: self._api.GET("/health")), "health")
         version = str(health.get("version", ""))
         match = re.match(r"(\d+)\.(\d+)", version)
         if match and (int(match[1]), int(match[2])) < LEAST_VERSION:
@@ -168,11 +168,11 @@ class Grafana:
         except requests.exceptions.TooManyRedirects as error:
             target = error.response.headers.get("Location", "") if error.response is not None else ""
             raise GrafanaError(
-                f"{self.url} leads on to {urljoin(self.url, target) or 'another address'}: give --url as it is there, "
+                f"{self.url} redirects to {urljoin(self.url, target) or 'another address'}: give --url as it is there, "
                 "without /api and what follows; a page to log in means that a proxy stands in front"
             ) from error
         except requests.exceptions.RequestException as error:
-            raise GrafanaError(f"{self.url} can't be asked: {_reason(error)}") from error
+            raise GrafanaError(f"{self.url} can't be reached: {_reason(error)}") from error
 
     def _refused(self, doing: str, error: GrafanaClientError) -> GrafanaError:
         if error.status_code == FORBIDDEN:
@@ -181,7 +181,9 @@ class Grafana:
                 "the permission to write data sources"
             )
         if error.status_code == NOT_FOUND:
-            return GrafanaError(f"{self.url} knows no way to {doing}: is it a Grafana server, and is its path right?")
+            return GrafanaError(
+                f"{self.url} has no endpoint to {doing}: is it a Grafana server, and is its path right?"
+            )
         return GrafanaError(f"{self.url} refused to {doing}: status {error.status_code}: {_short(error.response)}")
 
     def _fields(self, answer: Any, what: str) -> Fields:

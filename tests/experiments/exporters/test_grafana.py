@@ -192,7 +192,7 @@ def test_a_wrong_token_is_told_and_not_shown(store: Path) -> None:
     told = push(FakeGrafana(), store, token="glsa_wrong")
     assert (told.code, "does not know the token" in told.err, "glsa_wrong" in told.err) == (2, True, False)
     odd = push(FakeGrafana(), store, token="two\nlines")
-    assert (odd.code, "what no token does" in odd.err, "two" in odd.err) == (2, True, False)
+    assert (odd.code, "invalid characters" in odd.err, "two" in odd.err) == (2, True, False)
 
 
 def test_a_slow_server_is_given_up_on() -> None:

@@ -245,7 +245,7 @@ def test_a_whole_jepsen_log_with_its_exceptions(tmp_path: Path) -> None:
         (CSV.replace("100", "yesterday"), 2, "'yesterday' is not a time"),
         (CSV.replace("1,zwölf", "#N/A,zwölf"), 2, "#N/A is a spreadsheet's error"),
         (CSV.replace("7,100", "7,100,,5"), 2, "cells under 6 names"),
-        (LINES.replace('"call"', '"moment"'), 1, "no `call`, which says when it was asked; its fields are client"),
+        (LINES.replace('"call"', '"moment"'), 1, "no `call`, which gives the time of the call; its fields are client"),
         (LINES.replace("200}", '200, "status": "so so"}'), 1, "'so so' is none of ok, fail, info"),
         (gzip.compress(LINES.encode(), mtime=0)[:-20], None, "damaged or cut off"),
         (b"PK\x03\x04 xl/workbook.xml", None, "save the sheet as CSV"),

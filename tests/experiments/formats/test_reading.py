@@ -212,7 +212,7 @@ DONE = "{:process 1, :type :ok, :f :read, :value 1, :time 20}\n"
         (INVOKE + "{:process}", 2, "no value"),
         (INVOKE + '"open', 2, "not closed"),
         (INVOKE + "[" * 100, 2, "nested deeper"),
-        (INVOKE + "3", 2, "no map"),
+        (INVOKE + "3", 2, "expected a map"),
         (INVOKE + "{:process 1, :type :maybe, :f :read}", 2, "none of invoke"),
         ("[" + INVOKE, None, "without the closing"),
         ("[" + INVOKE + "] 3", 2, "follows the closing"),
