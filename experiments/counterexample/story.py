@@ -190,6 +190,8 @@ def _happened(recording: Recording, named: Mentions, heard: Sequence[CapturedMes
         yield Line(one.time_ns, NAMED if _is_retry_of_named(one, asked) else weight, text)
     if end_ns is not None:
         yield _end(recording, teller)
+    if recording.final is not None and recording.final.reads_from_ns is not None:
+        yield Line(recording.end_ns, FIRST, "the final reads end", "end")
 
 
 def _implied_by_faults(recording: Recording) -> set[tuple[type, int | None, int]]:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 import splitbrain
 from splitbrain.actors.client import Client
+from splitbrain.actors.workload import Call
 from splitbrain.cluster.journal import Journal, NodeStarted, NodeStopped
 from splitbrain.cluster.sim.fabric import loop_of
 from splitbrain.cluster.sim.simulation import Simulator
@@ -20,9 +21,11 @@ from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.final_phase import final_reads, final_servers, ordinary_operations
 from splitbrain.experiments.recording.long_history import LongHistory
+from splitbrain.experiments.recording.recorder import record
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 from splitbrain.experiments.spec import InvalidFile, load_spec
+from splitbrain.experiments.workloads.siblings import Siblings
 
 PAGE = Path(__file__).parents[3] / "docs" / "final-reads.md"
 SECOND = 1_000_000_000
@@ -240,6 +243,26 @@ def test_a_sloppy_quorum_gets_definite_verdicts_under_faults_that_last_to_the_en
     assert all(valid(run(DYNAMO | {"final": {}}, seed)[1]) == {True} for seed in range(12))
 
 
+def test_keys_that_the_final_calls_leave_out_keep_their_allowances(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Siblings, "final_calls", lambda _: [Call("get", "k1", None)])
+    written = DYNAMO | {"final": {}, "check": ["writes-kept"]}
+    verdicts = set().union(*(valid(run(written, seed)[1]) for seed in range(6)))
+    assert "unknown" in verdicts
+    assert False not in verdicts
+
+
+def test_a_run_that_is_interrupted_in_the_wait_is_unknown(file: Path) -> None:
+    plan = plan_of(document(file))
+    controller, journal = runner.controller_of(plan), Journal(None, host="sim", origin_ns=0)
+    setup = runner.setup_of(plan, name="interrupted")
+    simulator = Simulator(loop_of(setup, journal, controller, watched=False), controller)
+    simulator.start()
+    simulator.run_until(4 * SECOND)
+    journal.flush()
+    verdict = CHECKERS["set"](record(setup.topology, plan.duration_ns, 0, journal.entries))
+    assert (verdict.valid, verdict.reason) == ("unknown", "the run was interrupted before its final reads")
+
+
 def test_replicas_that_nothing_repairs_are_invalid() -> None:
     settings = {"r": 1, "w": 1, "anti_entropy": "none", "hinted_handoff": False, "read_repair": "none"}
     _, judged = run(DYNAMO | {"system": {"dynamo": settings}, "final": {"wait": "5s"}}, with_metrics=True)
@@ -299,7 +322,9 @@ def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Pa
     path, chaos = tmp_path / "hunt.yaml", [{"random": {"between": "1s"}, "restart": {"nodes": "random"}}]
     path.write_text(yaml.safe_dump(document(file, durable=False, check=["set"], chaos=chaos)))
     splitbrain.hunt(path, until_found=True, shrink_runs=60, jobs=1, store=tmp_path / "runs")
-    (found,) = (yaml.safe_load(saved.read_text()) for saved in (tmp_path / "runs").rglob("*.yaml"))
+    (saved,) = (tmp_path / "runs").rglob("*.yaml")
+    assert "read(set) returns" in saved.read_text()  # the story goes on to the final read
+    found = yaml.safe_load(saved.read_text())
     assert found["final"] == {"wait": "2s"}
     found["system"]["with"]["durable"] = True
     assert valid(run(found, found["seed"])[1]) == {True}
