@@ -98,7 +98,7 @@ if TYPE_CHECKING:
     from splitbrain.actors.services.overload.cure import Cure
     from splitbrain.actors.services.overload.deadlines import Deadlines
     from splitbrain.actors.services.overload.hedging import Hedging
-    from splitbrain.actors.services.overload.last_in import LastIn
+    from splitbrain.actors.services.overload.lifo import LastIn
     from splitbrain.actors.services.overload.service import ProtectedService, ProtectedSettings
     from splitbrain.actors.services.overload.shedding import Shedding
     from splitbrain.actors.services.regions.carts import Carts

@@ -26,7 +26,7 @@ class CacheSettings(ProtectedSettings, frozen=True):
         return super().problems() + problems
 
 
-class Found(NamedTuple):
+class Lookup(NamedTuple):
     """The result of a lookup. It includes an expired value, for readers that prefer a stale value to waiting."""
 
     value: Value = None
@@ -67,12 +67,12 @@ class Cache(ProtectedService):
         lookup = self.on_look(key)
         return lookup.value if lookup.fresh else None
 
-    def on_look(self, key: str) -> Found:
+    def on_look(self, key: str) -> Lookup:
         """A key's value, remaining lifetime and version."""
         entry = self.entries.get(key)
         if entry is None:
-            return Found(version=self._dropped.get(key, self._empty))
-        return Found(entry.value, max(0, entry.until_ns - self.node.monotonic_ns()), entry.version)
+            return Lookup(version=self._dropped.get(key, self._empty))
+        return Lookup(entry.value, max(0, entry.until_ns - self.node.monotonic_ns()), entry.version)
 
     def on_write(self, key: str, value: Value) -> None:
         """Store a value, and start its lifetime."""
@@ -104,7 +104,7 @@ class Cache(ProtectedService):
         if token and self.tokens.get(key, (0, 0))[0] == token:
             del self.tokens[key]
 
-    def on_lease(self, key: str) -> tuple[Found, int]:
+    def on_lease(self, key: str) -> tuple[Lookup, int]:
         """Look up a key, and on a miss try to get a token for refilling it. Returns (lookup, token or 0)."""
         lookup = self.on_look(key)
         return lookup, 0 if lookup.fresh else self.on_lock(key)

@@ -106,7 +106,7 @@ def page_of(found: Any) -> Page:
     return Page(value, took_ns, left_ns, version)
 
 
-async def no_cure(web: Web, key: str) -> Value:
+async def no_mitigation(web: Web, key: str) -> Value:
     """Every reader that finds no fresh value queries the database."""
     page = await web.look(key)
     return page.value if page.fresh else await web.refill(key, page)
@@ -177,7 +177,7 @@ async def stale(web: Web, key: str) -> Value:
 
 
 CURES: dict[str, Callable[[Web, str], Coroutine[Any, Any, Value]]] = {
-    "none": no_cure,
+    "none": no_mitigation,
     "local-lock": local_lock,
     "shared-lock": shared_lock,
     "lease": lease,

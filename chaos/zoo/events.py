@@ -10,7 +10,7 @@ from splitbrain.actors.services.events.accounts import FORMS, moved
 from splitbrain.actors.services.events.appended import Appended, Outcome, Snapshot, StoredStreams, Stream
 from splitbrain.actors.services.events.balances import Balances
 from splitbrain.actors.services.events.event_store import EventStore
-from splitbrain.actors.services.events.ledger import Ledger, told
+from splitbrain.actors.services.events.ledger import Ledger, reply_for
 from splitbrain.actors.services.events.projection import Projection, Rows
 from splitbrain.actors.services.events.upcasters import Upcasters
 from splitbrain.actors.settings import MS
@@ -145,7 +145,7 @@ class RefusesAlone(Ledger):
         if (await self.accounts.load(account)).value + amount < 0:
             raise Refused("too little money")
         outcome = await self.streams.append(account, [moved(self.settings.form, amount)], name=self.request.name)
-        return told(await self.accounts.load(account, outcome.at_ns))
+        return reply_for(await self.accounts.load(account, outcome.at_ns))
 
 
 LEDGER: dict[str, type[Actor]] = {"refuses-alone": RefusesAlone}

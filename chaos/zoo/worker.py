@@ -3,7 +3,7 @@
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Value
 from splitbrain.actors.node import Actor
-from splitbrain.actors.services.log.producer import Producer, Waiting
+from splitbrain.actors.services.log.producer import PendingRecord, Producer
 from splitbrain.actors.services.log.worker import Worker
 from splitbrain.chaos.zoo.fact import Fact
 from splitbrain.chaos.zoo.log import EFFECT, SPLITBRAIN
@@ -12,7 +12,7 @@ from splitbrain.chaos.zoo.log import EFFECT, SPLITBRAIN
 class LeftoversJoinProducer(Producer):
     """The producer of that mutant."""
 
-    def drop(self) -> list[Waiting]:
+    def drop(self) -> list[PendingRecord]:
         return []
 
     async def begin(self, number: int) -> tuple[int, int]:

@@ -15,7 +15,7 @@ from typing import Any
 
 from splitbrain.actors.flow import Failed, Refused
 from splitbrain.actors.message import Value
-from splitbrain.actors.services.distributed.transfers import Change, Changes, by_place, changes_in, reads_in
+from splitbrain.actors.services.distributed.transfers import Change, Changes, by_service, changes_in, reads_in
 from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, answer_row
 
 SAGA = "saga/"  # request -> (direction, steps), until it is over
@@ -47,7 +47,7 @@ class Saga(RowsService):
     async def on_transfer(self, _: str, value: Any) -> Value:
         """Run a transfer as a saga."""
         steps = tuple(sorted(changes_in(value), key=lambda change: change[1] >= 0))  # debits come first
-        if not by_place(steps).keys() <= self.node.services.keys():
+        if not by_service(steps).keys() <= self.node.services.keys():
             raise Refused("no such place")
         return await self.once(lambda name: self.begin(name, steps))
 
@@ -56,7 +56,7 @@ class Saga(RowsService):
         accounts = reads_in(value)
         calls = [
             self.call(service, "look", "", tuple(account for account, _ in changes))
-            for service, changes in by_place(accounts).items()
+            for service, changes in by_service(accounts).items()
         ]
         balances: dict[str, int] = {}
         for call in calls:
@@ -85,7 +85,7 @@ class Saga(RowsService):
             self.turn(name, direction, steps)
         if direction == FORWARD:
             for number, step in numbered[pivot:]:
-                await self.insist(place_of(step), "do", key_of(name, number), step)
+                await self.insist(service_of(step), "do", key_of(name, number), step)
             self.write(self.row(name) | answer_row(name))
         else:
             await self.take_back(name, numbered[:pivot])
@@ -102,13 +102,13 @@ class Saga(RowsService):
     async def take_back(self, name: Name, steps: Sequence[tuple[int, Change]]) -> None:
         """Undo all steps up to the pivot, since any of them may have been sent before a crash."""
         for number, step in reversed(steps):
-            await self.insist(place_of(step), "undo", key_of(name, number), step)
+            await self.insist(service_of(step), "undo", key_of(name, number), step)
 
     async def is_done(self, name: Name, number: int, step: Change) -> bool:
         """Try a step up to `tries` times. Returns whether it is known to be done; an unanswered one may be done too."""
         for _ in range(self.settings.tries):
             try:
-                await self.call(place_of(step), "do", key_of(name, number), step)
+                await self.call(service_of(step), "do", key_of(name, number), step)
             except Failed as why:
                 if why.kind == "refused":
                     return False
@@ -118,7 +118,7 @@ class Saga(RowsService):
         return False
 
 
-def place_of(step: Change) -> str:
+def service_of(step: Change) -> str:
     """The service that holds a step's account."""
     return step[0].partition("/")[0]
 

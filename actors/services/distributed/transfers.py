@@ -31,7 +31,7 @@ def _is_change(item: Any) -> bool:
     return isinstance(item, tuple) and len(item) == 2 and isinstance(item[0], str) and type(item[1]) is int
 
 
-def by_place(changes: Changes) -> dict[str, Changes]:
+def by_service(changes: Changes) -> dict[str, Changes]:
     """Group changes by the service that holds their account."""
     grouped: dict[str, Changes] = {}
     for account, change in changes:

@@ -18,7 +18,7 @@ from typing import Any
 
 from splitbrain.actors.flow import Failed, Refused
 from splitbrain.actors.message import Value
-from splitbrain.actors.services.distributed.transfers import Changes, by_place, changes_in, reads_in
+from splitbrain.actors.services.distributed.transfers import Changes, by_service, changes_in, reads_in
 from splitbrain.actors.services.rows import Name, RowsService, answer_row
 
 COMMIT = "commit/"  # transaction -> its participants, until all have acknowledged
@@ -56,7 +56,7 @@ class TwoPhaseCommit(RowsService):
 
     def refuse_unknown(self, changes: Changes) -> None:
         """Raise Refused if an account names a service that does not exist."""
-        if not by_place(changes).keys() <= self.node.services.keys():
+        if not by_service(changes).keys() <= self.node.services.keys():
             raise Refused("no such place")
 
     def begin(self, name: Name) -> str:
@@ -67,7 +67,7 @@ class TwoPhaseCommit(RowsService):
 
     async def transfer(self, name: Name, changes: Changes) -> None:
         """Collect the votes, decide, and send the decision."""
-        transaction, participants = self.begin(name), by_place(changes)
+        transaction, participants = self.begin(name), by_service(changes)
         await self.promises(transaction, participants)
         self.decide(transaction, tuple(participants), name)
         self.voting.discard(transaction)
@@ -75,7 +75,7 @@ class TwoPhaseCommit(RowsService):
 
     async def read(self, name: Name, changes: Changes) -> Value:
         """Prepare all participants, which return the balances, and then abort to release the locks."""
-        transaction, participants = self.begin(name), by_place(changes)
+        transaction, participants = self.begin(name), by_service(changes)
         balances = await self.promises(transaction, participants)
         self.confirm()  # another leader may have aborted at the first participant before the last one was prepared
         self.abort(transaction, participants)

@@ -59,7 +59,7 @@ class Ledger(Service):
             return [event]
 
         if self.settings.expects_version:
-            return told(await self.accounts.change(account, decide))
+            return reply_for(await self.accounts.change(account, decide))
         state = await self.accounts.load(account)
         try:
             events, refused = decide(state.value), ""
@@ -68,18 +68,18 @@ class Ledger(Service):
         outcome = await self.streams.append(account, events, name=self.request.name, refused=refused)
         if outcome.refused:
             raise Refused(outcome.refused)
-        return told(await self.accounts.load(account, outcome.at_ns))
+        return reply_for(await self.accounts.load(account, outcome.at_ns))
 
     async def on_balance(self, account: str) -> Value:
         """The balance of an account."""
-        return told(await self.accounts.load(account))
+        return reply_for(await self.accounts.load(account))
 
     async def on_past(self, account: str, ago_ns: int) -> Value:
         """The balance some time ago, and that time."""
         until_ns = self.node.now_ns() - ago_ns
-        return *told(await self.accounts.load(account, until_ns)), until_ns
+        return *reply_for(await self.accounts.load(account, until_ns)), until_ns
 
 
-def told(state: State) -> tuple[Any, ...]:
+def reply_for(state: State) -> tuple[Any, ...]:
     """The reply for an account's state: (version, cents, time)."""
     return state.version, state.value, state.at_ns

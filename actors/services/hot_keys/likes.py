@@ -7,7 +7,7 @@ from splitbrain.actors.events.hot_keys import FoundHot
 from splitbrain.actors.flow import Flow, Refused
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.services.hot_keys.heavy_hitters import HeavyHitters
-from splitbrain.actors.services.hot_keys.shard import PATIENCE_NS
+from splitbrain.actors.services.hot_keys.shard import RELIEF_TIMEOUT_NS
 from splitbrain.actors.services.overload.service import ProtectedService, ProtectedSettings
 from splitbrain.actors.settings import MS, DurationNs, MutantName, Share
 from splitbrain.actors.state.ring import hash_of
@@ -74,7 +74,7 @@ class Salted(Counter):
 
     async def like(self, key: str) -> None:
         if key not in self.salted and key in self.likes.hot:
-            await self.ask("salt", key, timeout_ns=PATIENCE_NS)  # readers query the home shard first
+            await self.ask("salt", key, timeout_ns=RELIEF_TIMEOUT_NS)  # readers query the home shard first
             self.salted.add(key)
         if key in self.salted:
             await self.likes.call("shard", "add", key, 1, to=one_of(self.draws, self.shards))
@@ -96,7 +96,7 @@ class Split(Counter):
     async def like(self, key: str) -> None:
         if key in self.likes.hot and key not in self.moved:
             self.moved[key] = self.home(key)  # so that this server requests the move only once
-            self.moved[key] = await self.ask("move", key, self.spare, timeout_ns=PATIENCE_NS)
+            self.moved[key] = await self.ask("move", key, self.spare, timeout_ns=RELIEF_TIMEOUT_NS)
         await super().like(key)
 
 

@@ -8,7 +8,7 @@ from splitbrain.actors.services.overload.service import ProtectedService
 from splitbrain.actors.settings import SECOND
 
 SALTED, MOVED = "salted/", "moved/"
-PATIENCE_NS = 10 * SECOND  # timeout of calls that relieve a hot shard, since they wait in its queue
+RELIEF_TIMEOUT_NS = 10 * SECOND  # timeout of calls that relieve a hot shard, since they wait in its queue
 
 
 class Shard(ProtectedService):
@@ -46,7 +46,7 @@ class Shard(ProtectedService):
         elif to != self.node.id and MOVED + key not in self.rows:
             self.moving[key] = self.promise()
             try:
-                await self.call("shard", "take", key, self.rows.get(key, 0), to=to, timeout_ns=PATIENCE_NS)
+                await self.call("shard", "take", key, self.rows.get(key, 0), to=to, timeout_ns=RELIEF_TIMEOUT_NS)
                 self.write(MOVED + key, to)
             finally:
                 self.moving.pop(key).end()

@@ -24,9 +24,9 @@ from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Event, NodeId, Value
 from splitbrain.actors.service import Service
 from splitbrain.actors.services.log.leading import Lead, Leading
-from splitbrain.actors.services.log.partition import Batch, Kind, Partition, Written
+from splitbrain.actors.services.log.partition import Batch, Kind, Partition, ProducerState
 from splitbrain.actors.services.log.removal import Cleaner
-from splitbrain.actors.services.log.replication import Disk, Fetch, Fetched, Kept, Saved, asked_by, carry_out
+from splitbrain.actors.services.log.replication import Disk, Fetch, Fetched, Kept, Saved, apply_saved, echoed_fields
 from splitbrain.actors.services.log.settings import DAY, BrokerSettings, replicas_of
 
 AT_ONCE = 1_000  # approximate number of records in one reply to a follower or a consumer
@@ -65,7 +65,7 @@ class Broker(Service):
         self.news: dict[int, Promise] = {}  # resolved at a partition's next commit, for waiting consumers
         self.fetched_ns: dict[int, int] = {}  # when this follower last fetched
         self.name = next(name for name, members in self.node.services.items() if me in members)
-        self.idle = {number: Idle[int, Written](self.settings.producer_expiry_ns) for number in self.partitions}
+        self.idle = {number: Idle[int, ProducerState](self.settings.producer_expiry_ns) for number in self.partitions}
         self.spawn(self.follow_keeper())
         self.spawn(self.look_after())
 
@@ -238,7 +238,7 @@ class Broker(Service):
         leading = self.leading.get(number)
         if leading is None or leading.lead.epoch != fetch.epoch:
             return
-        partition, echoed = leading.partition, asked_by(fetch)
+        partition, echoed = leading.partition, echoed_fields(fetch)
         if partition.has_removed(fetch.end, fetch.last, buried=fetch.buried, settled=fetch.settled):
             batches = partition.since(partition.origin.first, AT_ONCE)
             restart = Fetched(*echoed, partition.high, batches, origin=partition.origin, removed=partition.removed)
@@ -260,7 +260,7 @@ class Broker(Service):
         for follower in lacking:
             fetch = held.pop(follower)
             batches = partition.behind(fetch.end, AT_ONCE)
-            self.node.send(follower, Fetched(*asked_by(fetch), partition.high, batches, removed=partition.removed))
+            self.node.send(follower, Fetched(*echoed_fields(fetch), partition.high, batches, removed=partition.removed))
 
     def take_fetched(self, leader: NodeId, fetched: Fetched) -> None:
         """Apply the leader's reply to a fetch, and fetch again."""
@@ -274,7 +274,7 @@ class Broker(Service):
         if fetched.origin is not None or partition.lacks(fetched.removed):
             changes.append(Saved(number, None, removed=fetched.removed))
         for saved in changes:
-            carry_out(saved, partition)
+            apply_saved(saved, partition)
         self.disk.append(changes)
         partition.high = max(partition.high, min(fetched.high, partition.end))
         self.fetch(number)

@@ -29,7 +29,7 @@ from splitbrain.actors.services.log.route import KEEPER, PAUSE_NS, Route
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings
 
 WAIT_NS = 100 * MS  # the long poll: how long a broker waits for new records
-NOWHERE = -1  # stands for the offset where a group has committed none
+NO_OFFSET = -1  # stands for the offset where a group has committed none
 
 
 class GroupSettings(Settings, frozen=True):
@@ -70,7 +70,7 @@ Commit: TypeAlias = tuple[int, int, int]
 """(partition, the group's generation in which the member got it, the next offset)"""
 
 
-class Held:
+class HeldPartition:
     """A member's read position and buffered records in a partition that it holds."""
 
     def __init__(self, since: int, offset: int, epoch: int = 0) -> None:
@@ -122,8 +122,8 @@ class Consumer:
         self.beat_timeout_ns = self.settings.heartbeat_ns // self.settings.faster
         self.lives = 0  # how often it has joined
         self.name = ""  # its member name; "": not a member now
-        self.given: dict[int, tuple[int, ...]] = {}  # its assignment: partition -> the arguments of `Held`
-        self.holds: dict[int, Held] = {}
+        self.given: dict[int, tuple[int, ...]] = {}  # its assignment: partition -> the arguments of `HeldPartition`
+        self.holds: dict[int, HeldPartition] = {}
         self.lost: list[Commit] = []  # partitions that it lost with uncommitted records
         self.news = self.gave_up = service.promise()
         self.polling = False
@@ -250,19 +250,19 @@ class Consumer:
             held = self.holds.pop(number)
             if held.is_in_work:
                 self.lost.append((number, held.since, held.done))
-        first = 0 if self.settings.reset == "earliest" else NOWHERE  # the offset to use without a commit
+        first = 0 if self.settings.reset == "earliest" else NO_OFFSET  # the offset to use without a commit
         for number, (since, offset, *epoch) in self.given.items():
-            self.holds.setdefault(number, Held(since, max(first, offset), *epoch))
+            self.holds.setdefault(number, HeldPartition(since, max(first, offset), *epoch))
         if lost:
             self.gave_up.end()
 
-    def take(self, number: int, held: Held) -> list[Record]:
+    def take(self, number: int, held: HeldPartition) -> list[Record]:
         """Take some records of a partition, and move it to the end of the round-robin order."""
         self.holds[number] = self.holds.pop(number)
         held.is_in_work = True
         return [held.records.popleft() for _ in range(min(self.settings.poll_records, len(held.records)))]
 
-    async def read(self, number: int, held: Held) -> None:
+    async def read(self, number: int, held: HeldPartition) -> None:
         """Fetch until there are records, or the partition is given up."""
         while not held.records and self.holds.get(number) is held:
             begin = held.next
@@ -291,14 +291,14 @@ class Consumer:
         held.reading = False
         self.news.end()
 
-    def go_back(self, number: int, held: Held, fork: Any) -> None:
+    def go_back(self, number: int, held: HeldPartition, fork: Any) -> None:
         """Continue where the leader's log diverges from what was read. `fork` is (epoch, offset)."""
         held.epoch, end = fork
         if end < held.next:
             held.next = end
             self.service.node.emit(Missed(self.group, number, 0, self.route.log, end))
 
-    async def read_elsewhere(self, number: int, held: Held) -> None:
+    async def read_elsewhere(self, number: int, held: HeldPartition) -> None:
         """Reset the offset because the next record has been removed, and emit `Missed`."""
         with suppress(Failed):  # `read` tries again
             before, held.next, held.epoch = held.next, await self.reset(number), 0

@@ -13,7 +13,7 @@ from splitbrain.actors.settings import MS
 GROUP = "group/"  # group -> `Group.row`
 OFFSET = "offset/"  # GROUP/PARTITION -> the next offset that the group is to read
 COMMIT = "commit/"  # GROUP/PARTITION -> (member, serial, epoch) of the commit of that offset
-LOOKS_EVERY_NS = 10 * MS  # interval of the check for expired sessions
+SESSION_CHECK_NS = 10 * MS  # interval of the check for expired sessions
 
 
 class Members(RowsService):
@@ -110,7 +110,7 @@ class Members(RowsService):
     async def look_after_members(self) -> None:
         """Periodically evict members whose session has expired."""
         while True:
-            await self.sleep(LOOKS_EVERY_NS)
+            await self.sleep(SESSION_CHECK_NS)
             now_ns = self.node.monotonic_ns()
             for (name, member), until_ns in list(self.until_ns.items()):
                 if until_ns <= now_ns:

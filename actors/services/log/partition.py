@@ -41,7 +41,7 @@ class Batch(Message, frozen=True):
         return self.first + len(self.keys) + self.gap
 
 
-class Written(NamedTuple):
+class ProducerState(NamedTuple):
     """A partition's state of one producer, from its last batch. `life` is the producer epoch."""
 
     life: int
@@ -62,7 +62,7 @@ class Origin(NamedTuple):
 
     first: int = 0  # offset
     epoch: int = 0  # of the last batch before
-    writers: tuple[tuple[int, Written], ...] = ()  # each producer's last removed batch
+    writers: tuple[tuple[int, ProducerState], ...] = ()  # each producer's last removed batch
 
 
 class Removed(NamedTuple):
@@ -91,7 +91,7 @@ class Partition:
         self.left = 0  # records that the last compaction has left
         self.batches: list[Batch] = []
         self.end = origin.first  # the next record's offset
-        self.written: dict[int, Written] = dict(origin.writers)
+        self.written: dict[int, ProducerState] = dict(origin.writers)
         self.open: dict[int, int] = {}  # producer -> the first offset of its open transaction
         self.aborted: set[tuple[int, int]] = set()  # transactions, as (producer id, producer epoch)
 
@@ -125,7 +125,7 @@ class Partition:
         producer, producer_epoch = batch.producer, batch.life
         if producer == NOBODY:
             return
-        self.written[producer] = written_by(batch)
+        self.written[producer] = producer_state_after(batch)
         if batch.kind in ("commit", "abort"):
             self.open.pop(producer, None)
             if batch.kind == "abort":
@@ -213,7 +213,7 @@ class Partition:
             return
         dropped, self.batches = self.batches[:count], self.batches[count:]
         writers = dict(self.origin.writers) | {
-            batch.producer: written_by(batch) for batch in dropped if batch.producer != NOBODY
+            batch.producer: producer_state_after(batch) for batch in dropped if batch.producer != NOBODY
         }
         remembered = tuple((producer, written) for producer, written in writers.items() if producer in self.written)
         self.origin = Origin(dropped[-1].end, dropped[-1].epoch, remembered)
@@ -230,7 +230,7 @@ class Partition:
         kept: list[Batch] = []
         self.left = 0
         for batch in self.batches[:count]:
-            compacted = without(batch, last, self.removed.buried)
+            compacted = compact_batch(batch, last, self.removed.buried)
             left = len(compacted.keys) - compacted.keys.count(None)
             self.left += left
             if left or (batch.producer in self.written and writers[batch.producer] == batch.first):
@@ -301,14 +301,14 @@ class Partition:
         return batch.kind == "plain" or (batch.kind == "open" and (batch.producer, batch.life) not in self.aborted)
 
 
-def written_by(batch: Batch) -> Written:
+def producer_state_after(batch: Batch) -> ProducerState:
     """The producer's state after this batch. A marker advances its epoch, so that late batches are fenced."""
     if batch.kind in ("commit", "abort"):
-        return Written(batch.life + 1, 0, 0, batch.first)
-    return Written(batch.life, batch.serial, batch.serial + len(batch.keys), batch.first)
+        return ProducerState(batch.life + 1, 0, 0, batch.first)
+    return ProducerState(batch.life, batch.serial, batch.serial + len(batch.keys), batch.first)
 
 
-def without(batch: Batch, last: Mapping[str | None, int], buried: int) -> Batch:
+def compact_batch(batch: Batch, last: Mapping[str | None, int], buried: int) -> Batch:
     """Compact a batch: blank the records that a later one of their key supersedes, and tombstones before `buried`.
 
     A transactional batch becomes a plain one: whatever is left of it was committed, and needs no marker any more.

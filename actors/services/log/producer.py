@@ -28,7 +28,7 @@ AT_ONCE = 500  # the most records in a batch
 ACKS = {"none": 0, "leader": 1, "all": -1}
 
 
-class Waiting(NamedTuple):
+class PendingRecord(NamedTuple):
     """A record that is yet to be written, and the promise that its sender waits for."""
 
     key: str
@@ -80,7 +80,7 @@ class Producer:
         self.ticket = 0  # orders the producers that share a name; 0: it has none yet
         self.registrations = 0
         self.serials: dict[int, int] = {}  # of the next record, by partition
-        self.waiting: dict[int, deque[Waiting]] = defaultdict(deque)
+        self.waiting: dict[int, deque[PendingRecord]] = defaultdict(deque)
         self.writing: set[int] = set()  # partitions with a write in progress
         self.transaction = Transaction()
         self.opening: Promise | None = None
@@ -102,7 +102,7 @@ class Producer:
         if transaction.has_failed or self.transaction is not transaction:
             raise Refused("aborted")
         promise = self.service.promise()
-        self.waiting[number].append(Waiting(key, value, promise))
+        self.waiting[number].append(PendingRecord(key, value, promise))
         if number not in self.writing:
             self.writing.add(number)
             self.service.spawn(self.write(number))
@@ -126,19 +126,19 @@ class Producer:
                     record.promise.end(first + index if self.acks else -1)
         self.writing.discard(number)
 
-    def fail(self, records: list[Waiting], why: Failed) -> None:
+    def fail(self, records: list[PendingRecord], why: Failed) -> None:
         """Fail the promises of these records."""
         for record in records:
             record.promise.end(why=type(why)(why.error))
 
-    def drop(self) -> list[Waiting]:
+    def drop(self) -> list[PendingRecord]:
         """Remove and return all waiting records."""
         dropped = [record for waiting in self.waiting.values() for record in waiting]
         for waiting in self.waiting.values():
             waiting.clear()
         return dropped
 
-    async def insist(self, number: int, batch: list[Waiting]) -> int:
+    async def insist(self, number: int, batch: list[PendingRecord]) -> int:
         """Write a batch, with retries for up to `patience_ns`. Returns the first record's offset."""
         until_ns = self.service.node.monotonic_ns() + self.patience_ns
         me = await self.begin(number)

@@ -37,7 +37,7 @@ class Fetched(Message, frozen=True):
     removed: Removed = Removed()
 
 
-def asked_by(fetch: Fetch) -> tuple[int, int, int, int, int]:
+def echoed_fields(fetch: Fetch) -> tuple[int, int, int, int, int]:
     """The fields of a fetch that its reply repeats."""
     return fetch.partition, fetch.epoch, fetch.end, fetch.last, fetch.buried
 
@@ -77,7 +77,7 @@ class Disk:
             partition.removed = kept.removed
         items = stored.logs.get("log", [])
         for saved in items:
-            carry_out(saved, partitions[saved.partition])
+            apply_saved(saved, partitions[saved.partition])
         self.items = len(items)
 
     def append(self, items: Iterable[Saved]) -> None:
@@ -100,7 +100,7 @@ class Disk:
         self.items = 0
 
 
-def carry_out(saved: Saved, partition: Partition) -> None:
+def apply_saved(saved: Saved, partition: Partition) -> None:
     """Apply an item from the disk to a partition."""
     if saved.batch is not None:
         partition.add(saved.batch)

@@ -15,7 +15,7 @@ from splitbrain.actors.services.overload.cure import Cure
 from splitbrain.actors.services.overload.deadlines import Deadlines
 
 
-class Over(First, eq=False):
+class FirstToEnd(First, eq=False):
     """Ends when the first of several promises does, by success or failure."""
 
     def hear(self, _: Promise) -> None:
@@ -127,7 +127,7 @@ class ProtectedEngine(ServiceEngine):
 
         If both fail, the call fails definitely only if both failures are definite.
         """
-        over = Over(self.flows)
+        over = FirstToEnd(self.flows)
         for promise in (first, self.sleep(hedge_ns)):
             promise.waiting.append(over)
         await over

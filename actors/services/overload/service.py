@@ -12,7 +12,7 @@ from splitbrain.actors.services.overload.cure import Cure
 from splitbrain.actors.services.overload.deadlines import Deadlines
 from splitbrain.actors.services.overload.engine import ProtectedEngine
 from splitbrain.actors.services.overload.hedging import Hedging
-from splitbrain.actors.services.overload.last_in import LastIn
+from splitbrain.actors.services.overload.lifo import LastIn
 from splitbrain.actors.services.overload.shedding import Shedding
 
 

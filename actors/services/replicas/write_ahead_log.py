@@ -25,7 +25,7 @@ class Entry(Message, frozen=True):
     value: Value
 
 
-class Place(NamedTuple):
+class LastWrite(NamedTuple):
     """The last write of a process: its serial, and its position in the log."""
 
     serial: int
@@ -37,7 +37,7 @@ class WriteAheadLog:
 
     def __init__(self, entries: Iterable[Entry] = ()) -> None:
         self.entries: list[Entry] = []
-        self.requests: dict[int, Place] = {}  # process -> its last write
+        self.requests: dict[int, LastWrite] = {}  # process -> its last write
         self.add(entries)
 
     @property
@@ -50,7 +50,7 @@ class WriteAheadLog:
         for entry in entries:
             self.entries.append(entry)
             if entry.process != NOBODY:
-                self.requests[entry.process] = Place(entry.serial, len(self.entries))
+                self.requests[entry.process] = LastWrite(entry.serial, len(self.entries))
 
     def cut(self, position: int) -> None:
         """Drop all entries after a position."""

@@ -1,6 +1,6 @@
 """A transactional store with six isolation levels. Read `transactions.py` first.
 
-life              begin, commit and abort; `records.py` has what they write to disk
+lifecycle         begin, commit and abort; `records.py` has what they write to disk
 steps             what each step sees and locks, by the `levels.py` of its transaction
 locks             locks on keys and ranges
 versions          older values, for snapshots

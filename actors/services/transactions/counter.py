@@ -11,7 +11,7 @@ from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, DurationNs
 
 SOLD, ORDER = "sold/", "order/"
-MANY = 500  # the most orders in one transaction
+MAX_ORDERS = 500  # the most orders in one transaction
 
 
 class CounterSettings(ServiceSettings, frozen=True):
@@ -77,7 +77,7 @@ class Counter(Service):
         """Write all new sales to the store. The writes are idempotent."""
         for product, sold in list(self.sold.items()):
             while (first := self.stored_sales.get(product, 0)) < sold:
-                last = min(sold, first + MANY)
+                last = min(sold, first + MAX_ORDERS)
                 orders = tuple(("w", f"{ORDER}{product}/{item}", item) for item in range(first + 1, last + 1))
                 await self.ask((*orders, ("w", SOLD + product, last)))
                 self.stored_sales[product] = last

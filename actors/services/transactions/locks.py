@@ -22,7 +22,7 @@ Range: TypeAlias = tuple[str, str]
 """From a key up to but not including another one."""
 
 
-class Wait:
+class LockRequest:
     """A pending request for a lock on a key or a range."""
 
     __slots__ = ("exclusive", "granted", "next", "owner", "ticket", "what")
@@ -33,9 +33,9 @@ class Wait:
         self.exclusive = exclusive
         self.granted = granted
         self.ticket = ticket  # its position in the order of arrival
-        self.next: list[Wait] = []  # newcomers that wait for this request to be granted first
+        self.next: list[LockRequest] = []  # newcomers that wait for this request to be granted first
 
-    def holds_up(self, other: "Wait") -> bool:
+    def holds_up(self, other: "LockRequest") -> bool:
         """Whether the two requests conflict: one is for a range, the other for writing a key in that range."""
         if isinstance(self.what, tuple):
             low, high = self.what
@@ -53,11 +53,11 @@ class Locks:
         self.writers: dict[str, Owner] = {}  # key -> its exclusive holder
         self.ranges: dict[Owner, list[Range]] = {}
         self.keys: dict[Owner, dict[str, None]] = {}  # the keys that each transaction holds
-        self.queues: dict[str, deque[Wait]] = {}  # the waiters for each key
-        self.scans: dict[Owner, Wait] = {}  # the waiters for ranges
-        self.new_writers: dict[Owner, Wait] = {}  # newcomers that yield to earlier waiters
-        self.new_scans: dict[Owner, Wait] = {}
-        self.waits: dict[Owner, Wait] = {}  # all pending requests
+        self.queues: dict[str, deque[LockRequest]] = {}  # the waiters for each key
+        self.scans: dict[Owner, LockRequest] = {}  # the waiters for ranges
+        self.new_writers: dict[Owner, LockRequest] = {}  # newcomers that yield to earlier waiters
+        self.new_scans: dict[Owner, LockRequest] = {}
+        self.waits: dict[Owner, LockRequest] = {}  # all pending requests
         self.tickets = 0
 
     async def take(self, owner: Owner, key: str, *, exclusive: bool) -> None:
@@ -72,12 +72,12 @@ class Locks:
         """Lock a range against writes, including its absent keys. Raises Refused for a deadlock."""
         await self.granted(self.new_wait(owner, (low, high), exclusive=False))
 
-    def new_wait(self, owner: Owner, what: str | Range, *, exclusive: bool) -> Wait:
+    def new_wait(self, owner: Owner, what: str | Range, *, exclusive: bool) -> LockRequest:
         """A new request for a lock."""
         self.tickets += 1
-        return Wait(owner, what, exclusive, self.promise(), self.tickets)
+        return LockRequest(owner, what, exclusive, self.promise(), self.tickets)
 
-    async def granted(self, wait: Wait, *, ahead: bool = False) -> None:
+    async def granted(self, wait: LockRequest, *, ahead: bool = False) -> None:
         """Request a lock and wait for it. Raises Refused if waiting would deadlock, or the transaction ends."""
         if self.enter(wait, ahead=ahead):
             return
@@ -88,7 +88,7 @@ class Locks:
         if wait.owner not in (self.ranges if isinstance(wait.what, tuple) else self.items.get(wait.what, ())):
             raise Refused("over")  # it was granted, but its transaction ended before it could go on
 
-    def enter(self, wait: Wait, *, ahead: bool = False) -> bool:
+    def enter(self, wait: LockRequest, *, ahead: bool = False) -> bool:
         """Grant a lock if nothing conflicts with it, else queue the request. Returns whether it was granted."""
         if (earlier := self.earlier(wait)) is not None:
             earlier.next.append(wait)
@@ -109,7 +109,7 @@ class Locks:
             queue.append(wait)
         return False
 
-    def earlier(self, wait: Wait) -> Wait | None:
+    def earlier(self, wait: LockRequest) -> LockRequest | None:
         """The waiter that a newcomer must yield to; None if there is none, or the owner holds a lock already."""
         if wait.owner in self.keys or wait.owner in self.ranges:
             return None
@@ -117,18 +117,18 @@ class Locks:
             low, high = wait.what
             queues = (reversed(queue) for key, queue in self.queues.items() if low <= key < high)
             # Try the last waiters first: by the time they are granted, those before them have been too.
-            others: Iterator[Wait] = chain(reversed(self.new_writers.values()), *queues)
+            others: Iterator[LockRequest] = chain(reversed(self.new_writers.values()), *queues)
         elif wait.exclusive and (self.scans or self.new_scans):
             others = chain(self.scans.values(), self.new_scans.values())
         else:
             return None  # nearly always
         return next((other for other in others if other.ticket < wait.ticket and other.holds_up(wait)), None)
 
-    def newcomers(self, wait: Wait) -> dict[Owner, Wait]:
+    def newcomers(self, wait: LockRequest) -> dict[Owner, LockRequest]:
         """The table of waiting newcomers of this kind: scans or writers."""
         return self.new_scans if isinstance(wait.what, tuple) else self.new_writers
 
-    def follow(self, wait: Wait) -> None:
+    def follow(self, wait: LockRequest) -> None:
         """Resubmit the newcomers that yielded to a request which has now been granted or withdrawn."""
         for newcomer in wait.next:
             if self.newcomers(newcomer).pop(newcomer.owner, None) is not None:
@@ -138,11 +138,11 @@ class Locks:
         """Whether a transaction holds a range that a key is in."""
         return any(low <= key < high for low, high in self.ranges.get(owner, ()))
 
-    def is_free(self, wait: Wait) -> bool:
+    def is_free(self, wait: LockRequest) -> bool:
         """Whether no conflicting lock is held."""
         return next(self.holders(wait), None) is None
 
-    def holders(self, wait: Wait, *, behind: bool = False) -> Iterator[Owner]:
+    def holders(self, wait: LockRequest, *, behind: bool = False) -> Iterator[Owner]:
         """The holders of locks that conflict with this request.
 
         Args:
@@ -178,14 +178,14 @@ class Locks:
                     todo.append(other)
         return False
 
-    def is_behind(self, wait: Wait) -> bool:
+    def is_behind(self, wait: LockRequest) -> bool:
         """Whether an exclusive request is ahead of this one in its key's queue."""
         if isinstance(wait.what, tuple):
             return False
         ahead = takewhile(lambda other: other is not wait, self.queues.get(wait.what, ()))
         return any(other.exclusive for other in ahead)
 
-    def grant(self, wait: Wait) -> None:
+    def grant(self, wait: LockRequest) -> None:
         """Grant a lock."""
         self.waits.pop(wait.owner, None)
         if isinstance(wait.what, tuple):

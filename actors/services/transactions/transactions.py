@@ -27,7 +27,7 @@ from splitbrain.actors.services.replicated import ReplicatedService
 from splitbrain.actors.services.transactions.client import TransactionClient
 from splitbrain.actors.services.transactions.group import Commits
 from splitbrain.actors.services.transactions.levels import LEVELS
-from splitbrain.actors.services.transactions.life import Lives
+from splitbrain.actors.services.transactions.lifecycle import Lifecycle
 from splitbrain.actors.services.transactions.records import Answer, Checkpoint, Commit, remember
 from splitbrain.actors.services.transactions.settings import TransactionSettings
 from splitbrain.actors.services.transactions.steps import is_tuple_of
@@ -38,7 +38,7 @@ READS = ("r", "lock", "add", "range")
 ONLY_READS = ("r", "lock", "range")
 
 
-class Transactions(Lives):
+class Transactions(Lifecycle):
     """The store: a single server that holds all keys, or the leader of a Raft group."""
 
     settings_type = TransactionSettings

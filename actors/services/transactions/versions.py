@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from splitbrain.actors.message import Value
 
-MANY = 8  # versions of one key; with more, the obsolete ones are dropped
+PRUNE_ABOVE = 8  # versions of one key; with more, the obsolete ones are dropped
 
 
 class Version(NamedTuple):
@@ -37,7 +37,7 @@ class Versions:
                 versions = self.by_key[key] = []
                 insort(self.keys, key)
             versions.append(Version(self.last, value))
-            if len(versions) > MANY:
+            if len(versions) > PRUNE_ABOVE:
                 hidden = sum(version.number <= needed for version in versions) - 1
                 del versions[: max(0, hidden)]
         return self.last

@@ -116,7 +116,7 @@ def explains(order: tuple[Client, ...], before: Values, after: Values) -> bool:
 
 @pytest.mark.parametrize("level", ["serializable", "two-phase-locking"])
 def test_what_commits_has_an_order_and_nobody_waits_for_ever(level, monkeypatch):
-    monkeypatch.setattr(versions, "MANY", 1)  # what nobody needs is dropped at once
+    monkeypatch.setattr(versions, "PRUNE_ABOVE", 1)  # what nobody needs is dropped at once
     draws = Random(level)
     assert [found for _ in range(500) if (found := complaint(draws, level))] == []
 

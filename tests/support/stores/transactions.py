@@ -56,11 +56,11 @@ def run_store(
     for place, at in enumerate(crashes_ms):
         lines.append((at * MS, lambda control, one=place % servers: cures.append(control.crash((one,)))))
     lines += [((at + down_ms) * MS, lambda _: cures.pop(0)()) for at in crashes_ms]
-    many, versions.MANY = versions.MANY, 1 << 30
+    many, versions.PRUNE_ABOVE = versions.PRUNE_ABOVE, 1 << 30
     try:
         return simulate(setup, Script(lines))
     finally:
-        versions.MANY = many
+        versions.PRUNE_ABOVE = many
 
 
 def cut_off(kind: type[Transactions] = Transactions, *, seed: int = 1, writes: float = 0.0) -> Run:

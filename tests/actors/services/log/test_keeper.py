@@ -10,7 +10,7 @@ from splitbrain.actors.caller import addressed
 from splitbrain.actors.events.streams import Evicted
 from splitbrain.actors.node import Stored
 from splitbrain.actors.request import Command, Reply, TimedRequest
-from splitbrain.actors.services.log.consumer import NOWHERE
+from splitbrain.actors.services.log.consumer import NO_OFFSET
 from splitbrain.actors.services.log.keeper import Keeper
 from splitbrain.actors.services.log.leaders import KeeperSettings
 from splitbrain.actors.settings import MS
@@ -129,9 +129,9 @@ def test_a_keeper_that_has_restarted_knows_who_leads() -> None:
 def test_a_consumer_that_is_out_of_its_group_commits_nothing(kind, answer) -> None:
     driven = keeper(kind)
     told = ("a", "", 50 * MS, 1, 1, False, ())
-    assert driven.told(4, "attend", "g", told) == ((0, 1, NOWHERE),)
+    assert driven.told(4, "attend", "g", told) == ((0, 1, NO_OFFSET),)
     driven.wait(100 * MS)
-    assert driven.told(5, "attend", "g", ("b", *told[1:])) == ((0, 3, NOWHERE),)
+    assert driven.told(5, "attend", "g", ("b", *told[1:])) == ((0, 3, NO_OFFSET),)
     assert driven.told(4, "commit", "g", ("a", ((0, 1, 7),))) == answer
 
 

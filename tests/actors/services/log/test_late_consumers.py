@@ -6,7 +6,7 @@ import pytest
 from support.fabrics.fake_node import FakeNode
 
 from splitbrain.actors.service import Service, ServiceSettings
-from splitbrain.actors.services.log.consumer import NOWHERE, Consumer, GroupSettings, Held, Record
+from splitbrain.actors.services.log.consumer import NO_OFFSET, Consumer, GroupSettings, HeldPartition, Record
 from splitbrain.experiments.run.trial import try_document
 
 
@@ -48,8 +48,8 @@ def test_a_group_begins_where_its_settings_say(reset: str, broker: dict[str, str
 @pytest.mark.parametrize(
     ("reset", "committed", "begins", "commits"),
     [
-        ("earliest", NOWHERE, 0, ((0, 1, 0),)),
-        ("latest", NOWHERE, NOWHERE, ()),  # the end is yet to be found
+        ("earliest", NO_OFFSET, 0, ((0, 1, 0),)),
+        ("latest", NO_OFFSET, NO_OFFSET, ()),  # the end is yet to be found
         ("latest", 0, 0, ((0, 1, 0),)),  # the log was empty then, and need not be so now
         ("latest", 7, 7, ((0, 1, 7),)),
     ],
@@ -67,7 +67,7 @@ def test_only_a_group_that_has_committed_nothing_begins_at_the_end(
 
 def test_what_was_read_ends_behind_marks_and_removed_records() -> None:
     """Who came back there later would find it removed, and take it for records that he has missed."""
-    held = Held(since=1, offset=5)
+    held = HeldPartition(since=1, offset=5)
     held.next = 9
     assert held.done == 9
     held.records.append(Record(0, 7, "k", 1))

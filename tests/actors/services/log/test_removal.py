@@ -14,7 +14,7 @@ from splitbrain.actors.request_formats import Policy, size_of
 from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.partition import NOBODY, Batch, Partition, Removed
 from splitbrain.actors.services.log.removal import Cleaner
-from splitbrain.actors.services.log.replication import FEWEST, Disk, Saved, carry_out
+from splitbrain.actors.services.log.replication import FEWEST, Disk, Saved, apply_saved
 from splitbrain.chaos.zoo.log import CompactsForAbortedPartition, RevivesDeletedPartition
 
 SEEDS = st.integers(0, 10**9)
@@ -59,7 +59,7 @@ def fetch(leader: Partition, follower: Partition, most: int) -> None:
     if follower.lacks(leader.removed):
         news.append(Saved(0, None, removed=leader.removed))
     for saved in news:
-        carry_out(saved, follower)
+        apply_saved(saved, follower)
 
 
 def records(partition: Partition) -> dict[int, tuple]:

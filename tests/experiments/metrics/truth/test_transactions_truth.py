@@ -9,7 +9,7 @@ import pytest
 from support.stores.spied import MS, Spied
 
 from splitbrain.actors.services.transactions.client import TransactionClient, TransactionWorkload
-from splitbrain.actors.services.transactions.life import Lives
+from splitbrain.actors.services.transactions.lifecycle import Lifecycle
 
 ANOMALIES = ("dirty_reads", "nonrepeatable_reads", "phantom_reads", "lost_updates", "write_skews")
 COVERS = (
@@ -63,9 +63,9 @@ def lives_of(document):
         life.latency_ns = spied.now_ns - attempt.intended_ns
         life.ranges = [(at, {key for key, _ in found}) for f, at, found in attempt.done if f == "range"]
 
-    spied.before(Lives, "seen", on_seen)
-    spied.before(Lives, "keep", on_keep)
-    spied.before(Lives, "end", on_end)
+    spied.before(Lifecycle, "seen", on_seen)
+    spied.before(Lifecycle, "keep", on_keep)
+    spied.before(Lifecycle, "end", on_end)
     spied.before(TransactionClient, "close", on_close)
     return spied.run(document), spied, lives
 

@@ -9,10 +9,10 @@ from splitbrain.actors.services.transactions.records import Answer, Checkpoint, 
 from splitbrain.actors.services.transactions.settings import TransactionSettings
 from splitbrain.actors.services.transactions.steps import STEPS, Steps, is_step
 
-A_LIFE = 1 << 32  # how many transactions one incarnation may begin
+TRANSACTIONS_PER_INCARNATION = 1 << 32  # how many transactions one incarnation may begin
 
 
-class Lives(Steps):
+class Lifecycle(Steps):
     """The part of the store that begins and ends transactions."""
 
     settings: TransactionSettings
@@ -22,7 +22,7 @@ class Lives(Steps):
         super().start()
         self.snapshots: dict[int, int] = {}  # open transaction -> the last commit that it sees, oldest first
         self.committed = Ended()
-        self.begun = self.node.incarnation * A_LIFE
+        self.begun = self.node.incarnation * TRANSACTIONS_PER_INCARNATION
         self.watches = False
         self.asked: dict[int, tuple[int, Promise]] = {}  # process -> its last one-shot transaction: (serial, answer)
         self.recover()
