@@ -13,7 +13,7 @@ class ForwarderSettings(ServiceSettings, frozen=True):
 
 
 class Forwarder(Service):
-    """One forwarder. Each message has an id, so that the queue recognises a copy."""
+    """One forwarder. Each message has an id, so that the queue recognises a duplicate."""
 
     settings_type = ForwarderSettings
     settings: ForwarderSettings

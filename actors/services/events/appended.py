@@ -33,12 +33,12 @@ class Appended(msgspec.Struct, frozen=True):
 
 
 class Outcome(NamedTuple):
-    """The result of a request to append; its copies get the same."""
+    """The result of a request to append; its duplicates get the same."""
 
     version: int  # of the stream, after the events
     at_ns: int  # of the stream's last event
     refused: str
-    again: bool = False  # whether this is the result of an earlier copy
+    again: bool = False  # whether the request was a duplicate, and this is the original's result
 
 
 class Snapshot(NamedTuple):
