@@ -7,7 +7,7 @@ DROPPED = 1 << 62
 
 
 class Refill(Event, frozen=True):
-    """A reader asks the database for a value, to replace the one in the cache."""
+    """A reader queries the database for a value, to replace the one in the cache."""
 
     key: str
     replaces: int  # the version of the cached value

@@ -10,14 +10,14 @@ class Promised(Event, frozen=True):
 
 
 class Decided(Event, frozen=True):
-    """A participant knows the decision."""
+    """A participant has learned the coordinator's decision."""
 
     transaction: str
     committed: bool
 
 
 class TakenBack(Event, frozen=True):
-    """A step of a saga had been carried out, and is undone."""
+    """A completed step of a saga was compensated."""
 
     step: str
 
@@ -29,6 +29,6 @@ class OrderKept(Event, frozen=True):
 
 
 class EventTaken(Event, frozen=True):
-    """The event of an order has had its effect at another service."""
+    """The event of an order has taken effect at another service."""
 
     key: str

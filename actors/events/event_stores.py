@@ -4,17 +4,17 @@ from splitbrain.actors.message import Event
 
 
 class EventsKept(Event, frozen=True):
-    """An event store has appended events, and holds this many in all streams."""
+    """An event store has appended events, and now holds `position` events in all streams together."""
 
     position: int
 
 
 class EventsShown(Event, frozen=True):
-    """A read model has made its rows from all events up to this position."""
+    """A read model has applied all events up to this position."""
 
     model: str
     position: int
-    worked_ns: int  # on the rows that the last events change
+    worked_ns: int  # time spent on the rows that the last events changed
 
 
 class ModelReplaced(Event, frozen=True):
@@ -22,7 +22,7 @@ class ModelReplaced(Event, frozen=True):
 
     model: str
     position: int
-    took_ns: int  # since it began, or since the last crash
+    took_ns: int  # since the rebuild began, or since the last crash
 
 
 class Replayed(Event, frozen=True):

@@ -1,4 +1,4 @@
-"""Events of servers that hold many groups. Each names the group in which it happened."""
+"""Events of servers that host many Raft groups. Each names the group in which it happened."""
 
 from typing import TypeAlias
 
@@ -15,11 +15,11 @@ from splitbrain.actors.message import Event
 
 
 class RangeChanged(Event, frozen=True):
-    """The group holds the places from `first` to before `end` from now on, as far as the emitting node knows."""
+    """The group now owns the key hashes in [`first`, `end`), as far as the emitting node knows."""
 
     first: int
     end: int
-    version: int  # counts the splits and mergers of these places
+    version: int  # counts the splits and merges of this range
 
 
 OfGroup: TypeAlias = (
@@ -28,11 +28,11 @@ OfGroup: TypeAlias = (
 
 
 class InGroup(Event, frozen=True):
-    """Something happened in one of the emitting node's groups."""
+    """Wraps an event of one of the emitting node's groups."""
 
     group: int
     event: OfGroup
 
 
 class RoleInGroup(InGroup, frozen=True):
-    """The emitting node has another role in one of its groups."""
+    """The emitting node has changed its role in one of its groups."""

@@ -1,4 +1,4 @@
-"""Events of servers that look for hot keys."""
+"""Events of servers that detect hot keys."""
 
 from splitbrain.actors.message import Event
 

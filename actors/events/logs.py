@@ -4,11 +4,11 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.state.configuration import Configuration
 
 EntryName = tuple[int, int, int]
-"""An entry in events: (term, client process, serial); (term, -1, 0) for a leader's first, empty one."""
+"""Identifies an entry in events: (term, client process, serial); (term, -1, 0) for a new leader's no-op."""
 
 
 class LogChanged(Event, frozen=True):
-    """The emitting node's durable log is now its first `after` entries and then these."""
+    """The emitting node's durable log is now its first `after` entries, followed by `entries`."""
 
     after: int
     entries: tuple[EntryName, ...]
@@ -26,18 +26,18 @@ class Compacted(Event, frozen=True):
 
     term: int
     index: int
-    installed: bool = False  # the snapshot came from a leader, for this node lacked compacted entries
+    installed: bool = False  # the snapshot came from a leader, because this node lacked compacted entries
 
 
 class StateSummed(Event, frozen=True):
-    """The emitting node's state machine after this entry, as a checksum: it must be the same on each replica."""
+    """A checksum of the emitting node's state machine after this entry; it must be the same on every replica."""
 
     index: int
     checksum: int
 
 
 class MembersChanged(Event, frozen=True):
-    """The emitting node uses this configuration, the entry of its log at this index, from now on."""
+    """The emitting node has switched to the configuration at this index of its log."""
 
     term: int
     index: int
@@ -64,4 +64,4 @@ class QuorumForced(Event, frozen=True):
     nodes: tuple[NodeId, ...]
     last_term: int
     last_index: int
-    began: int = -1  # the term that the emitting node began with it
+    began: int = -1  # the term that the emitting node started with it

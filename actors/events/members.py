@@ -1,4 +1,4 @@
-"""Events of members: a node's view of others' health, and its own place in the ring."""
+"""Events of ring members: a node's view of the others' health, and its own membership state."""
 
 from typing import Literal, TypeAlias
 
@@ -12,7 +12,7 @@ DEAD_OWNER = "{} is dead, and no other server has some of its keys"
 
 
 class HealthChanged(Event, frozen=True):
-    """The emitting node gives another node this health from now on."""
+    """The emitting node's view of another node's health has changed."""
 
     node: NodeId
     health: Health
@@ -20,18 +20,18 @@ class HealthChanged(Event, frozen=True):
 
 
 class PlaceChanged(Event, frozen=True):
-    """The emitting node has this place in the ring from now on."""
+    """The emitting node's membership state in the ring has changed."""
 
     place: Place
 
 
 class RemovalAccepted(Event, frozen=True):
-    """The emitting node runs, and has an operator's command that removes or replaces it: it is not dead."""
+    """The emitting node is alive, and has received an operator's command that removes or replaces it."""
 
     command: int
 
 
 class RefusalWithdrawn(Event, frozen=True):
-    """The emitting node had refused an operator's command by an outdated view of the ring. It is open again."""
+    """The emitting node has reopened an operator's command that it had refused on an outdated view of the ring."""
 
     command: int

@@ -4,7 +4,7 @@ from splitbrain.actors.message import Event
 
 
 class SlowQuery(Event, frozen=True):
-    """The log of slow queries has a new line. Source of its fields: the slow query log of MySQL."""
+    """An entry of the slow query log. Source of its fields: the slow query log of MySQL."""
 
     function: str
     key: str

@@ -6,7 +6,7 @@ from splitbrain.actors.message import Event, NodeId
 
 
 class Held(Event, frozen=True):
-    """The emitting replica's data of a key from now on; fingerprint 0: none any more."""
+    """The emitting replica's data for a key has changed; fingerprint 0 means that it has none any more."""
 
     key: str
     fingerprint: int
@@ -24,10 +24,10 @@ class TooManySiblings(Event, frozen=True):
 
 
 class Hinted(Event, frozen=True):
-    """The emitting node keeps a write for an owner that is down, or has handed some over."""
+    """The emitting node has stored a hint for an owner that is down, or has handed hints off."""
 
     owner: NodeId
-    keys: int  # kept if above 0, handed over if below
+    keys: int  # stored if positive, handed off if negative
 
 
 Work: TypeAlias = Literal["read-repair", "anti-entropy", "transfer", "handoff"]
@@ -42,7 +42,7 @@ class Background(Event, frozen=True):
 
 
 class Collected(Event, frozen=True):
-    """The emitting replica forgot a key that was deleted."""
+    """The emitting replica has garbage-collected the tombstone of a deleted key."""
 
     key: str
 

@@ -4,7 +4,7 @@ from splitbrain.actors.message import Event
 
 
 class Promoted(Event, frozen=True):
-    """The emitting server is the primary from now on; its log holds earlier primaries' up to this position.
+    """The emitting server is the primary from now on; it has earlier primaries' entries up to `position`.
 
     Its own first entry, at the next position, is a no-op.
     """

@@ -20,7 +20,7 @@ class Evicted(Event, frozen=True):
 
 
 class GroupsRestored(Event, frozen=True):
-    """A new leader of a keeper has loaded its groups. Later generations of earlier leaders were never committed."""
+    """A new coordinator leader has loaded its groups. Later generations of earlier leaders were never committed."""
 
     generations: tuple[tuple[str, int], ...]  # by group
 
@@ -41,7 +41,7 @@ class Lagged(Event, frozen=True):
     partition: int
     records: int  # from there to the high watermark at its last fetch; the metric `lag` uses the leader's
     log: str = ""
-    generation: int = 0  # in which it got the partition
+    generation: int = 0  # the generation in which it was assigned the partition
     offset: int = -1  # -1: not recorded
 
 
@@ -56,4 +56,4 @@ class Missed(Event, frozen=True):
 
 
 class Drained(Event, frozen=True):
-    """A receive has waited in vain at a queue that holds no message, not even a hidden one."""
+    """A receive has timed out at a queue that holds no message, not even an invisible one."""

@@ -7,4 +7,4 @@ class TriedAgain(Event, frozen=True):
     """A client process retries a transaction that the store has aborted."""
 
     process: int
-    attempt: int  # 2 for the first time
+    attempt: int  # 2 for the first retry

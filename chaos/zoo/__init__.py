@@ -1,10 +1,9 @@
-"""The bug zoo: wrong variants of protocols (mutants), each one small change away from the right code.
+"""The bug zoo: wrong variants of protocols (mutants), each one small change away from the correct code.
 
-Each file has the mutants of one system, or of one part; read `raft_elections.py` first. A system's setting `mutant`
-names one; hunts and checkers must catch it. To add one: its class in the file of its protocol, its line in that
-protocol's table, and its line of facts: the property that it breaks, and a source.
-
-A wrong variant of the user's own stays outside the tree: `mutant` may name `path/to/file.py:ClassName`, too.
+Each file has the mutants of one system, or of one part of it; read `raft_elections.py` first. A system's setting
+`mutant` selects one, and hunts and checkers must catch it. To add one, write its class in the file of its protocol,
+and list it in that file's table of mutants and in its table of facts (the property that it breaks, and a source).
+A user-defined mutant stays outside the tree: `mutant` may also name `path/to/file.py:ClassName`.
 """
 
 from splitbrain.actors.node import Actor
@@ -103,15 +102,15 @@ def huntable(system: str) -> list[str]:
 
 
 def is_own(mutant: str) -> bool:
-    """Whether a mutant is the user's own, named by its file."""
+    """Whether a mutant is user-defined, that is, named as `path/to/file.py:ClassName`."""
     return mutant.rpartition(":")[0].endswith(".py")
 
 
 def mutant_class(system: str, mutant: str) -> type[Actor]:
-    """The class of a mutant: one of the zoo's, or of the user's own.
+    """The class of a built-in or user-defined mutant.
 
-    Raises: KeyError if the zoo has none of that name; splitbrain.cluster.own_class.NoSuchClass if the user's file has
-    none.
+    Raises: KeyError if the zoo has no mutant of that name; NoSuchClass if the user's file has no such class, or if it
+    is no subclass of the system.
     """
     if not is_own(mutant):
         return MUTANTS[system][mutant]

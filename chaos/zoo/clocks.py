@@ -1,4 +1,4 @@
-"""Wrong clocks behind the store `registers`. Each overrides correct code, and names the property that it breaks."""
+"""Mutants of the clocks behind the store `registers`."""
 
 from splitbrain.actors.clocks.hybrid import HybridClock, Stamp
 from splitbrain.actors.clocks.interval import Interval, IntervalClock
@@ -10,7 +10,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class WithoutCounter(HybridClock):
-    """The clock of the next mutant."""
+    """A hybrid clock whose logical counter is always 0."""
 
     def tick(self) -> Stamp:
         self.latest = super().tick()._replace(counter=0)
@@ -24,7 +24,7 @@ class ForgetsCounter(Registers):
 
 
 class Credulous(HybridClock):
-    """The clock of the next mutant."""
+    """A hybrid clock that adopts any timestamp, however far ahead."""
 
     def receive(self, stamp: tuple[int, int, NodeId]) -> Stamp:
         return self._later_than(max(self.latest, Stamp(*stamp)))
@@ -37,7 +37,7 @@ class BelievesFarAhead(Registers):
 
 
 class MeanError(IntervalClock):
-    """The clock of the next mutant."""
+    """An interval clock that reports half of its uncertainty."""
 
     def now(self) -> Interval:
         earliest_ns, latest_ns = super().now()
@@ -52,7 +52,7 @@ class WaitsForMean(Registers):
 
 
 class StepsBackClock(SyncedClock):
-    """The clock of the next mutant."""
+    """A synchronised clock that corrects its whole offset in one step, even backwards."""
 
     def correction_ns(self, missing_ns: int, passed_ns: int) -> int:
         return missing_ns
@@ -65,7 +65,7 @@ class StepsBack(Registers):
 
 
 class ForgetsDriftClock(SyncedClock):
-    """The clock of the next mutant."""
+    """A synchronised clock that assumes that it does not drift."""
 
     def __init__(self, node: Node, drift_ppm: int = 200) -> None:
         super().__init__(node, drift_ppm)

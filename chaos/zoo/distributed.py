@@ -1,4 +1,4 @@
-"""Wrong distributed transactions. Each overrides correct code, and names the property that it breaks."""
+"""Mutants of distributed transactions: two-phase commit, sagas, the outbox and the inbox."""
 
 from collections.abc import Mapping, Sequence
 
@@ -16,7 +16,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class DecisionForgotten(TwoPhaseCommit):
-    """Keeps no record of a commit: after a crash it answers "aborted" to participants that ask."""
+    """Keeps no record of a commit: after a crash it answers "aborted" to participants that query it."""
 
     def decide(self, transaction: str, places: tuple[str, ...], name: Name) -> None:
         self.write(answer_row(name))
@@ -28,9 +28,9 @@ class SilenceIsYes(TwoPhaseCommit):
     async def promises(self, transaction: str, places: dict[str, Changes]) -> dict[str, int]:
         if not any(change for changes in places.values() for _, change in changes):
             return await super().promises(transaction, places)  # a read, which needs the answers
-        for place, changes in places.items():
+        for participant, changes in places.items():
             try:
-                await self.call(place, "prepare", transaction, (self.me, changes))
+                await self.call(participant, "prepare", transaction, (self.me, changes))
             except Refused:
                 self.abort(transaction, places)
                 raise
@@ -43,11 +43,11 @@ class LockReleasedEarly(Accounts):
     """Releases its locks once it has prepared, so other transactions use the accounts."""
 
     def lock(self, name: str, changes: Changes) -> None:
-        """See `Accounts.lock`."""
+        """Bug: holds no lock."""
 
 
 class PromiseInMemory(Accounts):
-    """Does not persist that it has prepared: after a crash it takes the commit for a duplicate."""
+    """Does not persist that it has prepared: after a crash it mistakes the commit for a duplicate."""
 
     def vow(self, name: str, promise: tuple[str, Changes]) -> None:
         self.rows[PROMISE + name] = promise
@@ -78,7 +78,7 @@ class UndoneThenDone(Accounts):
 
 
 class PivotForgotten(Saga):
-    """Does not save the saga's direction: after a crash it may turn back although it had passed the pivot."""
+    """Does not save the saga's direction: after a crash it may compensate although it had passed the pivot."""
 
     def turn(self, name: Name, direction: str, steps: Changes) -> None:
         if direction == OPEN:

@@ -1,4 +1,4 @@
-"""Wrong Dynamos. Each overrides correct code, and names the property that it breaks."""
+"""Mutants of the Dynamo-style store: quorums, versions, tombstones, hints and repair."""
 
 from typing import Any
 
@@ -19,16 +19,16 @@ class OverlapWithoutOne(Dynamo):
     """Uses quorums with R + W = N instead of R + W > N: they need not overlap (stale reads; shows with an even N)."""
 
     def write_needs(self, partition: int, level: Level | str | None) -> Requirements:
-        """See `Writes.write_needs`; this one rounds the wrong way."""
+        """Bug: half of the replicas are enough for a write."""
         return halved(super().write_needs(partition, level))
 
     def read_needs(self, owners: tuple[NodeId, ...], level: Level | str | None) -> Requirements:
-        """See `Reads.read_needs`; this one rounds the wrong way."""
+        """Bug: half of the replicas are enough for a read."""
         return halved(super().read_needs(owners, level))
 
 
 def halved(needs: Requirements) -> Requirements:
-    """Half of the nodes in place of more than half."""
+    """Lower each requirement to half of its nodes, rounded up: no majority if their number is even."""
     return tuple((nodes, min(count, (len(nodes) + 1) // 2)) for nodes, count in needs)
 
 
@@ -41,7 +41,7 @@ class VectorByServer(Dynamo):
 
 
 class ContextDropped(Dynamo):
-    """Forgets what the client had seen: every write is a sibling (sibling explosion)."""
+    """Ignores the client's causal context: every write is a sibling (sibling explosion)."""
 
     def context_for(self, context: Context) -> Context:
         return NOTHING_SEEN
@@ -55,18 +55,18 @@ class ReplyCoversUnseen(Dynamo):
 
 
 class CollectedTooEarly(Dynamo):
-    """Forgets a tombstone though a replica has not got it (the deleted value comes back)."""
+    """Collects a tombstone that a replica has not received (the deleted value comes back)."""
 
     def is_confirmed(self, fellows: tuple[NodeId, ...], holders: tuple[NodeId, ...]) -> bool:
-        """See `Tombstones.is_confirmed`; this one needs no answers."""
+        """Bug: needs no confirmation from the other replicas."""
         return True
 
 
 class HintCounts(Dynamo):
-    """Counts a hint as a copy in a strict quorum (an acknowledged write is not there to be read)."""
+    """Counts a hint as a copy in a strict quorum (an acknowledged write is missed by reads)."""
 
     def enough(self, needs: Requirements, targets: list[Target]) -> bool:
-        """See `Writes.enough`; a hint can always be kept."""
+        """Bug: never refuses a write for lack of replicas, since a hint can always be stored."""
         return True
 
     def hint_kept(self, op: Writing, owner: NodeId) -> None:
@@ -77,22 +77,22 @@ class RepairsWithOlder(Dynamo):
     """Read repair overwrites with the oldest copy (acknowledged writes are lost to reads)."""
 
     def repair_clock(self, op: Reading) -> Clock | None:
-        """See `Reads.repair_clock`; this one takes the one with the fewest events."""
+        """Bug: picks the copy with the fewest events."""
         clocks = [clock for clock in op.data.values() if clock is not None]
         return min(clocks, key=lambda clock: sum(n for _, n in clock.join().vector), default=None)
 
     def behind_of(self, op: Reading) -> list[NodeId]:
-        """See `Reads.behind_of`; this one takes replicas with newer data for outdated."""
+        """Bug: also counts replicas with newer data as outdated."""
         clock = self.repair_clock(op)
         return [owner for owner in op.data if op.data[owner] != clock]
 
     def take_repair(self, key: str, clock: Clock) -> None:
-        """See `Replica.take_repair`; this one does not merge."""
+        """Bug: overwrites the record instead of merging."""
         self.keep(key, Record(clock, self.store[key].epoch if key in self.store else 0))
 
 
 class WallClockDecides(Dynamo):
-    """Lets the last writer win by wall clocks that are off (concurrent and later writes are lost)."""
+    """Lets the last writer win by skewed wall clocks (concurrent and later writes are lost)."""
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
@@ -103,12 +103,12 @@ class CountersReused(Dynamo):
     """Keeps its old actor id after losing its disk (new writes count as known, and are dropped silently)."""
 
     def new_epoch(self) -> int:
-        """See `Replica.new_epoch`; this one has only one."""
+        """Bug: the epoch never changes."""
         return 1
 
 
 class TreeMissesDeletes(Dynamo):
-    """Does not bring the Merkle tree up to date on a delete (replicas stay apart, and anti-entropy sees nothing)."""
+    """Does not update the Merkle tree on a delete (replicas diverge, and anti-entropy sees nothing)."""
 
     def index_change(self, key: str, mark: int) -> None:
         tree: Any = self.tree(self.partition(key))
@@ -128,7 +128,7 @@ class ForgetsPuts(Dynamo):
     """Forgets at a restart which puts it has accepted (a late copy is a second event, which no delete covers)."""
 
     def save_taken(self, client: NodeId, put: Put, passed_to: NodeId | None) -> None:
-        """See `TakenPuts.save_taken`."""
+        """Bug: saves nothing."""
 
 
 DYNAMO: dict[str, type[Actor]] = {

@@ -1,7 +1,4 @@
-"""Wrong Dynamos with mistakes about members, their seats, and the age of hints.
-
-Each overrides correct code.
-"""
+"""Mutants of the Dynamo-style store: failure detection, ring changes, operators' commands and hint expiry."""
 
 from msgspec.structs import replace
 
@@ -29,7 +26,7 @@ class HelperForgets(Dynamo):
     """Drops an indirect probe at the end of its own protocol period (a node that answers is suspected)."""
 
     def forget_relays(self) -> None:
-        """See `Swim.forget_relays`; this one goes by its own period."""
+        """Bug: drops all relayed probes, however recent."""
         self.relays.clear()
 
 
@@ -68,7 +65,7 @@ class MissesEarlyPause(Dynamo):
 
 
 class DeadByHearsay(Dynamo):
-    """Believes a rumour of a node's death although it gets its heartbeats (one cut link, and all doubt it)."""
+    """Believes a rumour of a node's death although it gets its heartbeats (one cut link causes false deaths)."""
 
     def as_seen_here(self, rumour: Rumour) -> Rumour:
         return rumour
@@ -78,7 +75,7 @@ class SeatFallsBack(Dynamo):
     """Returns a replaced node's ring position to it, even if it is dead (the ring is stuck, operators are ignored)."""
 
     def vacate(self, seat: int) -> None:
-        """See `RingView.vacate`."""
+        """Bug: the earlier holders of the token ranges are not marked as left."""
 
 
 class OldCommandCounts(Dynamo):
@@ -99,24 +96,24 @@ class EndsBesideAnother(Dynamo):
     """Ends its change while another is under way (that node owns partitions that it never fetched: keys are lost)."""
 
     def complete_if_moved(self) -> None:
-        """See `RingChanges.complete_if_moved`; this one does not look for other changes."""
-        place = self.record_of(self.node.id).place
-        if place not in (JOINING, LEAVING):
+        """Bug: does not check for other changes in progress."""
+        state = self.record_of(self.node.id).place
+        if state not in (JOINING, LEAVING):
             super().complete_if_moved()
         elif self.change and not self.awaited():
-            self.describe_self(place=NORMAL if place == JOINING else LEFT)
+            self.describe_self(place=NORMAL if state == JOINING else LEFT)
 
 
 class ChangeByItsGoal(EndsBesideAnother):
     """Identifies a ring change only by its resulting members (it waits for a node whose own change has ended)."""
 
     def present_change(self) -> int:
-        """See `RingChanges.present_change`; this one leaves out the present ring."""
+        """Bug: the fingerprint leaves out the current ring."""
         since = max(self.record_of(node).since for node in self.changers())
         return fingerprint_of(encode((since, self.next_ring.members)))
 
     def on_moved(self, gainer: NodeId, moved: Moved) -> None:
-        """See `RingChanges.on_moved`; here a changing node takes each report only once."""
+        """Bug: a node that is joining or leaving processes each report only once."""
         if gainer not in self.moved or self.node.id not in self.changers():
             super().on_moved(gainer, moved)
 
@@ -133,31 +130,31 @@ class ReportsBeforeFetching(Dynamo):
 
 
 class OldNewsDropsKeys(Dynamo):
-    """Drops the keys that it has fetched when it hears late that another change was taken back (they are lost)."""
+    """Drops the keys that it has fetched when it learns late that another change was cancelled (they are lost)."""
 
     def record_changed(self, former: Rumour, rumour: Rumour) -> None:
-        """See `RingChanges.record_changed`; this one does not ask whether that node is changing its place."""
+        """Bug: restarts the transfer without checking whether that node is joining or leaving."""
         super().record_changed(former, rumour)
         if former.place == rumour.place and former.since != rumour.since:
             self.begin_anew()
 
 
 class SkipsRingBetween(Dynamo):
-    """Drops the keys that it fetched for a change if it hears of the next before that one's end (they are lost)."""
+    """Drops the keys fetched for a change if it learns of the next change before the first ends (they are lost)."""
 
     def rings_between(self) -> list[Ring]:
         return []
 
 
 class RemindsNobody(Dynamo):
-    """Keeps a command as done when its node turns out to have moved (a dead one that had begun to join blocks all)."""
+    """Does not reopen a command whose node has changed state (a dead node that was joining blocks all changes)."""
 
     def remind_if_undone(self, node: NodeId) -> None:
-        """See `RingCommands.remind_if_undone`."""
+        """Bug: the command stays closed."""
 
 
 class LearnsNoCommands(Dynamo):
-    """Takes no command from gossip (a server that has missed the last one removes a member that is to stay)."""
+    """Adopts no command from gossip (a server that has missed the last one removes a member that is to stay)."""
 
     def on_command_exchange(self, peer: NodeId, news: CommandExchange) -> None:
         taken = tuple(filter(self.takes, news.commands))
@@ -167,7 +164,7 @@ class LearnsNoCommands(Dynamo):
         super().on_command_exchange(peer, CommandExchange(news.exchange, taken, done, refusals))
 
     def takes(self, change: ChangeMembers) -> bool:
-        """Whether to take up a command and its outcome."""
+        """Whether to adopt a gossiped command and its outcome."""
         return change.command in self.commands
 
 
@@ -175,27 +172,27 @@ class IgnoresRefusals(Dynamo):
     """Keeps a command open that another server has refused (it is carried out long afterwards, or blocks others)."""
 
     def adopt(self, refusal: CommandRefused) -> None:
-        """See `CommandGossip.adopt`."""
+        """Bug: ignores the other server's refusal."""
 
 
 class BelievesAnyRefusal(Dynamo):
-    """Adopts the refusal of a server that was cut off and took a live member for dead (that member never leaves)."""
+    """Adopts the refusal of a cut-off server that considered a live member dead (that member never leaves)."""
 
     def believes(self, peer: NodeId, refusal: CommandRefused) -> bool:
         return True
 
     def withdraw(self, refusal: CommandRefused) -> None:
-        """See `Refusals.withdraw`."""
+        """Bug: a refusal is never withdrawn."""
 
 
 class EmptiesRing(Dynamo):
     """Accepts its removal as dead although it is the last member (after a partition the ring is empty)."""
 
     def stay(self) -> None:
-        """See `LastMember.stay`."""
+        """Bug: does not announce that it is still a member."""
 
     def enough(self, needs: Requirements, targets: list[Target]) -> bool:
-        """See `LastMember.enough`; without members each server serves all keys alone."""
+        """Skip `LastMember.enough`, so that each server of an empty ring serves all keys alone."""
         return Writes.enough(self, needs, targets)
 
 
@@ -207,14 +204,14 @@ class HandsNothingOver(EmptiesRing):
 
 
 class TimerOverrides(Dynamo):
-    """Obeys `join_after` and `leave_after` wherever a command has put it (a removed node owns keys that it lacks)."""
+    """Obeys `join_after` and `leave_after` despite an operator's command (a removed node owns keys that it lacks)."""
 
     def follows_settings(self, place: int) -> bool:
         return True
 
 
 class WaitsForTheLeft(Dynamo):
-    """Does not believe that a leaving node has left while another joins at its seat (the ring is stuck for ever)."""
+    """Does not believe that a node has left while another joins at its token ranges (the ring is stuck for ever)."""
 
     def is_being_replaced(self, record: Rumour) -> bool:
         others = (other for other in self.records.values() if other.node != record.node)
@@ -222,7 +219,7 @@ class WaitsForTheLeft(Dynamo):
 
 
 class RemovesLastOwner(EmptiesRing):
-    """Removes the only member, which is dead, when its successor has just stepped back (all keys are lost)."""
+    """Removes the only member, which is dead, when its replacement has just cancelled its join (all keys are lost)."""
 
     def let_dead_go(self, change: ChangeMembers) -> None:
         for node in change.leaving:
@@ -230,21 +227,21 @@ class RemovesLastOwner(EmptiesRing):
 
 
 class OnlyFirstRepeats(LearnsNoCommands):
-    """Leaves it to the first live server to send commands again (one that this server has missed never ends)."""
+    """Relies on the first live server to resend commands (a command that that server has missed never ends)."""
 
     def executors(self, change: ChangeMembers) -> set[NodeId]:
         return super().executors(change) if self.deputy() == self.node.id else set()
 
     def takes(self, change: ChangeMembers) -> bool:
-        """No new command for this server itself, or gossip would make up for the mistake."""
+        """Adopt no new command that names this server, or gossip would mask the bug."""
         return super().takes(change) or self.node.id not in names_of(change)
 
 
 class DoneForGood(Dynamo):
-    """Does not repeat a done command when an earlier one moves the node later (a member that is to stay goes)."""
+    """Does not repeat a finished command that an earlier one undoes later (a member that is to stay leaves)."""
 
     def reopen_if_undone(self) -> None:
-        """See `RingCommands.reopen_if_undone`."""
+        """Bug: the command stays closed."""
 
 
 class AsksTheRemoved(Dynamo):
@@ -255,34 +252,34 @@ class AsksTheRemoved(Dynamo):
 
 
 class ForgetsStepBack(DoneForGood):
-    """Does not save that a change was taken back (after a restart an old rumour begins it again)."""
+    """Does not save that a change was cancelled (after a restart an old rumour starts it again)."""
 
     def has_ever_moved(self, record: Rumour) -> bool:
         return self.has_moved(record)
 
 
 class WaitsForNoGainer(HandsNothingOver):
-    """Completes a dead node's removal only when a node reports that it has fetched keys (never, if none gets any)."""
+    """Completes a dead node's removal only when a node reports that it has fetched keys (never, if none gains any)."""
 
     def on_change(self) -> None:
-        """See `RingChanges.on_change`; without gainers this one looks only once."""
+        """Bug: if no node gains keys, it checks only once whether the change is complete."""
         super().on_change()
         if not self.awaited():
             self.node.cancel_timer("fetch_again")
 
 
 class ReplacedAnyway(DoneForGood):
-    """Goes on replacing a member that a later command keeps (the command is reported as done, and the member goes)."""
+    """Keeps replacing a member that a later command retains (it leaves, though the command is reported as done)."""
 
     def heirs(self, node: NodeId) -> list[NodeId]:
         return []
 
 
 class LateBatchCounts(Dynamo):
-    """Accepts a batch requested before a restart as the answer to its present request (keys are skipped)."""
+    """Accepts a batch requested before a restart as the answer to its current request (keys are skipped)."""
 
     def on_fetched(self, source: NodeId, fetched: Fetched) -> None:
-        """See `RingChanges.on_fetched`; this one only checks that a batch begins after the last key."""
+        """Bug: checks only that the batch begins after the last key, not which request it answers."""
         if not fetched.copies or fetched.copies[0][0] > self.pulled_upto:
             super().on_fetched(source, replace(fetched, number=self.fetch))
 
@@ -291,18 +288,18 @@ class TrustsOldRing(Dynamo):
     """After a pause or crash, uses its outdated view of the ring (a removed node brings back deleted values)."""
 
     def ask_for_ring(self) -> None:
-        """See `RingView.ask_for_ring`."""
+        """Bug: does not request the current ring."""
 
 
 class AnswersByOldRing(Dynamo):
     """Continues anti-entropy exchanges that began before its pause (a removed node brings back deleted values)."""
 
     def say(self, peer: NodeId, message: Message, keys: int = 0) -> None:
-        """See `AntiEntropy.say`; this one does not ask first whether its ring is still the present one."""
+        """Bug: sends without checking that its ring is still current."""
         self.node.send(peer, message)
 
     def came_back(self) -> None:
-        """A node that stays outside keeps its partitions for a while, or dropping them would hide the mistake."""
+        """A node that stays outside the ring keeps its partitions for now: dropping them would mask the bug."""
         last = self.commands.get(self.last_command(self.node.id))
         if last is None or self.node.id in last.coming or self.settings.anti_entropy == "none":
             super().came_back()
@@ -312,12 +309,12 @@ class HintWaitsInMail(Dynamo):
     """Treats a hint as fresh although it waited in the inbox during a pause (deleted values come back)."""
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
-        """See `HintedHandoff.on_write_replica`; this one accepts every hint."""
+        """Bug: accepts every hint, whatever its age."""
         Replica.on_write_replica(self, coordinator, write)
 
 
 class HintAgesWithFirst(Dynamo):
-    """Expires a hint by the age of the first write that it held (a newer one that took its place is lost with it)."""
+    """Expires a hint by the age of the first write that it held (a newer write that replaced it is lost too)."""
 
     def joined(self, held: Hint, fresh: Hint) -> Hint:
         return replace(super().joined(held, fresh), since_ns=min(held.since_ns, fresh.since_ns))

@@ -1,4 +1,4 @@
-"""Wrong Dynamo-style stores: keys and hints that move while a server is away."""
+"""Mutants of the Dynamo-style store that mishandle keys and hints which change owners while a server is away."""
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
@@ -14,50 +14,50 @@ class KeepsLostPartitions(Dynamo):
     """Keeps the partitions that it lost while it was away, and gains them again (deleted values come back)."""
 
     def came_back(self) -> None:
-        """See `LostPartitions.came_back`."""
+        """Bug: drops no partition."""
 
 
 class HeartbeatsWithoutRing(Dynamo):
-    """Lets a node that was cut off go by its old ring when heartbeats come again (reads miss writes)."""
+    """Lets a node that was cut off keep using its old ring when heartbeats resume (reads miss writes)."""
 
     def all_moved(self) -> list[Rumour]:
         return []
 
 
 class DropsHintsEarly(Dynamo):
-    """Drops an owner's hints as soon as a change begins (they are lost if it is taken back)."""
+    """Drops an owner's hints as soon as a change begins (they are lost if it is cancelled)."""
 
     def has_lost(self, owner: NodeId, partition: int) -> bool:
         return owner not in self.next_ring.owners(partition)
 
 
 class TakesAnyHint(Dynamo):
-    """Takes a hint for a key that it is losing, or does not know that it gains, and forgets it (the write is lost)."""
+    """Accepts a hint for a key that it is losing, or does not know that it gains, and drops it (the write is lost)."""
 
     def takes_hint(self, key: str) -> bool:
         return True
 
 
 class SendsBeforeHearing(Dynamo):
-    """Sends a partition to a node whose join it has not heard of (the writes that it takes next are lost)."""
+    """Sends a partition to a node before it learns of that node's join (the writes that it accepts next are lost)."""
 
     def writes_to(self, node: NodeId, partition: int) -> bool:
         return True
 
 
 class IgnoresRegions(Dynamo):
-    """Moves a replica to another region as it is, though that region's quorum never had it (reads miss writes)."""
+    """Moves a replica to another region unrepaired, though that region's quorum never had it (reads miss writes)."""
 
     def region_loses(self, partition: int) -> bool:
-        """See `RingChanges.region_loses`; this one counts the owners of all regions together."""
+        """Bug: counts the owners of all regions together."""
         return len(self.next_ring.owners(partition)) < len(self.ring.owners(partition))
 
 
 class SendsAfterLeaving(Dynamo):
-    """Sends a successor that missed its leave the partitions that it has forgotten since, empty (keys are lost)."""
+    """After leaving, sends its emptied partitions to a successor that missed the leave (keys are lost)."""
 
     def on_fetch(self, gainer: NodeId, fetch: Fetch) -> None:
-        """See `RingChanges.on_fetch`; here a former owner answers too, with what it still has."""
+        """Bug: a former owner replies too, with whatever it still has."""
         if self.node.id in self.ring.owners(fetch.partition):
             super().on_fetch(gainer, fetch)
         elif self.writes_to(gainer, fetch.partition):
@@ -66,10 +66,10 @@ class SendsAfterLeaving(Dynamo):
 
 
 class OneSourceWillDo(Dynamo):
-    """Moves a replica to another region from its losing owner alone if the others are down (reads miss writes)."""
+    """Copies a replica to another region from the departing owner alone if the others are down (reads miss writes)."""
 
     def sources(self, partition: int) -> list[NodeId]:
-        """See `RingChanges.sources`; this one waits for no quorum of owners."""
+        """Bug: does not wait for a quorum of owners."""
         sources, after = super().sources(partition), self.next_ring.owners(partition)
         if all(map(self.is_up, sources)):
             return sources
@@ -77,7 +77,7 @@ class OneSourceWillDo(Dynamo):
 
 
 class HintsByPassingRing(Dynamo):
-    """Drops a hint by a ring that it passes through while it catches up, and that never was in force (it is lost)."""
+    """While catching up, drops a hint because of an intermediate ring that was never in force (the write is lost)."""
 
     def is_stray(self, owner: NodeId, key: str) -> bool:
         return self.has_lost(owner, self.partition(key))
@@ -92,17 +92,17 @@ class MissesJoinOfTheDead(Dynamo):
 
 
 class MissesStepBack(Dynamo):
-    """Keeps what it got for a change that was taken back while it was cut off, for the next (deleted values return)."""
+    """Reuses keys fetched for a change that was cancelled while it was cut off (deleted values come back)."""
 
     def may_have_missed_end(self, rumour: Rumour) -> bool:
         return False
 
 
 class DropsOnlyWhatItOwned(Dynamo):
-    """Keeps after an absence what it had just lost or was gaining, and gains it again (deleted values come back)."""
+    """After an absence, keeps partitions that it had just lost or was gaining (deleted values come back)."""
 
     def ask_for_ring(self) -> None:
-        """See `LostPartitions.ask_for_ring`; this one notes only its partitions by the present ring."""
+        """Bug: records only the partitions that it owns in the current ring."""
         was_away = self.away
         super().ask_for_ring()
         if not was_away:
@@ -110,25 +110,25 @@ class DropsOnlyWhatItOwned(Dynamo):
 
 
 class KeepsLateHints(Dynamo):
-    """Keeps a hint that comes late for a former owner, which refuses it for ever (the writes behind it are lost)."""
+    """Keeps a late hint for a former owner, which refuses it for ever (the writes queued behind it are lost)."""
 
     def pass_on_strays(self) -> None:
-        """See `HintedHandoff.pass_on_strays`; this one passes hints on only when it learns of a change."""
+        """Bug: does nothing here, so hints are forwarded only when the ring changes."""
 
 
 class ForgetsAbsence(Dynamo):
-    """Takes the rings that it heard of while it caught up for those before its absence (deleted values come back)."""
+    """Mistakes the rings that it saw while catching up for those before its absence (deleted values come back)."""
 
     def remember_rings(self) -> None:
-        """See `LostPartitions.remember_rings`; this one saves only the rings, so a restart ends its absence."""
+        """Bug: saves only the rings, so a restart ends the absence."""
         RingView.remember_rings(self)
 
 
 class DoubtsTheHeir(Dynamo):
-    """Takes a join at the seat of a member whose leave it has missed for a replacement (the join never ends)."""
+    """Misses a member's leave, and mistakes a join at its token ranges for a replacement (the join never ends)."""
 
     def hear_from_heir(self, peer: NodeId, records: tuple[Rumour, ...]) -> None:
-        """See `RingView.hear_from_heir`."""
+        """Bug: ignores the joining node's report that the member has left."""
 
 
 MOVES: dict[str, type[Actor]] = {

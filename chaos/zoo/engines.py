@@ -1,6 +1,6 @@
-"""Wrong service engines, under which two copies of a request can get contradicting answers.
+"""Mutant service engines, under which two copies of a request can get contradictory replies.
 
-A mutant that uses one sets `quick = {}`, because the compiled handlers do what the correct engine does.
+A mutant that uses one must set `quick = {}`: the compiled handlers would behave like the correct engine.
 """
 
 from splitbrain.actors.message import NodeId
@@ -18,7 +18,7 @@ class RunsEveryCopy(ServiceEngine):
 
 
 class IgnoresIncarnations(ServiceEngine):
-    """After a restart it takes the copy of a request that an earlier incarnation has had."""
+    """After a restart, accepts a copy of a request that an earlier incarnation has received."""
 
     def is_for_another_incarnation(self, client: NodeId, request: Request) -> bool:
         return False

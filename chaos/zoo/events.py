@@ -1,4 +1,4 @@
-"""Wrong event stores and read models. Each overrides correct code, and names the property that it breaks."""
+"""Mutants of event stores and read models."""
 
 from typing import Any, ClassVar
 
@@ -22,24 +22,24 @@ class VersionOfTheDisk(EventStore):
     """Delays appends for a while, and checks the expected version only against what was written before."""
 
     async def on_append(self, stream: str, value: Any) -> Outcome:  # type: ignore[override]
-        asked = append_in(value)
-        if asked is not None and self.done(stream, asked.name or self.request.name) is None:
-            self.refuse_other_version(stream, asked.expected)
-            value = (None, *asked[1:])
+        append = append_in(value)
+        if append is not None and self.done(stream, append.name or self.request.name) is None:
+            self.refuse_other_version(stream, append.expected)
+            value = (None, *append[1:])
         await self.sleep(MS)
         return super().on_append(stream, value)
 
 
 class OffByOneStream(Stream):
-    """A stream of the next mutant."""
+    """A stream whose snapshots are labelled one version too low."""
 
     def snapshot_of(self, state: Value) -> Snapshot:
-        right = super().snapshot_of(state)
-        return right._replace(version=right.version - 1)
+        snapshot = super().snapshot_of(state)
+        return snapshot._replace(version=snapshot.version - 1)
 
 
 class OffByOneStreams(StoredStreams):
-    """The streams of the next mutant."""
+    """The streams of `SnapshotOffByOne`."""
 
     stream_type = OffByOneStream
 
@@ -51,7 +51,7 @@ class SnapshotOffByOne(EventStore):
 
 
 class RefusalsStream(Stream):
-    """A stream of the next mutant."""
+    """A stream that stamps a snapshot with the time of the record that carried it, even if that is a refusal."""
 
     def add(self, record: Appended) -> None:
         super().add(record)
@@ -61,7 +61,7 @@ class RefusalsStream(Stream):
 
 
 class RefusalsStreams(StoredStreams):
-    """The streams of the next mutant."""
+    """The streams of `SnapshotOfRefusal`."""
 
     stream_type = RefusalsStream
 
@@ -76,14 +76,14 @@ class HastyAboutPast(EventStore):
     """Answers reads of the past without confirming that it still leads: a later answer may differ."""
 
     def confirm(self) -> None:
-        """See `EventStore.confirm`."""
+        """Bug: does not confirm its leadership."""
 
     def close_until(self, until_ns: int) -> None:
-        """See `EventStore.close_until`."""
+        """Bug: does not close the past to later appends."""
 
 
 class RowsLater(Projection):
-    """The read model of the next mutant."""
+    """A read model that writes each batch's rows together with the next batch."""
 
     late: tuple[tuple[str, Value], ...] = ()
 
@@ -99,7 +99,7 @@ class PositionFirst(Balances):
 
 
 class PositionLater(Projection):
-    """The read model of the next mutant."""
+    """A read model that writes each batch's position together with the next batch."""
 
     written = 0
 
@@ -121,7 +121,7 @@ class UpcastBackwards(Balances):
 
 
 class HastyProjection(Projection):
-    """The read model of the next mutant."""
+    """A read model that counts as ready after its first event."""
 
     def is_ready(self, old: Projection) -> bool:
         return self.position > 0
@@ -134,7 +134,7 @@ class ReplacedTooEarly(Balances):
 
 
 class RefusesAlone(Ledger):
-    """Refuses a move without asking the store, though the request's other copy has taken the money (a phantom)."""
+    """Refuses a withdrawal without consulting the store, though a copy of the request took the money (a phantom)."""
 
     engine_type = RunsEveryCopy
     quick: ClassVar = {}

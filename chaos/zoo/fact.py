@@ -1,10 +1,10 @@
-"""Facts about a mutant, beside its code."""
+"""The metadata of a mutant."""
 
 from typing import NamedTuple
 
 
 class Fact(NamedTuple):
-    """One row of a protocol's table of facts."""
+    """The property that a mutant breaks, the source of its bug, and whether hunts find it."""
 
     breaks: str  # the broken property, by its name in the literature
     source: str  # where the mistake was made or described

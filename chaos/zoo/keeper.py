@@ -1,4 +1,4 @@
-"""Wrong keepers of logs: they let a broker lead that lacks records, or forget how a transaction ended."""
+"""Mutants of `keeper`, the logs' coordinator: they elect a broker that lacks records, or mishandle transactions."""
 
 from typing import Any
 
@@ -15,7 +15,7 @@ class OldLeaderReturns(Keeper):
     """Lets a restarted broker stay the leader: a proposal from before the restart may come late, and count."""
 
     def lead_anew(self, log: str, broker: NodeId) -> None:
-        """See `Leaders.lead_anew`."""
+        """Bug: does not start a new leader epoch."""
 
 
 class OldProposalCounts(Keeper):
@@ -26,11 +26,11 @@ class OldProposalCounts(Keeper):
 
 
 class ElectsAnybody(Keeper):
-    """Lets any replica lead that is alive, whatever it has missed."""
+    """Elects any live replica, even one that is not in sync."""
 
     def without_the_silent(self, log: str, number: int) -> Lead:
         lead = self.leads[log][number]
-        others = tuple(one for one in self.replicas.get(log, {number: ()})[number] if self.is_alive(one))
+        others = tuple(broker for broker in self.replicas.get(log, {number: ()})[number] if self.is_alive(broker))
         if self.is_alive(lead.leader) or not others:
             return super().without_the_silent(log, number)
         return Lead(lead.version + 1, lead.epoch + 1, others[-1], others)
@@ -65,18 +65,18 @@ class CommitsCopies(Keeper):
 
 
 class AbortLiftsFence(Keeper):
-    """Answers a replaced producer's abort with the next life, until it shares the transaction of its successor."""
+    """Answers a fenced producer's abort with the next epoch, until it shares the transaction of its successor."""
 
     def owns(self, name: str, identity: int, life: int) -> bool:
-        known, now, _ = self.producer(name)
-        return known == identity and life <= now
+        current_identity, current_epoch, _ = self.producer(name)
+        return current_identity == identity and life <= current_epoch
 
 
 class TrustsEmptyBroker(Keeper):
     """Keeps a broker in sync that has lost its disk: as the leader it truncates the others."""
 
     def check_disk(self, log: str, broker: NodeId, disk: int) -> None:
-        """See `Leaders.check_disk`."""
+        """Bug: does not compare the broker's disk with the one that it had."""
 
 
 KEEPER: dict[str, type[Actor]] = {

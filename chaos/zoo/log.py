@@ -1,4 +1,4 @@
-"""Wrong logs: brokers that lose acknowledged records, or show records that were never committed."""
+"""Mutants of the log: brokers that lose acknowledged records, or expose records that were never committed."""
 
 from collections.abc import Iterable
 from typing import ClassVar
@@ -19,7 +19,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class AnswersAloneLeading(Leading):
-    """The leader of that mutant."""
+    """The leader state of `AnswersAlone`."""
 
     def committed(self) -> int:
         return self.partition.end
@@ -32,7 +32,7 @@ class AnswersAlone(Broker):
 
 
 class TrustsLowMarkLeading(Leading):
-    """The leader of that mutant."""
+    """The leader state of `TrustsLowMark`."""
 
     def keeps_up(self, follower: NodeId, now_ns: int, lag_ns: int) -> bool:
         self.began = 0
@@ -46,7 +46,7 @@ class TrustsLowMark(Broker):
 
 
 class CountsProposedLeading(Leading):
-    """The leader of that mutant."""
+    """The leader state of `CountsProposed`."""
 
     def committed(self) -> int:
         before = self.lead
@@ -58,7 +58,7 @@ class CountsProposedLeading(Leading):
 
 
 class CountsProposed(Broker):
-    """Stops waiting for a follower before the keeper has taken it out of the in-sync replicas."""
+    """Stops waiting for a follower before the coordinator has removed it from the in-sync replicas."""
 
     leading_type = CountsProposedLeading
 
@@ -91,7 +91,7 @@ class ForgetsWriters(Broker):
 
 
 class LateBatchJoinsPartition(Partition):
-    """The partition of that mutant."""
+    """The partition of `LateBatchJoins`."""
 
     def note(self, batch: Batch) -> None:
         super().note(batch)
@@ -106,7 +106,7 @@ class LateBatchJoins(Broker):
 
 
 class ShowsUncommittedPartition(Partition):
-    """The partition of that mutant."""
+    """The partition of `ShowsUncommitted`."""
 
     @property
     def stable(self) -> int:
@@ -120,7 +120,7 @@ class ShowsUncommitted(Broker):
 
 
 class ShowsOpenPartition(Partition):
-    """The partition of that mutant."""
+    """The partition of `ShowsOpen`."""
 
     @property
     def stable(self) -> int:
@@ -134,7 +134,7 @@ class ShowsOpen(Broker):
 
 
 class RemovesEarlyCleaner(Cleaner):
-    """The cleaner of that mutant."""
+    """The cleaner of `RemovesEarly`."""
 
     def old(self, now_ns: int) -> int:
         return super().old(now_ns + 9 * (self.policy.retention_ns or 0) // 10)
@@ -155,7 +155,7 @@ class TellsEarly(Broker):
 
 
 class ReadsPastRemovedPartition(Partition):
-    """The partition of that mutant."""
+    """The partition of `ReadsPastRemoved`."""
 
     def reaches(self, offset: int) -> bool:
         return offset <= self.end
@@ -168,7 +168,7 @@ class ReadsPastRemoved(Broker):
 
 
 class CompactsForAbortedPartition(Partition):
-    """The partition of that mutant."""
+    """The partition of `CompactsForAborted`."""
 
     def last_ones(self, batches: Iterable[Batch]) -> dict[str | None, int]:
         return {key: offset for batch in batches for offset, key in enumerate(batch.keys, batch.first)}
@@ -181,7 +181,7 @@ class CompactsForAborted(Broker):
 
 
 class RevivesDeletedPartition(Partition):
-    """The partition of that mutant."""
+    """The partition of `RevivesDeleted`."""
 
     def has_removed(self, end: int, epoch: int, *, buried: int, settled: int) -> bool:
         return super().has_removed(end, epoch, buried=self.removed.buried, settled=settled)
@@ -194,7 +194,7 @@ class RevivesDeleted(Broker):
 
 
 class ForgetsProducers(Broker):
-    """Forgets producers within the time in which they may write a batch again: it is there twice."""
+    """Forgets producers while they may still resend a batch: the batch is duplicated."""
 
     def start(self) -> None:
         super().start()
@@ -202,7 +202,7 @@ class ForgetsProducers(Broker):
 
 
 class PassesRefusalOn(Sender):
-    """Tells its client that the log refused a record, and writes that of the request's second copy (a phantom)."""
+    """Reports to its client that the log refused a record, then writes it for the request's second copy (a phantom)."""
 
     engine_type = RunsEveryCopy
     quick: ClassVar = {}
@@ -236,7 +236,7 @@ BROKER: dict[str, type[Actor]] = {
 SEQUENCE, EFFECT = "one sequence for each partition", "one effect for each message"
 SPLITBRAIN = "this log, until it was noticed"
 
-# `hunt-worker` finds those that need transactions within hundreds of runs, `hunt-broker` the hunted ones.
+# `hunt-broker` finds the hunted mutants; `hunt-worker` finds those that need transactions, within hundreds of runs.
 BROKER_FACTS = {
     "answers-alone": Fact(EFFECT, "general knowledge"),
     "trusts-low-mark": Fact(SEQUENCE, "Kafka, issue 7128", hunted=False),

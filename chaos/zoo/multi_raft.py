@@ -1,4 +1,4 @@
-"""Wrong systems of many Raft groups: they lose data in splits, mergers and moves, or in what groups share."""
+"""Mutants of multi-Raft that lose data in splits, merges and moves, or in state that groups share."""
 
 from typing import Any
 
@@ -18,20 +18,20 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class SplitForgetsAnswersMachine(RangeMachine):
-    """The state machine of that mutant."""
+    """The state machine of `SplitForgetsAnswers`."""
 
     def sessions_from_now(self) -> tuple[Item, ...]:
         return ()
 
 
 class SplitForgetsAnswers(MultiRaft):
-    """A new group does not inherit clients' answers: a copy of a command is carried out again (exactly once)."""
+    """A new group does not inherit the client sessions: a retried command is applied again (exactly once)."""
 
     machine_type = SplitForgetsAnswersMachine
 
 
 class SplitKeepsKeysMachine(RangeMachine):
-    """The state machine of that mutant."""
+    """The state machine of `SplitKeepsKeys`."""
 
     def split(self, text: str, at: int) -> None:
         end, values = self.end, dict(self.values)
@@ -40,26 +40,26 @@ class SplitKeepsKeysMachine(RangeMachine):
 
 
 class SplitKeepsKeys(MultiRaft):
-    """Keeps answering for the keys that it has passed on: two groups hold the same keys (linearizability)."""
+    """Keeps answering for the keys that it has split off: two groups hold the same keys (linearizability)."""
 
     machine_type = SplitKeepsKeysMachine
 
 
 class MergesWhileOpenMachine(RangeMachine):
-    """The state machine of that mutant."""
+    """The state machine of `MergesWhileOpen`."""
 
     def holds(self, key: str) -> bool:
         return self.first <= key_hash(key) < self.end
 
 
 class MergesWhileOpen(MultiRaft):
-    """Takes commands after it has closed: the group that takes it over gets only the earlier data (lost writes)."""
+    """Accepts commands after closing for a merge: the absorbing group gets only the earlier data (lost writes)."""
 
     machine_type = MergesWhileOpenMachine
 
 
 class AbsorbsTwiceMachine(RangeMachine):
-    """The state machine of that mutant."""
+    """The state machine of `AbsorbsTwice`."""
 
     def absorb(self, text: str, at: int) -> None:
         part = msgspec.json.decode(text, type=Part)
@@ -69,13 +69,13 @@ class AbsorbsTwiceMachine(RangeMachine):
 
 
 class AbsorbsTwice(MultiRaft):
-    """Forgets which groups it has taken over: a late copy brings old values back (linearizability)."""
+    """Forgets which groups it has absorbed: a late copy brings old values back (linearizability)."""
 
     machine_type = AbsorbsTwiceMachine
 
 
 class ReopensFromSnapshotMachine(RangeMachine):
-    """The state machine of that mutant."""
+    """The state machine of `ReopensFromSnapshot`."""
 
     def load(self, items: Any) -> None:
         super().load(items)
@@ -83,26 +83,26 @@ class ReopensFromSnapshotMachine(RangeMachine):
 
 
 class ReopensFromSnapshot(MultiRaft):
-    """A snapshot does not record that the group has closed: restored, it takes commands again (lost writes)."""
+    """A snapshot does not record that the group has closed: restored, it accepts commands again (lost writes)."""
 
     machine_type = ReopensFromSnapshotMachine
 
 
 class ReadsWhatHasMovedReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `ReadsWhatHasMoved`."""
 
     def read_here(self, client: NodeId, command: Command) -> None:
         self.node.send(client, Reply(command.process, command.serial, None, self.machine.peek(command.key)))
 
 
 class ReadsWhatHasMoved(MultiRaft):
-    """Answers reads outside the log for keys that it has passed on: stale or empty values (linearizability)."""
+    """Answers reads outside the log for keys that it has handed over: stale or empty values (linearizability)."""
 
     replica_type = ReadsWhatHasMovedReplica
 
 
 class StrangerStandsReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `StrangerStands`."""
 
     def is_needed(self) -> bool:
         return not self.configuration.voters or super().is_needed()
@@ -115,14 +115,14 @@ class StrangerStands(MultiRaft):
 
 
 class SplitWithLateMembersReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `SplitWithLateMembers`."""
 
     def configuration_at(self, index: int) -> Configuration:
         return self.configuration if self.machine.born or index < self.applied else super().configuration_at(index)
 
 
 class SplitWithLateMembers(MultiRaft):
-    """A new group begins with the present members, not those at its split: its replicas disagree on them (§6)."""
+    """A new group begins with the current members, not those at its split: its replicas disagree on them (§6)."""
 
     replica_type = SplitWithLateMembersReplica
 
@@ -136,12 +136,12 @@ class BeginsWithLess(MultiRaft):
 
 
 class NewGroupVotesAnew(MultiRaft):
-    """Forgets a vote that it gave before its own copy of the split came: two leaders in one term (election safety)."""
+    """Forgets a vote that it cast before it applied the split: two leaders in one term (election safety)."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        known = self.replicas.get(part.range.group)
-        if known is not None and not known.log.last_index:
-            known.term, known.voted_for = 1, None
+        replica = self.replicas.get(part.range.group)
+        if replica is not None and not replica.log.last_index:
+            replica.term, replica.voted_for = 1, None
         super().begin_group(part, configuration, leads=leads)
 
 
@@ -163,9 +163,9 @@ class SplitHidesRot(MultiRaft):
     """Recreates a group whose whole log is corrupted, and forgets what it acknowledged (leader completeness)."""
 
     def begin_group(self, part: Part, configuration: Configuration, *, leads: bool) -> None:
-        known = self.replicas.get(part.range.group)
-        if known is not None and not known.log.last_index:
-            known.rotten = None
+        replica = self.replicas.get(part.range.group)
+        if replica is not None and not replica.log.last_index:
+            replica.rotten = None
         super().begin_group(part, configuration, leads=leads)
 
 
@@ -201,14 +201,14 @@ MULTI_RAFT_FACTS: dict[str, Fact] = {
     "split-keeps-keys": Fact("linearizability", KNOWN),
     "merges-while-open": Fact("linearizability", KNOWN),
     "absorbs-twice": Fact("linearizability", KNOWN, hunted=False),
-    # It takes a leader that began from a snapshot which was made after its group had closed.
+    # Needs a leader that was restored from a snapshot taken after its group had closed.
     "reopens-from-snapshot": Fact("linearizability", KNOWN, hunted=False),
     "reads-what-has-moved": Fact("linearizability", KNOWN),
     "stranger-stands": Fact("leader completeness", COCKROACH),
     "split-with-late-members": Fact("configurations overlap", KNOWN),
     "begins-with-less": Fact("log matching", KNOWN),
     "new-group-votes-anew": Fact("election safety", COCKROACH),
-    "number-comes-again": Fact("state machine safety", SPLITBRAIN, hunted=False),  # it takes `parallel_write`
-    "split-hides-rot": Fact("leader completeness", SPLITBRAIN, hunted=False),  # it takes a fault beyond the model
+    "number-comes-again": Fact("state machine safety", SPLITBRAIN, hunted=False),  # needs `parallel_write`
+    "split-hides-rot": Fact("leader completeness", SPLITBRAIN, hunted=False),  # needs a fault beyond the model
     "one-snapshot-for-all": Fact("linearizability", KNOWN),
 }

@@ -1,4 +1,4 @@
-"""Wrong systems of many Raft groups that lose no data, but leave keys without a server that answers for them."""
+"""Mutants of multi-Raft that lose no data, but leave keys unavailable."""
 
 from typing import Any
 
@@ -18,7 +18,7 @@ from splitbrain.chaos.zoo.multi_raft import SPLITBRAIN
 
 
 class LeavesOthersInError(MultiRaft):
-    """Does not correct a server that asks the wrong group: a merge is retried for ever (liveness)."""
+    """Does not correct a server that contacts the wrong group: a merge is retried for ever (liveness)."""
 
     def set_right(self, asker: NodeId, group: int, place: int) -> Range:
         return self.directory.find(place)
@@ -28,14 +28,14 @@ class KeepsAllCopies(MultiRaft):
     """Forwards every duplicate of a command in search of a leader: messages flood (availability)."""
 
     def route_later(self, client: NodeId, command: Command) -> None:
-        known = self.lost.get((command.process, command.serial))
+        pending = self.lost.get((command.process, command.serial))
         super().route_later(client, command)
-        if known is not None:
-            self.lost[command.process, -len(self.lost)] = known
+        if pending is not None:
+            self.lost[command.process, -len(self.lost)] = pending
 
 
 class SleepsOnOfferReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `SleepsOnOffer`."""
 
     def is_idle(self) -> bool:
         return Sleep.is_idle(self)
@@ -48,20 +48,20 @@ class SleepsOnOffer(MultiRaft):
 
 
 class AbsorbsWhileClosedReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `AbsorbsWhileClosed`."""
 
     def may_absorb(self, offer: Absorb) -> bool:
         return self.machine.end == offer.first
 
 
 class AbsorbsWhileClosed(MultiRaft):
-    """A closed group appends a void entry for each offer of its neighbour, and never makes its own (liveness)."""
+    """A closed group appends a no-op for each merge offer of its neighbour, and never makes its own (liveness)."""
 
     replica_type = AbsorbsWhileClosedReplica
 
 
 class LeaderAloneDismissesReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `LeaderAloneDismisses`."""
 
     def dismiss(self, candidate: NodeId) -> None:
         if self.role == "leader":
@@ -75,7 +75,7 @@ class LeaderAloneDismisses(MultiRaft):
 
 
 class LateDismissalCountsReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `LateDismissalCounts`."""
 
     def on_removed(self, sender: NodeId, told: Removed) -> None:
         super().on_removed(sender, Removed(self.log.last_id))
@@ -88,7 +88,7 @@ class LateDismissalCounts(MultiRaft):
 
 
 class LearnerWaitsReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `LearnerWaits`."""
 
     def on_election(self) -> None:
         Elections.on_election(self)
@@ -101,7 +101,7 @@ class LearnerWaits(MultiRaft):
 
 
 class KeepsReadsReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `KeepsReads`."""
 
     def leave(self) -> None:
         self.is_removed = True
@@ -115,7 +115,7 @@ class KeepsReads(MultiRaft):
 
 
 class RemembersLostOfferReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `RemembersLostOffer`."""
 
     def begin_leading(self) -> None:
         taking = getattr(self, "taking", {})
@@ -130,7 +130,7 @@ class RemembersLostOffer(MultiRaft):
 
 
 class WaitsForLostNewcomerReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `WaitsForLostNewcomer`."""
 
     def replace_missing(self) -> None:
         if self.goal is None:
@@ -144,7 +144,7 @@ class WaitsForLostNewcomer(MultiRaft):
 
 
 class MissesItselfNeighbours(Neighbours):
-    """What a server of that mutant knows of the others."""
+    """The failure detector of `MissesItself`, which monitors its own server like any other."""
 
     def hear(self, server: NodeId, incarnation: int, load: Load) -> bool:
         if server == self.node.id:
@@ -155,7 +155,7 @@ class MissesItselfNeighbours(Neighbours):
 
 
 class MissesItself(MultiRaft):
-    """Counts itself as dead when it hears nothing from itself, and gives its groups away (availability)."""
+    """Counts itself as dead when it gets no message from itself, and gives its groups away (availability)."""
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
@@ -163,7 +163,7 @@ class MissesItself(MultiRaft):
 
 
 class SleeperForgetsLeaderReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `SleeperForgetsLeader`."""
 
     def wake(self, *, is_led: bool = True) -> None:
         super().wake(is_led=False)
@@ -176,7 +176,7 @@ class SleeperForgetsLeader(MultiRaft):
 
 
 class SleepersDoNotCountReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `SleepersDoNotCount`."""
 
     def on_quorum(self) -> None:
         Elections.on_quorum(self)
@@ -189,14 +189,14 @@ class SleepersDoNotCount(MultiRaft):
 
 
 class NewGroupWaitsReplica(Replica):
-    """The replicas of that mutant."""
+    """The replica of `NewGroupWaits`."""
 
     def start(self) -> None:
         Raft.start(self)
 
 
 class NewGroupWaits(MultiRaft):
-    """Refuses its vote to a new group's first leader, as if it had just heard another leader (availability)."""
+    """Refuses its vote to a new group's first leader, as if it had just heard from another leader (availability)."""
 
     replica_type = NewGroupWaitsReplica
 

@@ -11,8 +11,8 @@ from splitbrain.actors.protocols.raft.settings import RaftSettings
 class Use(NamedTuple):
     """The settings and faults of a run."""
 
-    settings: Any  # the system's
-    faults: Mapping[str, Collection[str]]  # kind in its schedule -> which of its settings some step gives
+    settings: Any  # the system's settings
+    faults: Mapping[str, Collection[str]]  # each kind of fault in the schedule -> the keys that its steps set
     duration_ns: int
     servers: int
 
@@ -25,17 +25,17 @@ NO_CUTS = frozenset(("crash", "restart", "delay"))
 
 
 class Need(NamedTuple):
-    """One condition, in the words of a file, with a test whether a run meets it."""
+    """A precondition of a mutant: its text as an experiment file would put it, and a predicate over the run."""
 
     text: str
     is_met: Met
 
 
-def _even(settings: DynamoSettings, _: Use) -> bool:
+def _has_no_majority(settings: DynamoSettings, _: Use) -> bool:
     return settings.n % 2 == 0 or {settings.r, settings.w} != {"quorum"}
 
 
-def _learners(settings: RaftSettings, use: Use) -> bool:
+def _has_learners(settings: RaftSettings, use: Use) -> bool:
     return settings.learners > 0 or "members" in use.faults
 
 
@@ -55,17 +55,17 @@ def _merges_compacted(settings: MultiRaftSettings, _: Use) -> bool:
     return settings.merge_keys is not None and settings.snapshot_every is not None
 
 
-def _bounded(settings: RaftSettings, _: Use) -> bool:
+def _bounds_staleness(settings: RaftSettings, _: Use) -> bool:
     return settings.reads == "stale" and settings.staleness_ns is not None
 
 
 def _level(*levels: str) -> Need:
-    """A transactional store at one of these levels of isolation."""
+    """The need for one of these isolation levels."""
     return Need(f"level: {' or '.join(levels)}", lambda settings, _: settings.level in levels)
 
 
 def _stamps(clock: str) -> Need:
-    """A store whose stamps come from this clock."""
+    """The need for timestamps from this kind of clock."""
     return Need(f"stamps: {clock}", lambda settings, _: settings.stamps == clock)
 
 
@@ -144,7 +144,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "counts-own-unsaved": Need("parallel_write: true", lambda settings, _: settings.parallel_write),
         "no-check-quorum": Need("check_quorum: true", lambda settings, _: settings.check_quorum),
         "leader-grants-pre-votes": Need("pre_vote: true", lambda settings, _: settings.is_sticky),
-        "learners-count": Need("learners: 1, or a fault `members` in chaos", _learners),
+        "learners-count": Need("learners: 1, or a fault `members` in chaos", _has_learners),
         "blind-append-after-snapshot": COMPACTED,
         "snapshot-lowers-term": COMPACTED,
         "change-before-own-commit": MEMBERS,
@@ -179,7 +179,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "answers-before-restored": STALE,
         "forgets-what-rotted": STALE,
         "waits-for-who-left": MEMBERS,
-        "fresh-by-hearsay": Need("reads: stale, and a bound on staleness", _bounded),
+        "fresh-by-hearsay": Need("reads: stale, and a bound on staleness", _bounds_staleness),
     },
     "dynamo": {
         "helper-forgets": Need("detector: swim", lambda settings, _: settings.detector == "swim"),
@@ -187,7 +187,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "burst-shortens-intervals": PHI,
         "blames-others": PHI,
         "dead-by-hearsay": PHI,
-        "overlap-without-one": Need("n: 2 or n: 4, where half is no majority", _even),
+        "overlap-without-one": Need("n: 2 or n: 4, where half is no majority", _has_no_majority),
         "context-dropped": SIBLINGS,
         "reply-covers-unseen": SIBLINGS,
         "wall-clock-decides": SIBLINGS,
@@ -280,7 +280,7 @@ NEEDS: dict[str, dict[str, Need]] = {
 
 
 def lacking(system: str, use: Use) -> str | None:
-    """The need that a file's mutant lacks, so that it behaves like correct code; None if there is none."""
+    """The text of the need that the run does not meet for its mutant; None if there is no such need."""
     mutant = getattr(use.settings, "mutant", None)
     need = NEEDS.get(system, {}).get(mutant or "")
     return None if need is None or need.is_met(use.settings, use) else need.text

@@ -1,4 +1,4 @@
-"""Wrong cures of overload and of hot keys. Each overrides one thing, and names the property that it breaks."""
+"""Mutants of the mitigations for overload and for hot keys."""
 
 from splitbrain.actors.caller import Slot
 from splitbrain.actors.node import Actor
@@ -16,7 +16,7 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class StaysOpen(Breaker):
-    """The breaker of that mutant."""
+    """A circuit breaker that never closes again."""
 
     def change(self, circuit: Circuit, *, closed: bool, now_ns: int) -> None:
         super().change(circuit, closed=False, now_ns=now_ns)
@@ -29,7 +29,7 @@ class BreakerStaysOpen(Web):
 
 
 class HalfOpenForAll(Breaker):
-    """The breaker of that mutant."""
+    """A circuit breaker that admits every call while it is half-open."""
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
         circuit = self.circuits[service]
@@ -43,7 +43,7 @@ class BreakerOpensWide(Web):
 
 
 class MeasuredAnew(Deadlines):
-    """The deadlines of that mutant."""
+    """Deadline propagation that gives each call its full time-out unless the deadline has passed."""
 
     def time_left_ns(self, service: str, asked: Asked | None, time_ns: int, now_ns: int) -> int:
         return time_ns if super().time_left_ns(service, asked, time_ns, now_ns) > 0 else 0
@@ -56,7 +56,7 @@ class DeadlineMeasuredAnew(Web):
 
 
 class LongestWaitCodel(RequestCodel):
-    """The CoDel of that mutant."""
+    """CoDel that tracks the longest wait of each interval."""
 
     longest_ns = 0
 
@@ -76,7 +76,7 @@ class CodelFearsBursts(Web):
 
 
 class Undrained(ProtectedEngine):
-    """The engine of that mutant."""
+    """An engine that hands out a new retry budget every time."""
 
     def budget_of(self, slot: Slot) -> RetryBudget:
         return RetryBudget(1.0)
@@ -89,7 +89,7 @@ class BudgetNeverSpent(Web):
 
 
 class RefusesCopies(ProtectedEngine):
-    """The engine of that mutant."""
+    """An engine that replies with a definite error when it drops a copy of a request."""
 
     def drop(self, asked: Asked) -> None:
         asked.copies = None
@@ -97,13 +97,13 @@ class RefusesCopies(ProtectedEngine):
 
 
 class RefusesWhatIsDone(Web):
-    """Drops a copy of a request from its queue, and answers that nothing was done: but another copy was."""
+    """Drops a copy of a request from its queue and replies that nothing was done: but another copy was executed."""
 
     engine_type = RefusesCopies
 
 
 class SaltedInSilence(Salted):
-    """The cure of that mutant."""
+    """Key salting that does not notify the key's home shard."""
 
     async def like(self, key: str) -> None:
         if key in self.likes.hot:
@@ -112,7 +112,7 @@ class SaltedInSilence(Salted):
 
 
 class SaltsInSilence(Likes):
-    """Counts a hot key on all shards without notifying its home shard: readers ask only that one."""
+    """Counts a hot key on all shards without notifying its home shard: readers query only that shard."""
 
     hot_key_cures = {**HOT_KEY_CURES, "salt": SaltedInSilence}
 

@@ -1,4 +1,4 @@
-"""Wrong queues: they forget requests or ids too early, so that a message is duplicated."""
+"""Mutants of the queue that forget requests or ids too early, so that a message is duplicated."""
 
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Value
@@ -18,7 +18,7 @@ class ForgetsClients(Queue):
 
 
 class ForgetsIds(Queue):
-    """Forgets the ids of messages long before their time is up."""
+    """Forgets the ids of messages long before the deduplication window ends."""
 
     def expired(self, now_ns: int) -> dict[str, Value]:
         self.expire_ns = 0

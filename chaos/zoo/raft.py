@@ -1,4 +1,4 @@
-"""The wrong Rafts by name, each in the file of the part that it breaks, one small change away from the right code."""
+"""The table of Raft mutants, and their facts. The classes are in `raft_*.py`, by the part of Raft that they break."""
 
 from splitbrain.actors.node import Actor
 from splitbrain.chaos.zoo import (

@@ -1,4 +1,4 @@
-"""Wrong Rafts that rely on unsaved or lost data. Each overrides correct code, and names the property that it breaks."""
+"""Raft mutants that rely on unsaved or lost data."""
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.protocols.raft.messages import Appended, TimeoutNow
@@ -9,7 +9,7 @@ class AcknowledgesUnsaved(Raft):
     """Zoo 15. Acknowledges entries before they are on its disk: a loss of power loses a write (leader completeness)."""
 
     def acknowledge(self, leader: NodeId, reply: Appended) -> None:
-        """See `Replication.acknowledge`; this one does not wait."""
+        """Bug: replies without waiting for the disk."""
         self.node.send_unsaved(leader, reply)
 
 
@@ -17,7 +17,7 @@ class CountsOwnUnsaved(Raft):
     """Zoo 15, on the leader's side. Counts its own copy while the disk still writes it (leader completeness)."""
 
     def own_match(self) -> int:
-        """See `Replication.own_match`; this one trusts a write that is still under way."""
+        """Bug: counts entries that are still being written."""
         return self.log.last_index
 
 
@@ -25,7 +25,7 @@ class VotesWithRottenLog(Raft):
     """Votes by a log that was truncated at a corrupted entry, as if it were complete (leader completeness)."""
 
     def lacks_promises(self) -> bool:
-        """See `Elections.lacks_promises`; this one ignores bit rot."""
+        """Bug: ignores bit rot."""
         return False
 
 
@@ -33,6 +33,6 @@ class TakesOverWithRottenLog(Raft):
     """Accepts a leadership transfer though corruption destroyed entries that it acknowledged (leader completeness)."""
 
     def on_timeout_now(self, _: NodeId, request: TimeoutNow) -> None:
-        """See `Transfer.on_timeout_now`; this one does not look at its log."""
+        """Bug: does not check whether its log has lost entries."""
         if request.term == self.term and self.role == "follower" and self.configuration.may_lead(self.node.id):
             self.become_candidate(transfer=True)

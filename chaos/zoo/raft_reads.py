@@ -1,4 +1,4 @@
-"""Wrong Rafts whose reads are stale. Each overrides correct code, and names the property that it breaks."""
+"""Raft mutants whose reads are stale, or never return."""
 
 from splitbrain.actors.client import Command
 from splitbrain.actors.message import NodeId
@@ -9,10 +9,10 @@ from splitbrain.actors.state.configuration import Configuration
 
 
 class LocalRead(Raft):
-    """Zoo 14. A leader answers reads without asking whether it still leads: stale reads (linearizability)."""
+    """Zoo 14. A leader answers reads without confirming that it still leads: stale reads (linearizability)."""
 
     def read(self, client: NodeId, command: Command) -> None:
-        """See `Reads.read`; this one believes that it leads."""
+        """Bug: trusts its own role."""
         if self.role == "leader":
             self.read_here(client, command)
         else:
@@ -23,7 +23,7 @@ class LeaseWithoutMargin(Raft):
     """Zoo 18. A lease that allows for no clock drift: stale reads within the bound on drift (linearizability)."""
 
     def lease_ns(self) -> int:
-        """See `Reads.lease_ns`; this one assumes that all clocks run at one rate."""
+        """Bug: assumes that all clocks run at the same rate."""
         return self.settings.election_timeout_ns[0]
 
 
@@ -31,20 +31,20 @@ class ReadsNumberedAnew(Raft):
     """Numbers its reads from 1 after a restart: a late answer counts for a new one, a stale read (linearizability)."""
 
     def next_read(self) -> int:
-        """See `Reads.next_read`; this one ignores its incarnation."""
+        """Bug: the number leaves out the incarnation."""
         self.reads_asked += 1
         return self.reads_asked
 
 
 class FreshByHearsay(Raft):
-    """Assumes that any leader it hears still leads: reads are older than their bound (bounded staleness)."""
+    """Assumes that any leader it hears from still leads: reads are older than their bound (bounded staleness)."""
 
     def __init__(self, node: Node, settings: RaftSettings) -> None:
         super().__init__(node, settings)
         self.notes_hearing = True
 
     def is_fresh(self, bound_ns: int) -> bool:
-        """See `Reads.is_fresh`; this one needs only a recent message of a leader, and a leader needs nothing."""
+        """Bug: a follower needs only a recent message from a leader, and a leader needs nothing."""
         heard = self.leader is not None and self.node.monotonic_ns() - self.heard_ns <= bound_ns
         return self.role == "leader" or heard
 
@@ -53,7 +53,7 @@ class AnswersBeforeRestored(Raft):
     """Answers stale reads before its state is restored after a restart: values go back in time (monotonic reads)."""
 
     def is_restored(self) -> bool:
-        """See `Reads.is_restored`; this one does not wait."""
+        """Bug: does not wait for the log to be committed again."""
         return True
 
 
@@ -61,7 +61,7 @@ class ForgetsWhatRotted(Raft):
     """Serves stale reads from a log that corruption has shortened: values go back in time (monotonic reads)."""
 
     def start(self) -> None:
-        """See `RaftBase.start`; this one asks the log alone."""
+        """Bug: waits only for the entries that survived, not for those lost to bit rot."""
         super().start()
         self.had = self.log.last_index
 
@@ -70,7 +70,7 @@ class WaitsForWhoLeft(Raft):
     """Keeps reads waiting for a heartbeat answer, though no other server is left (liveness)."""
 
     def use(self, configuration: Configuration) -> None:
-        """See `Membership.use`; this one does not ask again."""
+        """Bug: cancels the timer that would check the pending reads against the new configuration."""
         super().use(configuration)
         self.node.cancel_timer("confirm")
 
@@ -79,12 +79,12 @@ class WaitsForNoLeader(Raft):
     """Keeps reads for a leader's answer that never comes: clients of a removed server keep waiting (liveness)."""
 
     def give_up_reads(self) -> None:
-        """See `Reads.give_up_reads`."""
+        """Bug: never redirects the waiting clients."""
 
 
 class ForgetsWhoReads(Raft):
-    """Forgets the reads that it asked a leader about when the leader changes: clients keep waiting (liveness)."""
+    """Forgets the reads that it forwarded to a leader when the leader changes: clients keep waiting (liveness)."""
 
     def ask_again(self) -> None:
-        """See `Reads.ask_again`; this one leaves that to the clients."""
+        """Bug: drops the reads, and leaves the retry to the clients."""
         self.asked.clear()

@@ -1,4 +1,4 @@
-"""Wrong Rafts that replicate or commit wrongly. Each overrides correct code, and names the property that it breaks."""
+"""Raft mutants with bugs in log replication and commit."""
 
 from typing import ClassVar
 
@@ -15,11 +15,11 @@ class CommitWithoutMajority(Raft):
     """Commits what the leader alone holds: an acknowledged write is lost with its leader (linearizability)."""
 
     def advance_commit(self) -> None:
-        """See `Replication.advance_commit`; this one needs no other copy."""
+        """Bug: needs no follower's copy."""
         self.commit_up_to(self.log.last_index)
 
     def on_replicate(self) -> None:
-        """See `Replication.on_replicate`; this one commits at once."""
+        """Bug: commits as soon as it has sent the entries."""
         super().on_replicate()
         if self.role == "leader":
             self.advance_commit()
@@ -29,7 +29,7 @@ class CommitsOldTerm(Raft):
     """Zoo 3. Commits an entry of an earlier term by counting its copies (state-machine safety, figure 8)."""
 
     def is_of_own_term(self, index: int) -> bool:
-        """See `Replication.is_of_own_term`; this one counts any."""
+        """Bug: an entry of any term counts."""
         return True
 
 
@@ -37,7 +37,7 @@ class CommitGoesBack(Raft):
     """Zoo 5. A late AppendEntries lowers the commit index (commit safety). Source: SandTable's collection."""
 
     def commit_up_to(self, index: int) -> None:
-        """See `Replication.commit_up_to`; this one believes the last message."""
+        """Bug: follows the last message, even backwards."""
         if index < self.commit:
             self.commit = self.applied = max(index, self.log.start)
         super().commit_up_to(index)
@@ -47,7 +47,7 @@ class MatchGoesBack(Raft):
     """Zoo 6. A late answer lowers a follower's match index (waste; with a commit that follows it, commit safety)."""
 
     def on_appended(self, peer: NodeId, reply: Appended) -> None:
-        """See `Replication.on_appended`; this one believes the last answer."""
+        """Bug: follows the last reply, even backwards."""
         if self.role == "leader" and reply.term == self.term and peer in self.progress:
             follower = self.progress[peer]
             follower.match = min(follower.match, reply.match)
@@ -58,7 +58,7 @@ class TruncatesOnLength(Raft):
     """Zoo 7. Truncates its log after each AppendEntries, even without a conflict (completeness)."""
 
     def take_entries(self, request: AppendEntries) -> None:
-        """See `Replication.take_entries`; this one makes its log as long as the leader's was."""
+        """Bug: truncates the log to the end of the message."""
         super().take_entries(request)
         end = request.previous.index + len(request.entries)
         if request.entries and end < self.log.last_index:
@@ -69,7 +69,7 @@ class CommitStopsAtOldTerm(Raft):
     """Zoo 8. Walks up from its commit index and stops at an entry of an earlier term: no commit ever (liveness)."""
 
     def advance_commit(self) -> None:
-        """See `Replication.advance_commit`; this one looks at each entry on the way."""
+        """Bug: gives up if the first uncommitted entry is of an earlier term."""
         if self.log.term_at(min(self.commit + 1, self.log.last_index)) == self.term:
             super().advance_commit()
 
@@ -78,7 +78,7 @@ class NextNotAboveMatch(Raft):
     """Zoo 13. Lowers a follower's next index to its match index or below: entries are sent again (waste under loss)."""
 
     def on_rejected(self, peer: NodeId, reply: Rejected) -> None:
-        """See `Replication.on_rejected`; this one forgets what it knew."""
+        """Bug: ignores the follower's match index."""
         follower = self.progress.get(peer)
         if follower is not None and reply.term == self.term:
             follower.probe(max(1, min(reply.hint, reply.previous - 1) + 1, self.log.start + 1))
@@ -91,7 +91,7 @@ class Forgetful(KeyValue):
     """A state machine without sessions."""
 
     def apply(self, command: Command, at: int = 0) -> Answer:
-        """See `KeyValue.apply`; this one carries out whatever comes."""
+        """Bug: applies every command, duplicates included."""
         self.sessions.pop(command.process, None)
         return super().apply(command, at)
 
@@ -110,7 +110,7 @@ class RefusesUnasked(Raft):
     """Sends the refusal of a forwarded command straight to the client, which ignores it and waits (liveness)."""
 
     def on_forwarded(self, follower: NodeId, request: Forwarded) -> None:
-        """See `Clients.on_forwarded`; this one leaves the follower out."""
+        """Bug: bypasses the follower that forwarded the command."""
         if self.role == "leader":
             self.propose(request.client, request.command)
         else:

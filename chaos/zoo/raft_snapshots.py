@@ -1,4 +1,4 @@
-"""Wrong Rafts that mishandle compacted logs. Each overrides correct code, and names the property that it breaks."""
+"""Raft mutants that mishandle snapshots and compacted logs."""
 
 import msgspec
 
@@ -17,7 +17,7 @@ class BlindAppendAfterSnapshot(Raft):
     """
 
     def behind_base(self, request: AppendEntries) -> AppendEntries:
-        """See `Replication.behind_base`; this one skips nothing."""
+        """Bug: does not skip the entries that the snapshot covers."""
         return msgspec.structs.replace(request, previous=self.log.base)
 
 
@@ -25,11 +25,11 @@ class EmptyAppendForSnapshot(Raft):
     """Zoo 10. Sends an empty AppendEntries where a snapshot is due, and trusts its commit index (commit safety)."""
 
     def send_snapshot(self, peer: NodeId, follower: Progress) -> None:
-        """See `Snapshots.send_snapshot`; this one has nothing to send."""
+        """Bug: sends an empty AppendEntries instead."""
         self.post(peer, AppendEntries(self.term, BEFORE_FIRST, (), self.commit, self.round))
 
     def new_end(self, request: AppendEntries) -> int:
-        """See `Replication.new_end`; this one takes its whole log for the leader's."""
+        """Bug: assumes that its whole log matches the leader's."""
         return self.log.last_index
 
 
@@ -37,7 +37,7 @@ class SnapshotLowersTerm(Raft):
     """Zoo 11. Takes its term from a snapshot: it may vote again in one that it has voted in (terms only grow)."""
 
     def install(self, snapshot: Snapshot) -> None:
-        """See `Snapshots.install`; this one goes back to the snapshot's term."""
+        """Bug: goes back to the snapshot's term."""
         super().install(snapshot)
         self.term, self.voted_for = snapshot.last.term, None
         self.node.save(term=self.term, voted_for=None)

@@ -1,4 +1,4 @@
-"""Wrong stores in several regions: they lose concurrent changes of other regions, or come back too early."""
+"""Mutants of multi-region stores that lose other regions' concurrent changes, or report healthy too early."""
 
 from collections.abc import Callable
 from typing import Any, ClassVar
@@ -31,11 +31,11 @@ class RemoveForgetsAdds(Carts):
 
     def change(self, key: str, operation: Callable[[Any, Stamp], State]) -> None:
         def covers_too_much(value: Any, now: Stamp) -> State:
-            what = operation(value, now)
-            if not isinstance(what, Dotted) or what.there:
-                return what
+            delta = operation(value, now)
+            if not isinstance(delta, Dotted) or delta.there:
+                return delta
             seen = tuple((replica, count + (replica != now.node)) for replica, count in value.known.vector)
-            return msgspec.structs.replace(what, known=Context(seen))
+            return msgspec.structs.replace(delta, known=Context(seen))
 
         super().change(key, covers_too_much)
 
@@ -70,13 +70,13 @@ class CountsAnew(TypedReplica):
 
 
 class CopiesAnywhere(TypedReplica):
-    """Lets clients send a change again to another region, which may not have heard of it yet: it counts twice."""
+    """Lets clients retry a change in another region, which may not have received it yet: it counts twice."""
 
     client_type = SettlingClient
 
 
 class RefusesWithoutAddress(Browser):
-    """Says that nothing was done, though it has passed the request's first copy on before a restart (a phantom)."""
+    """Replies that nothing was done, though it forwarded the request's first copy before a restart (a phantom)."""
 
     engine_type = IgnoresIncarnations
     quick: ClassVar = {}

@@ -1,4 +1,4 @@
-"""Wrong variants of the small protocols, which use a number again after a restart."""
+"""Mutants of the bully election and of gossip that reuse a number after a restart."""
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.node import Actor
@@ -11,7 +11,7 @@ class RoundsShared(Bully):
     """After a restart continues from the last term that it knew (it may have missed the leader of the next one)."""
 
     def new_series(self, known: int) -> int:
-        """See `Bully.new_series`; this one counts on."""
+        """Bug: continues with the next term."""
         return known + 1
 
 
@@ -23,7 +23,7 @@ class RoundsForgotten(RoundsShared):
 
 
 class VersionsReused(Gossip):
-    """Restarts its version numbers from what it has heard since a crash (two rumours get the same version)."""
+    """Restarts its version numbers from what it has received since a crash (two rumours get the same version)."""
 
     def begin(self, value: Value) -> None:
         self.learn((self.version[0] + 1, self.node.id), value)

@@ -1,4 +1,4 @@
-"""Wrong databases with standbys: they lose what was confirmed, or have two primaries."""
+"""Mutants of databases with standbys that lose acknowledged writes, or have two primaries."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -15,10 +15,10 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class CountsShippedLeading(Leading):
-    """The primary's view in that mutant."""
+    """The primary state of `CountsShipped`."""
 
     def position_of(self, copies: int, own: int) -> int:
-        return sorted((own, *(one.shipped for one in self.standbys.values())), reverse=True)[copies - 1]
+        return sorted((own, *(standby.shipped for standby in self.standbys.values())), reverse=True)[copies - 1]
 
 
 class CountsShipped(LogShipping):
@@ -35,7 +35,7 @@ class AppliesAfterGap(LogShipping):
 
 
 class GoesOnWithoutLease(LogShipping):
-    """Stays the primary until it hears of another one, which may take a long time."""
+    """Stays the primary until it learns of another one, which may take a long time."""
 
     def may_go_on(self) -> bool:
         return self.leading is not None
@@ -64,7 +64,7 @@ class PromotesTwice(Monitor):
 
 
 class PromotesFirst(Monitor):
-    """Promotes the first standby that is heard, though another one may have what this one lacks."""
+    """Promotes the first standby that reports, though another may have entries that this one lacks."""
 
     def is_enough(self, known: Mapping[NodeId, Report], alive: Sequence[NodeId]) -> bool:
         return True
@@ -78,17 +78,17 @@ class CountsTheDeaf(Monitor):
 
 
 class BlamesTheOthers(Monitor):
-    """Counts all servers as dead when it was cut off itself, and promotes the first that it hears again."""
+    """Counts all servers as dead when it was cut off itself, and promotes the first that it reaches again."""
 
     def hear(self, database: str, server: NodeId) -> None:
         self.heard_ns[server] = self.node.monotonic_ns()
 
 
 class TrustsEmptyServer(Monitor):
-    """Lets a primary go on that has lost its disk."""
+    """Keeps a primary that has lost its disk."""
 
     def take_new_disk(self, database: str, server: NodeId, disk: int) -> None:
-        """See `Monitor.take_new_disk`."""
+        """Bug: ignores that the server has a new disk."""
 
 
 LOG_SHIPPING: dict[str, type[Actor]] = {
@@ -109,7 +109,7 @@ MONITOR: dict[str, type[Actor]] = {
 LINEAR = "linearizability"
 SPLITBRAIN = "these standbys, until it was noticed"
 
-# `hunt-standbys` finds those that are hunted within tens of runs.
+# `hunt-standbys` finds the hunted mutants within tens of runs.
 LOG_SHIPPING_FACTS = {
     "counts-shipped": Fact(LINEAR, "general knowledge"),
     "applies-after-gap": Fact(LINEAR, "general knowledge"),

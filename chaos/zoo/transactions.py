@@ -1,4 +1,4 @@
-"""Wrong transactional stores. Each overrides correct code, and names the property that it breaks."""
+"""Mutants of the transactional store: isolation, atomicity, durability and replication."""
 
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.node import Actor, Node
@@ -11,13 +11,13 @@ from splitbrain.chaos.zoo.fact import Fact
 
 
 class ReadLockGivenUp(Transactions):
-    """Gives up the lock of a read once it has read: what was read changes before the end (repeatable reads)."""
+    """Releases a read lock right after the read: the value changes before the transaction ends (repeatable reads)."""
 
     async def read(self, transaction: Transaction, key: str, value: Value) -> Value:
-        found = await super().read(transaction, key, value)
+        result = await super().read(transaction, key, value)
         if self.locks.items.get(key, {}).get(transaction.number) is False:
             self.locks.release_key(transaction.number, key)
-        return found
+        return result
 
 
 class SnapshotMoves(Transactions):
@@ -31,7 +31,7 @@ class LastCommitWins(Transactions):
     """Lets a transaction replace what others have replaced since its snapshot: a lost update (snapshot isolation)."""
 
     def check_unchanged(self, transaction: Transaction, key: str) -> None:
-        """See `Transactions.check_unchanged`."""
+        """Bug: does not check for a write-write conflict."""
 
 
 class SkewAllowed(Transactions):
@@ -85,7 +85,7 @@ class UndoLost(Transactions):
 
 
 class LoggedLater(Transactions):
-    """Writes a commit to the disk together with the next one, and answers before (durability)."""
+    """Writes a commit to the disk together with the next one, and replies before that (durability)."""
 
     def __init__(self, node: Node, settings: TransactionSettings) -> None:
         super().__init__(node, settings)
@@ -105,21 +105,21 @@ class DeadlockUnseen(Transactions):
 
 
 class SharedForUpdate(Transactions):
-    """Gives the lock of `select for update` up at once: two read the same value, and both replace it (lost updates)."""
+    """Releases the lock of `select for update` at once: two transactions replace the same value (lost updates)."""
 
     async def claim(self, transaction: Transaction, key: str, value: Value = None) -> Value:
         return await self.read(transaction, key, value)
 
 
 class _AnswersAtOnce(LeadersNode):
-    """The node of the next mutant's leader."""
+    """A leader's node API that sends replies without waiting for replication."""
 
     def send(self, to: NodeId, message: Message) -> None:
         self.node.send(to, message)
 
 
 class _AnswersAtOnceReplica(Replica):
-    """A server of the next mutant."""
+    """The replica of `ToldAtOnce`."""
 
     node_type = _AnswersAtOnce
 
@@ -131,7 +131,7 @@ class ToldAtOnce(Transactions):
 
 
 class _TooSoonReplica(Replica):
-    """A server of the next mutant."""
+    """The replica of `BeginsTooSoon`."""
 
     def may_begin(self) -> bool:
         return self.raft.role == "leader"
@@ -152,7 +152,7 @@ class ReadsUnconfirmed(Transactions):
 
 
 class CommitsForgotten(Transactions):
-    """With several servers: a new leader refuses a commit that is asked for again, and was done (exactly once)."""
+    """With several servers: a new leader refuses the retry of a commit that has succeeded (exactly once)."""
 
     def recover(self) -> None:
         super().recover()
@@ -198,7 +198,7 @@ TRANSACTIONS_FACTS: dict[str, Fact] = {
     "shared-for-update": Fact("no lost updates", KNOWN),
     "told-at-once": Fact("durability", f"{RAFT}, §5.3"),
     "begins-too-soon": Fact("durability", f"{RAFT}, §8"),
-    # A replaced leader falls silent at its first write, so only clients that never write get its stale answers.
+    # A deposed leader stops replying at its first write, so only read-only clients get its stale replies.
     "reads-unconfirmed": Fact("serializability", f"{RAFT}, §8", hunted=False),
     "commits-forgotten": Fact("atomicity", f"{RAFT}, §8"),
 }

@@ -1,4 +1,4 @@
-"""Wrong workers: records that they pass on in a transaction are duplicated or lost."""
+"""Mutants of the worker that duplicate or lose the records that they forward in a transaction."""
 
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import Value
@@ -10,7 +10,7 @@ from splitbrain.chaos.zoo.log import EFFECT, SPLITBRAIN
 
 
 class LeftoversJoinProducer(Producer):
-    """The producer of that mutant."""
+    """A producer that keeps its unsent records when a transaction aborts."""
 
     def drop(self) -> list[PendingRecord]:
         return []
@@ -19,13 +19,13 @@ class LeftoversJoinProducer(Producer):
         while True:
             try:
                 return await super().begin(number)
-            except Refused as why:
-                if why.error != "aborted":
+            except Refused as refusal:
+                if refusal.error != "aborted":
                     raise
 
 
 class LateSendsJoinProducer(Producer):
-    """The producer of that mutant."""
+    """A producer that looks up the partition before it binds a record to a transaction."""
 
     async def send(self, key: str, value: Value, *, partition: int | None = None) -> tuple[int, int]:
         await self.route.find()
@@ -33,7 +33,7 @@ class LateSendsJoinProducer(Producer):
 
 
 class OpensTwiceProducer(Producer):
-    """The producer of that mutant."""
+    """A producer that does not share an `open` that is already in progress."""
 
     async def open(self) -> None:
         self.opening = None

@@ -1,6 +1,6 @@
-"""A histogram of times in buckets whose width grows with the time, so that a few hundred hold nanoseconds to hours.
+"""A latency histogram whose buckets widen with the value, so that a few hundred span nanoseconds to hours.
 
-Buckets of two histograms merge by adding, so a percentile over many hosts or seconds costs nothing but their counts.
+Histograms merge by adding their counts, so percentiles over many hosts or seconds need no raw samples.
 """
 
 from collections import Counter
@@ -14,23 +14,23 @@ class Buckets:
         self._counts: Counter[int] = Counter()
 
     def add(self, time_ns: int, count: int = 1) -> None:
-        """Count a time, or so many that are the same; a negative one counts as none."""
+        """Count a time `count` times; a negative time counts as 0."""
         shift = time_ns.bit_length() - self._bits
         self._counts[0 if time_ns < 0 else time_ns if shift <= 0 else time_ns >> shift << shift] += count
 
     def merge(self, other: "Buckets") -> None:
-        """Take in what another histogram of as many bits has counted."""
+        """Add the counts of another histogram with the same number of bits."""
         assert self._bits == other._bits
         self._counts.update(other._counts)
 
     def copy(self) -> "Buckets":
-        """Another histogram with the same counts."""
+        """An independent histogram with the same counts."""
         other = Buckets(self._bits)
         other._counts.update(self._counts)
         return other
 
     def since(self, earlier: "Buckets") -> "Buckets":
-        """What was counted since an earlier copy was made."""
+        """A histogram of the times counted since `earlier` was copied from this one."""
         other = Buckets(self._bits)
         other._counts.update({bucket: count - earlier._counts[bucket] for bucket, count in self._counts.items()})
         return other
@@ -39,7 +39,7 @@ class Buckets:
         return sum(self._counts.values())
 
     def percentile_ns(self, per_mille: int) -> int | None:
-        """The lower bound of the bucket that holds the percentile by nearest rank; None without any time.
+        """The lower bound of the bucket that holds the percentile by nearest rank; None if there are no times.
 
         Args:
             per_mille: the share in thousandths: 500 is the median, 990 the 99th percentile.

@@ -25,7 +25,7 @@ Effect: TypeAlias = tuple[NodeId, Message] | Event
 
 NEVER = 1 << 63
 
-WALL_CLOCK_AT_START_NS = 1_700_000_000_000_000_000  # the same in every simulated run, for dates must repeat too
+WALL_CLOCK_AT_START_NS = 1_700_000_000_000_000_000  # the same in every simulated run, so that dates are repeatable too
 
 
 class World(Protocol):
@@ -47,26 +47,26 @@ class World(Protocol):
 
 
 class Nowhere:
-    """The world of a crashed node: it has no timers and no outputs."""
+    """The `World` of a crashed node: it discards all timers, syncs and outputs."""
 
     def __init__(self, world: World) -> None:
         self.now_ns, self.services = world.now_ns, world.services
 
     def push_timer(self, due_ns: int, node: NodeId, name: str) -> None:
-        """See `World.push_timer`."""
+        """A crashed node has no timers."""
 
     def start_sync(self, node: "DrivenNode") -> None:
-        """See `World.start_sync`."""
+        """A crashed node syncs nothing."""
 
     def start_ailing_sync(self, node: "DrivenNode") -> None:
-        """See `World.start_ailing_sync`."""
+        """A crashed node syncs nothing."""
 
     def release(self, node: "DrivenNode", effects: list[Effect]) -> None:
-        """See `World.release`."""
+        """A crashed node sends and emits nothing."""
 
 
 class DrivenNode:
-    """One node from a start to its crash. A restart makes a new one on the same disk."""
+    """One incarnation of a node, from its start to its crash. A restart creates a new one on the same disk."""
 
     __slots__ = (
         "_deadlines",
@@ -116,7 +116,7 @@ class DrivenNode:
         at_once: bool = False,
     ) -> None:
         """Args:
-        at_once: the disk takes no time, so that a sync is part of the step that asks for it.
+        at_once: the disk takes no time, so that a sync completes within the step that saves.
         """
         self.world = world
         self.id = node_id
@@ -129,18 +129,18 @@ class DrivenNode:
         self.gated = False  # messages go to the mailbox first: the node is paused, or has a modelled CPU
         self.serving = False  # no core is idle; a single core works on the first message in the mailbox
         self.at_work: dict[int, tuple[int, NodeId, Any]] = {}  # the message of each core, if there are several
-        self.mailbox: deque[tuple[int, NodeId, Any]] = deque()  # waiting entries: (kind, sender, what)
+        self.mailbox: deque[tuple[int, NodeId, Any]] = deque()  # waiting heap entries: (kind, sender, payload)
         self.effects: list[Effect] = []  # outputs of handlers since the last `carry_out`
         self.impairments = HEALTHY
         self.at_once = at_once
         self.instant = at_once  # writes are durable at once: no fault slows the disk, and nothing waits for it
-        self.clock: Clock | None = None  # its own clock, once a fault has changed it
-        self.dirty = False  # there are saves, messages sent without waiting for the disk, or an open sync
+        self.clock: Clock | None = None  # None until a fault changes the node's clock
+        self.dirty = False  # there are saves, unsaved sends, or a sync in progress
         self.links: dict[NodeId, Link] = {}  # its links used so far, by receiver; {} if a network card is modelled
         self._seed = seed
         self._streams: dict[str, Random] = {}
         self._deadlines: dict[str, int] = {}
-        self._scheduled: dict[str, int] = {}  # the one wake-up in the loop's heap that counts, by timer
+        self._scheduled: dict[str, int] = {}  # per timer, the time of its valid wake-up in the loop's heap
         self.unsaved: list[Effect] = []
         self.record: list[tuple[Any, ...]] = []
         self._held: deque[tuple[int, list[Effect]]] = deque()  # (mark that must be durable, effects)
@@ -155,19 +155,19 @@ class DrivenNode:
         self.carry_out()
 
     def take_message(self, sender: NodeId, message: Message) -> None:
-        """Run the handler of a message, and the callback."""
+        """Run the handler of a message, then the `look` callback."""
         self.handlers[type(message)](self.actor, sender, message)
         if self.look is not None:
             self.look(self.actor, sender, message)
 
     def take_timer(self, name: str) -> None:
-        """Run the handler of a timer, and the callback."""
+        """Run the handler of a timer, then the `look` callback."""
         self.timers[name](self.actor)
         if self.look is not None:
             self.look(name, self.actor)
 
     def end(self) -> None:
-        """Release the actor, for the node has crashed or the run is over."""
+        """Detach the actor from the loop, because the node has crashed or the run is over."""
         self.world = Nowhere(self.world)
         self.instant = False  # later writes don't reach the disk
         hook_of(self.actor, "crashed")()
@@ -206,10 +206,10 @@ class DrivenNode:
         self.emit(MessageRefused(sender, kind))
 
     def random(self, name: str) -> Random:
-        found = self._streams.get(name)
-        if found is None:
-            found = self._streams[name] = stream(self._seed, "node", self.id, name, self.incarnation)
-        return found
+        generator = self._streams.get(name)
+        if generator is None:
+            generator = self._streams[name] = stream(self._seed, "node", self.id, name, self.incarnation)
+        return generator
 
     def send(self, to: NodeId, message: Message) -> None:
         self.effects.append((to, message))
@@ -266,7 +266,7 @@ class DrivenNode:
         return dict(sorted(self._deadlines.items()))
 
     def timer_due(self, name: str, scheduled_ns: int) -> bool:
-        """Whether the timer fires at this wake-up; a timer that was set later is scheduled again."""
+        """Whether the timer fires at this wake-up. If it has been postponed, schedule a new wake-up."""
         if self._scheduled.get(name) != scheduled_ns:
             return False  # an earlier wake-up has replaced this one
         del self._scheduled[name]
@@ -313,7 +313,7 @@ class DrivenNode:
         return False
 
     def begin_sync(self) -> None:
-        """Begin a sync of the disk, with its faults if it has any."""
+        """Begin a sync, subject to the node's disk faults if it has any."""
         if self.impairments is HEALTHY:
             self.world.start_sync(self)
         else:
@@ -326,7 +326,7 @@ class DrivenNode:
         if self.clock is not None:
             self.clock.change(self.world.now_ns, impairments)
         self.impairments = HEALTHY if impairments == HEALTHY else impairments
-        self._look_at_disk()
+        self._update_instant()
         if self.disk.asked > self.disk.durable and not self.disk.syncing:
             self.begin_sync()
 
@@ -336,7 +336,7 @@ class DrivenNode:
             self.world.release(self, effects)
 
     def end_sync(self, mark: int) -> list[list[Effect]]:
-        """The same for a fast loop, which releases the returned effects itself."""
+        """Like `sync_done`, but return the effects: a fast loop releases them itself."""
         disk, held = self.disk, self._held
         disk.end_sync(mark)
         if disk.asked > mark:
@@ -344,13 +344,13 @@ class DrivenNode:
         else:
             self.dirty = False
             if self.at_once:
-                self._look_at_disk()
+                self._update_instant()
         freed = []
         while held and held[0][0] <= mark:
             freed.append(held.popleft()[1])
         return freed
 
-    def _look_at_disk(self) -> None:
-        """Update `instant`: a disk with open syncs ends them first."""
+    def _update_instant(self) -> None:
+        """Update `instant`, which stays False until all pending records are durable."""
         disk = self.disk
         self.instant = self.at_once and self.impairments is HEALTHY and not disk.syncing and disk.asked == disk.durable

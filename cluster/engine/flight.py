@@ -1,12 +1,12 @@
 """The flight recorder's journal: the inputs and outputs of each node of a host, in order.
 
-An actor is a function of its settings, its disk, the seed and its inputs. So a real run can be repeated from each
-message and timer with the time at which it was handled (the clock stands still meanwhile, and random draws come from
-seeded streams), the end of each sync, the node's impairments, and the times at which its effects were carried out. The
-messages, events and records that the node made are there too, for comparison with a replay.
+An actor is a function of its settings, its disk, the seed and its inputs. So a real run can be replayed from these
+inputs: each message and timer with the time at which it was handled (the clock is frozen during a handler, and random
+draws come from seeded streams), the end of each sync, the node's impairments, and the times at which its effects were
+carried out. The node's messages, events and disk records are stored too, for comparison with the replay.
 
-A file holds frames, one a turn of the host's loop, written before anything of that turn leaves the host: the length and
-the CRC-32 of a MessagePack list of lines. The reader cuts off what a killed process left half-written at the end.
+A file holds one frame per iteration of the host's loop, written before any output of that iteration leaves the host: a
+length, a CRC-32 and a MessagePack list of lines. The reader ignores a last frame that a killed process left incomplete.
 """
 
 import heapq
@@ -27,7 +27,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 FOLDER, SUFFIX = "inputs", ".flight"
 STARTED, AILS, CARRIED, PAUSED, RESUMED, STOPPED, LEFT, WROTE = range(16, 24)
-"""Beside a message (DELIVER), a timer's wake-up (TIMER) and a sync's end (SYNCED), whose numbers are the loop's."""
+"""The kinds of lines, besides the loop's DELIVER (a message), TIMER (a wake-up) and SYNCED (the end of a sync)."""
 
 EVENT = -1
 """In place of a message's receiver: the output is an event for observers."""
@@ -51,7 +51,7 @@ _ENCODE = msgspec.msgpack.Encoder(order="deterministic").encode
 
 
 class DamagedFlight(Exception):
-    """A frame was changed after it was written. The message has the file and the place."""
+    """A frame was changed after it was written. The message names the file and the offset."""
 
 
 class Line(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -61,9 +61,11 @@ class Line(msgspec.Struct, frozen=True, array_like=True, gc=False):
     node: NodeId
     time_ns: int  # since the start of the run
     content: msgspec.Raw
-    """Of a message (sender, message), of a wake-up (the time it was set for, timer), of a sync its mark, of a start a
-    `Start`, of faults on nodes `NodeImpairments`; of outputs the list of (receiver or EVENT, message or event), or of
-    records."""
+    """The payload, by kind of line.
+
+    DELIVER: (sender, message). TIMER: (the time it was set for, timer). SYNCED: the mark. STARTED: a `Start`.
+    IMPAIRED: `NodeImpairments`. LEFT: a list of (receiver or EVENT, message or event). WROTE: a list of disk records.
+    """
 
 
 class Start(msgspec.Struct, frozen=True):
@@ -83,10 +85,10 @@ class FlightWriter:
     def __init__(self, path: Path) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
         self._file: BinaryIO = path.open("ab", buffering=0)
-        self.lines: list[tuple[int, NodeId, int, Any]] = []  # as `Line`, to be written at the turn's end
+        self.lines: list[tuple[int, NodeId, int, Any]] = []  # shaped like `Line`; written at the next `flush`
 
     def flush(self) -> bytes:
-        """Write the lines of a turn; they survive this process. Returns the written bytes. Raises OSError."""
+        """Write the pending lines as one frame that survives this process. Returns its bytes. Raises OSError."""
         if not self.lines:
             return b""
         data = framed(self.lines)
@@ -100,23 +102,23 @@ class FlightWriter:
 
 
 def written(effects: Iterable[Effect]) -> list[tuple[NodeId, Message | Event]]:
-    """An output of a node as a value for a line."""
+    """Convert effects to the (receiver or EVENT, message or event) pairs that a line stores."""
     return [effect if isinstance(effect, tuple) else (EVENT, effect) for effect in effects]
 
 
 def framed(lines: Any) -> bytes:
-    """Lines as a frame of a file."""
+    """Encode lines as a frame: length, CRC-32 and payload."""
     payload = _ENCODE(lines)
     return _FRAME.pack(len(payload), zlib.crc32(payload)) + payload
 
 
 def encoded(content: Any) -> bytes:
-    """An output, encoded as in a line."""
+    """Encode a value as the content of a line."""
     return _ENCODE(content)
 
 
 def read_flight(path: Path) -> Iterator[Line]:
-    """The lines of a file, as far as it is whole. Raises DamagedFlight for a frame that was changed."""
+    """Yield the lines of a file's complete frames. Raises DamagedFlight for a frame that was changed."""
     data = path.read_bytes()
     at = 0
     while at + _FRAME.size <= len(data):
@@ -134,18 +136,18 @@ def read_flight(path: Path) -> Iterator[Line]:
 
 
 def merged(paths: Sequence[Path], stops: Sequence[tuple[int, NodeId]] = ()) -> Iterator[Line]:
-    """The lines of all files in order of time; those of one file stay in their order.
+    """Merge the lines of all files by time; those of one file keep their order.
 
     Args:
-        stops: the nodes that stopped when their process was killed, with the times: it could not write that itself.
+        stops: (time, node) for each node whose process was killed, and so could not record the stop itself.
 
     Raises: DamagedFlight.
     """
-    return heapq.merge(*(_to_the_end(path, sorted(stops)) for path in paths), key=lambda line: line.time_ns)
+    return heapq.merge(*(_with_stops(path, sorted(stops)) for path in paths), key=lambda line: line.time_ns)
 
 
-def _to_the_end(path: Path, stops: Sequence[tuple[int, NodeId]]) -> Iterator[Line]:
-    """The lines of a file, with the stops of its killed nodes."""
+def _with_stops(path: Path, stops: Sequence[tuple[int, NodeId]]) -> Iterator[Line]:
+    """Yield the lines of a file, then a STOPPED line for each of its nodes that was killed."""
     up: dict[NodeId, int] = {}  # running nodes, with the time of their last line
     for line in read_flight(path):
         up[line.node] = line.time_ns
@@ -154,7 +156,7 @@ def _to_the_end(path: Path, stops: Sequence[tuple[int, NodeId]]) -> Iterator[Lin
         yield line
     last_ns = max(up.values(), default=0)
     ends = [
-        (next((at_ns for at_ns, who in stops if who == node and at_ns >= seen_ns), None), node)
+        (next((at_ns for at_ns, stopped in stops if stopped == node and at_ns >= seen_ns), None), node)
         for node, seen_ns in up.items()
     ]
     for at_ns, node in sorted((max(at_ns, last_ns), node) for at_ns, node in ends if at_ns is not None):
@@ -162,12 +164,12 @@ def _to_the_end(path: Path, stops: Sequence[tuple[int, NodeId]]) -> Iterator[Lin
 
 
 def flights_of(folder: Path) -> list[Path]:
-    """The flight recorder's files of a run, one a process of a host; none if nothing was recorded."""
+    """The flight recorder's files of a run, one per host process; empty if nothing was recorded."""
     return sorted((folder / FOLDER).glob(f"[!.]*{SUFFIX}"))
 
 
 def typed_start(content: msgspec.Raw, kind: type[Actor]) -> Start:
-    """A node's state at its start, its disk's items as the actor's types. Raises msgspec.ValidationError."""
+    """Decode a `Start`, with its disk's items as the actor's types. Raises msgspec.ValidationError."""
     start = msgspec.msgpack.decode(content, type=Start)
     disk = start.disk
     disk.logs = {name: msgspec.convert(items, list[kind.logs[name]]) for name, items in disk.logs.items()}  # type: ignore[name-defined]

@@ -17,7 +17,7 @@ from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.named import named
 from splitbrain.cluster.topology import Topology
 
-SHOWN = 30  # characters of a message's field
+SHOWN = 30  # the longest field value that a report quotes, in characters
 
 Look: TypeAlias = Callable[..., Any]
 """A check, which is given the arguments of the handler that has just run."""
@@ -39,68 +39,68 @@ class InvariantChecker:
         """Check a node that has just started, now and after each of its handlers.
 
         Args:
-            peers: the running actors of its service, kept up to date by the caller; None: they are out of reach.
+            peers: the running actors of its service, kept up to date by the caller; None if they are not accessible.
         """
         kind = type(node.actor)
         if has_invariants(kind):
             has_parts = kind.changed_parts is not Actor.changed_parts
-            look = self._looking_inside(node) if has_parts else self._looking(node, node.actor, peers=peers)
-            look()
-            node.look = look
+            check = self._parts_check(node) if has_parts else self._actor_check(node, node.actor, peers=peers)
+            check()
+            node.look = check
 
-    def _looking_inside(self, node: DrivenNode) -> Look:
-        """The check of an actor with others inside: it looks at those that have changed."""
-        looks: dict[Actor, Look] = {}
+    def _parts_check(self, node: DrivenNode) -> Look:
+        """Build the check for an actor that contains other actors; it checks only the parts that have changed."""
+        part_checks: dict[Actor, Look] = {}
 
-        def look(*given: Any) -> None:
+        def run_checks(*args: Any) -> None:
             for name, part in node.actor.changed_parts().items():
-                if part not in looks:
-                    looks[part] = self._looking(node, part, f" of {name}")
-                looks[part](*given)
+                if part not in part_checks:
+                    part_checks[part] = self._actor_check(node, part, f" of {name}")
+                part_checks[part](*args)
 
-        return look
+        return run_checks
 
-    def _looking(
+    def _actor_check(
         self, node: DrivenNode, actor: Actor, of_whom: str = "", peers: Mapping[NodeId, Actor] | None = None
     ) -> Look:
-        """The check of one incarnation of an actor. It keeps the values that must only grow, and returns them."""
+        """Build the check for one incarnation of an actor. It remembers and returns the values that must only grow."""
         check = hook_of(actor, "check")
         check_with_peers: Callable[..., Any] = actor.check_with_peers
         grows: Callable[[], Mapping[Growing, int]] = hook_of(actor, "grows")
         before: Mapping[Growing, int] = {}
 
-        def look(*given: Any) -> Mapping[Growing, int] | None:
+        def run_checks(*args: Any) -> Mapping[Growing, int] | None:
             nonlocal before
             try:
                 assert check() is not False, "check does not return False"
                 assert peers is None or check_with_peers(peers) is not False, "check_with_peers does not return False"
                 now = grows()
-            except Exception as error:  # a wrong state may break the checks themselves
-                self._report(node.id, _invariant(error), given)
+            except Exception as error:  # a corrupt state may crash the checks themselves
+                self._report(node.id, _invariant(error), args)
                 return None
             if now != before:
                 for name, value in now.items():
                     if value < before.get(name, value):
-                        what = name if isinstance(name, str) else " ".join(map(str, name))
-                        text = f"its {what}{of_whom} only grows, and it went from {before[name]} to {value}"
-                        self._report(node.id, text, given)
+                        label = name if isinstance(name, str) else " ".join(map(str, name))
+                        text = f"its {label}{of_whom} only grows, and it went from {before[name]} to {value}"
+                        self._report(node.id, text, args)
             before = now
             return now
 
         quick_check: Callable[..., Look] | None = type(actor).quick_check
-        return quick_check(actor, peers, look) if self._quick and quick_check is not None else look
+        return quick_check(actor, peers, run_checks) if self._quick and quick_check is not None else run_checks
 
-    def _report(self, node: NodeId, invariant: str, given: tuple[Any, ...]) -> None:
-        """Publish a broken invariant, once for each node and sentence."""
+    def _report(self, node: NodeId, invariant: str, args: tuple[Any, ...]) -> None:
+        """Publish a broken invariant, once per node and text."""
         if (node, invariant) not in self._reported:
             self._reported.add((node, invariant))
-            self._publish(node, InvariantBroken(invariant, self._in_words(*given) if given else ""))
+            self._publish(node, InvariantBroken(invariant, self._describe(*args) if args else ""))
 
-    def _in_words(self, *given: Any) -> str:
-        """A handler's arguments in words: a timer's name, or a message and its sender."""
-        if isinstance(given[0], str):
-            return f"its timer {given[0]}"
-        _, sender, message = given
+    def _describe(self, *args: Any) -> str:
+        """Describe a handler's arguments: a timer's name, or a message and its sender."""
+        if isinstance(args[0], str):
+            return f"its timer {args[0]}"
+        _, sender, message = args
         name = self._name
         fields = (
             (field.name, str(named(getattr(message, field.name), field.type, name))) for field in fields_of(message)

@@ -1,6 +1,6 @@
 """The loop that runs nodes: one heap of due entries, the same for a virtual and for a real clock.
 
-A fabric's loop sets `now_ns`, takes entries off the heap when their time has come and hands them to `handle`. Three
+A fabric's loop sets `now_ns`, takes entries off the heap when their time has come and passes them to `handle`. Three
 methods differ between the fabrics: where a message goes (`forward`), how a sync ends (`start_sync`), and where an event
 is recorded (`publish`).
 """
@@ -43,16 +43,16 @@ from splitbrain.cluster.streams import stream
 
 
 class Loop(Mailboxes):
-    """Runs some of a setup's nodes."""
+    """Runs the nodes of one host, or, in the simulator, all nodes."""
 
     def __init__(self, setup: Setup, host: str) -> None:
         super().__init__(setup)
         self.host = host
-        self.damages: dict[NodeId, Damage] = {}  # damage to disks, done before their nodes start
-        self.syncs_at_once = False  # a sync is part of the step that asks for it
+        self.damages: dict[NodeId, Damage] = {}  # disk damage to apply at each node's next start
+        self.syncs_at_once = False  # a sync completes within the step that saves
         self.sent = self.delivered = 0
-        self.touched: dict[NodeId, DrivenNode] | None = None  # nodes whose effects wait; None: no waiting
-        self.origin_ns = 0  # the clock of the journals at the run's start
+        self.touched: dict[NodeId, DrivenNode] | None = None  # nodes with batched effects; None: not batching
+        self.origin_ns = 0  # the journals' timestamp of the run's start
         self.network = Network(
             setup.topology,
             profile_of(setup.latency),
@@ -70,7 +70,7 @@ class Loop(Mailboxes):
 
     @abstractmethod
     def forward(self, due_ns: int, source: NodeId, target: NodeId, message: Message) -> None:
-        """Bring a message to its receiver's loop, to be delivered at `due_ns`."""
+        """Pass a message to its receiver's loop, to be delivered at `due_ns`."""
 
     @abstractmethod
     def start_sync(self, node: DrivenNode) -> None:
@@ -83,12 +83,12 @@ class Loop(Mailboxes):
         return self.setup.topology.services
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
-        """Start a node, by default on the disk and with the next incarnation that the loop remembers."""
+        """Start a node; by default on its last disk image and with its next incarnation."""
         if incarnation is None:
             incarnation = self._incarnations.get(node_id, -1) + 1
         self._incarnations[node_id] = incarnation
-        found = image if image is not None else self._disks.get(node_id) or Stored()
-        disk = self._disk_of(node_id, incarnation, found)
+        stored = image if image is not None else self._disks.get(node_id) or Stored()
+        disk = self._disk_of(node_id, incarnation, stored)
         spec, topology = self.setup.actors[node_id], self.setup.topology
         node = DrivenNode(
             self,
@@ -109,11 +109,11 @@ class Loop(Mailboxes):
         node.attach(spec.kind.made_for(self.node_api(node), configured(spec.settings, node.impairments)))
 
     def node_api(self, node: DrivenNode) -> Node:
-        """What the actor gets as its node: the node, or the recorder's wrapper if messages are recorded."""
+        """The `Node` that the actor gets: the node itself, or the recorder's wrapper if messages are recorded."""
         return node if self.recorder is None else self.recorder.starts(node, self.now_ns)
 
     def crash(self, node_id: NodeId) -> None:
-        """Drop a node, with its memory and all that it had not sent or synced."""
+        """Drop a node, with its memory and everything that it had not sent or synced."""
         node = self.nodes.pop(node_id, None)
         if node is None:
             return  # it has stopped by itself
@@ -124,33 +124,33 @@ class Loop(Mailboxes):
         self.publish(node_id, NodeStopped())
 
     def disk_left(self, node_id: NodeId) -> Stored:
-        """What a node that is down has on its disk."""
+        """The disk content of a node that is down."""
         return self._disks.get(node_id) or Stored()
 
     def crash_draw(self, node: DrivenNode) -> Random:
         """The stream that decides how many unsynced records the disk of a crashing node keeps."""
         return stream(self.setup.seed, "disk", node.id, node.incarnation)
 
-    # what faults do to nodes and links
+    # faults on nodes and links
 
     def _disk_of(self, node_id: NodeId, incarnation: int, image: Stored) -> Disk:
-        """A node's disk, with what a fault did to it while the node was down."""
+        """Open a node's disk, applying any damage that a fault did while the node was down."""
         damage = self.damages.pop(node_id, None)
         if damage is None:
             return Disk(image)
         draw = stream(self.setup.seed, "damage", node_id, incarnation)
-        done = damage_done(image, damage, draw)
-        if done:
-            apply_record(image, done)
-            self.keep(node_id, done)
+        record = damage_done(image, damage, draw)
+        if record:
+            apply_record(image, record)
+            self.keep(node_id, record)
         return Misread(image, draw) if damage == "misdirected" else Disk(image)
 
     def keep(self, node_id: NodeId, record: Record) -> None:
-        """Make a record durable that no node wrote. The loop's image of the disk has it; a real disk needs it too."""
+        """Persist a record that a fault wrote. Only a loop with real files must act: the disk image already has it."""
         return
 
     def change_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
-        """Impair these nodes like this from now on, through restarts too."""
+        """Set the impairments of these nodes; they persist across restarts."""
         self.impairments.update(impairments)
         for node_id, impaired in impairments.items():
             node = self.nodes.get(node_id)
@@ -161,17 +161,17 @@ class Loop(Mailboxes):
         self.turned_away.clear()
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
-        """Put exactly these rules on the links, and record what the removed ones did."""
+        """Replace the link rules, and record how many messages the removed ones affected."""
         self.network.apply_rules(rules)
         self.record_touched(self.network.settled())
 
     def record_touched(self, counts: Iterable[tuple[int, int]]) -> None:
-        """Record how many messages each fault, by number, has touched since its last `FaultTouched`."""
+        """Record how many messages each fault, by number, has affected since its last `FaultTouched`."""
         for injection, messages in counts:
             self.publish(NOBODY, FaultTouched(injection, messages))
 
     def traffic(self) -> Traffic:
-        """What this loop's nodes sent and received."""
+        """The message counts of this loop's nodes."""
         return Traffic(self.sent, self.dropped, self.delivered, 0)
 
     # the heap
@@ -196,11 +196,11 @@ class Loop(Mailboxes):
             self.publish(node.id, effect)
 
     def hand(self, target: NodeId, message: Message) -> None:
-        """Deliver a message at once that no node sent."""
+        """Deliver a message from outside the cluster at once."""
         self.push(self.now_ns, DELIVER, target, NOBODY, message)
 
     def transmit(self, source: NodeId, target: NodeId, message: Message) -> None:
-        """Send through the link model; to itself: at once, behind what has arrived."""
+        """Send a message through the link model. One to the sender itself is queued at once, behind those now due."""
         self.sent += 1
         if source == target:
             if self.recorder is not None:
@@ -216,7 +216,7 @@ class Loop(Mailboxes):
         self.forward_all(self.network.link(source, target).pass_(leaves_ns, message), source, target, message)
 
     def forward_all(self, dues_ns: tuple[int, ...], source: NodeId, target: NodeId, message: Message) -> None:
-        """Bring a message to its receiver's loop as often as its link says: never, once, or twice."""
+        """Forward a message once per arrival time that its link returned: never, once, or twice."""
         if self.recorder is not None:
             self.recorder.sent(source, target, message, dues_ns=dues_ns, now_ns=self.now_ns)
         if self.network.spoils:
@@ -227,19 +227,19 @@ class Loop(Mailboxes):
             self.forward(due_ns, source, target, message)
 
     def _as_passed(self, source: NodeId, target: NodeId, message: Message) -> Message:
-        """The message that its link has just passed: itself, or a corrupted copy."""
+        """The message that has just passed its link, or a corrupted copy if the link corrupted it."""
         link = self.network.link(source, target)
         draw, link.spoils = link.spoils, None
         return message if draw is None else corrupt(message, draw)
 
-    # what is due
+    # handling due entries
 
     def due_ns(self) -> int:
-        """When the entry in work was due."""
+        """The due time of the entry that is being handled."""
         return self.now_ns
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
-        """Hand one due entry to its node. Returns whether a handler ran."""
+        """Pass one due entry to its node. Returns whether a handler ran."""
         node = self.nodes.get(node_id)
         if node is None:
             self.dropped += kind == DELIVER
@@ -262,18 +262,18 @@ class Loop(Mailboxes):
             return False
         return self._dispatch(node, kind, sender, what)
 
-    def _dispatch(self, node: DrivenNode, kind: int, sender: int, what: Any) -> bool:
+    def _dispatch(self, node: DrivenNode, kind: int, sender: int, payload: Any) -> bool:
         """Let the node's actor handle a message or a timer."""
         recorder = self.recorder
         if kind == DELIVER:
             self.delivered += 1
             if recorder is not None:
-                recorder.handles(node.id, sender, what, now_ns=self.now_ns)
-            node.take_message(sender, what)
-        elif node.timer_due(what, sender):
+                recorder.handles(node.id, sender, payload, now_ns=self.now_ns)
+            node.take_message(sender, payload)
+        elif node.timer_due(payload, sender):
             if recorder is not None:
-                recorder.fires(node.id, what, now_ns=self.now_ns)
-            node.take_timer(what)
+                recorder.fires(node.id, payload, now_ns=self.now_ns)
+            node.take_timer(payload)
         else:
             return False
         if recorder is not None:
@@ -284,9 +284,9 @@ class Loop(Mailboxes):
             self.touched[node.id] = node
         return True
 
-    def _sync_done(self, node: DrivenNode, what: tuple[int, int]) -> bool:
-        """A sync has ended, unless it was an earlier incarnation's."""
-        incarnation, mark = what
+    def _sync_done(self, node: DrivenNode, payload: tuple[int, int]) -> bool:
+        """End a sync, unless it belongs to an earlier incarnation."""
+        incarnation, mark = payload
         if incarnation != node.incarnation:
             return False
         if self.recorder is not None:
@@ -311,7 +311,7 @@ class Loop(Mailboxes):
         return took_ns
 
     def start_ailing_sync(self, node: DrivenNode) -> None:
-        """Begin a sync on a disk with faults: it may fail, lie, tear, or wait until they are over."""
+        """Begin a sync on a faulty disk: it may fail, falsely succeed, tear a write, or stall until the heal."""
         impairments, disk = node.impairments, node.disk
         end_ns = self.now_ns + self.sync_ns(node)
         if impairments.no_writes or (impairments.no_appends and disk.grows()):
@@ -329,16 +329,16 @@ class Loop(Mailboxes):
         else:
             self.start_sync(node)
 
-    def _fail(self, node: DrivenNode, what: tuple[int, str]) -> bool:
-        """The node can't trust its disk any more, and stops."""
-        incarnation, reason = what
+    def _fail(self, node: DrivenNode, payload: tuple[int, str]) -> bool:
+        """Stop a node whose disk has failed: it can't know what the disk holds."""
+        incarnation, reason = payload
         if incarnation != node.incarnation:
             return False
         self.publish(node.id, DiskFailed(reason))
         self.crash(node.id)
         return True
 
-    # a machine that hosts share
+    # callbacks of the `Machine` model
 
     def leave_host(self, letter: Letter) -> None:
         """Put a message on its link when it leaves its host; its delay counts from when it was sent."""
@@ -347,7 +347,7 @@ class Loop(Mailboxes):
         self.forward_all(tuple(max(due_ns, self.now_ns) for due_ns in dues_ns), source, target, message)
 
     def handle_mail(self, node: DrivenNode, count: int) -> None:
-        """Handle `count` entries that wait for a node, then carry out the effects of all of them at once."""
+        """Handle the first `count` entries of a node's mailbox, then carry out all their effects at once."""
         self.touched = {}
         for _ in range(count):
             self._dispatch(node, *node.mailbox.popleft())

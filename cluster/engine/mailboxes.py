@@ -21,16 +21,16 @@ from splitbrain.cluster.models.node_impairments import HEALTHY, NodeImpairments
 
 
 def cpus_of(setup: Setup) -> list[CpuModel | None]:
-    """The model of each node's CPU. Client nodes have none: one stands for many machines."""
+    """The model of each node's CPU. Client nodes have none: each represents many machines."""
     topology = setup.topology
     servers = [setup.cpus.get(topology.service_of(node), setup.cpu) for node in topology.servers]
     return [*servers, *[None] * (len(setup.actors) - len(servers))]
 
 
 class Mailboxes(ABC):
-    """The part of a loop that lets messages wait for nodes, with its clock and its heap."""
+    """The base class of `Loop`: its clock, its heap, and the queueing of messages at paused or busy nodes."""
 
-    # A loop has too many attributes for a shared layout: with all of them in its dict each method call would take 50%
+    # A loop has too many attributes for CPython's key-sharing dict: without these slots each method call would take 50%
     # longer.
     __slots__ = (
         "_busy_ns",
@@ -53,7 +53,7 @@ class Mailboxes(ABC):
         self.now_ns = 0
         self.nodes: dict[NodeId, DrivenNode] = {}
         self.heap: list[Due] = []
-        self.number = count(1).__next__  # entries due at the same moment keep the order in which they were made
+        self.number = count(1).__next__  # breaks ties: entries due at the same time stay in order of creation
         self.impairments: dict[NodeId, NodeImpairments] = {}
         self.dropped = 0
         self.turned_away: Counter[int] = Counter()  # dropped messages, by the fault that limited the mailbox
@@ -68,7 +68,7 @@ class Mailboxes(ABC):
         """Write an event to the journal, and pass it to observers."""
 
     @abstractmethod
-    def _dispatch(self, node: DrivenNode, kind: int, sender: int, what: Any) -> bool:
+    def _dispatch(self, node: DrivenNode, kind: int, sender: int, payload: Any) -> bool:
         """Let the node's actor handle a message or a timer."""
 
     def push(self, due_ns: int, kind: int, node: NodeId, sender: int, what: Any) -> None:
@@ -77,14 +77,14 @@ class Mailboxes(ABC):
     # pauses
 
     def pause(self, node_id: NodeId) -> None:
-        """Close a node's gate."""
+        """Pause a node: its messages and timers go to its mailbox."""
         node = self.nodes.get(node_id)
         if node is not None and not node.paused:
             node.paused = node.gated = True
             self.publish(node_id, NodePaused())
 
     def resume(self, node_id: NodeId) -> None:
-        """Open the gate: handle what has waited, in order of arrival."""
+        """Resume a node, and handle its mailbox in order of arrival."""
         node = self.nodes.get(node_id)
         if node is None or not node.paused:
             return
@@ -98,8 +98,8 @@ class Mailboxes(ABC):
         if self.recorder is not None:
             self.recorder.resumed(node_id, sum(kind == DELIVER for kind, _, _ in node.mailbox))
         due_ns = self.resumed_due_ns()
-        for kind, sender, what in node.mailbox:
-            self.push(due_ns, kind, node_id, sender, what)
+        for kind, sender, payload in node.mailbox:
+            self.push(due_ns, kind, node_id, sender, payload)
         node.mailbox.clear()
 
     def resumed_due_ns(self) -> int:
@@ -113,10 +113,10 @@ class Mailboxes(ABC):
         return self._cpus[node_id] is not None
 
     def regate(self, node: DrivenNode) -> None:
-        """Close or open a node's gate by its pause and its CPU; waiting messages keep their order."""
+        """Update `gated`: whether the node's messages must go through its mailbox, for a pause or for its CPU."""
         node.gated = node.paused or self.has_cpu(node.id) or node.serving
 
-    # the CPU: each core takes one after another
+    # the CPU: each core serves one message at a time
 
     def record_loads(self, *, idle: bool = True) -> None:
         """Record the load of the modelled CPUs since the last call: how long a core was busy, on average.
@@ -124,23 +124,23 @@ class Mailboxes(ABC):
         Args:
             idle: also of CPUs that had no message, so that their next record covers no time before this one.
         """
-        for node, most in enumerate(self._queue_max):
+        for node, longest_queue in enumerate(self._queue_max):
             cpu = self._cpus[node]
-            if most or (idle and node in self.nodes and (cpu is not None or self.machine is not None)):
-                self.publish(node, ServerLoad(self._busy_ns[node] // (1 if cpu is None else cpu.cores), most))
+            if longest_queue or (idle and node in self.nodes and (cpu is not None or self.machine is not None)):
+                self.publish(node, ServerLoad(self._busy_ns[node] // (1 if cpu is None else cpu.cores), longest_queue))
                 self._busy_ns[node] = self._queue_max[node] = 0
 
     def note_work(self, node_id: NodeId, work_ns: int, *, waiting: int) -> None:
-        """Note that a shared core begins with a node's messages."""
+        """Record that a shared core starts on a node's messages."""
         if self.recorder is not None:
             self.recorder.serves(node_id, self.now_ns)
         self._busy_ns[node_id] += work_ns
         self._queue_max[node_id] = max(self._queue_max[node_id], waiting)
 
-    def _queue(self, node: DrivenNode, kind: int, sender: int, what: Any) -> None:
-        """Put a message or a timer into the mailbox, if there is room, and let an idle CPU begin."""
+    def _queue(self, node: DrivenNode, kind: int, sender: int, payload: Any) -> None:
+        """Put a message or a timer into the mailbox if there is room, and start an idle core."""
         if self.machine is not None and kind == TIMER and not node.paused:
-            self._dispatch(node, kind, sender, what)  # costs its host only what it sends
+            self._dispatch(node, kind, sender, payload)  # costs its host only what it sends
             return
         mailbox = node.mailbox
         if kind == DELIVER and node.impairments.inbox and len(mailbox) >= node.impairments.inbox:
@@ -149,55 +149,56 @@ class Mailboxes(ABC):
             if self.recorder is not None:
                 self.recorder.turned_away(node.id)
             return
-        mailbox.append((kind, sender, what))
+        mailbox.append((kind, sender, payload))
         if self._cpus[node.id] is not None:
             self._queue_max[node.id] = max(self._queue_max[node.id], len(mailbox) + len(node.at_work))
         if not node.serving and not node.paused:
             self._serve(node)
 
     def _serve(self, node: DrivenNode) -> None:
-        """Let each idle core begin with a waiting message."""
+        """Start each idle core on a waiting message."""
         due = self._next_served(node)
         while due is not None:
             heapq.heappush(self.heap, due)
             due = None if node.serving else self._next_served(node)
 
     def _next_served(self, node: DrivenNode) -> Due | None:
-        """The time when an idle core, which begins now, has finished the first message in the mailbox.
+        """Start an idle core on the first waiting message. Returns the heap entry for its end, or None.
 
-        Timers before that message are handled at once: they cost nothing. None if no message waits.
+        Timers ahead of that message are handled at once: they cost nothing. Returns None if no message waits, or if a
+        shared `Machine` schedules the work.
         """
         if self.machine is not None:
             self.machine.has_mail(node.id)
             return None
         mailbox = node.mailbox
         while mailbox:
-            kind, sender, what = mailbox[0]
+            kind, sender, payload = mailbox[0]
             if kind == DELIVER:
-                return self._begun(node, what)
+                return self._begun(node, payload)
             mailbox.popleft()
-            self._dispatch(node, kind, sender, what)
-        if self._cpus[node.id] is None:  # others always have a gate
+            self._dispatch(node, kind, sender, payload)
+        if self._cpus[node.id] is None:  # a node with a modelled CPU is always gated
             self.regate(node)
         return None
 
-    def _begun(self, node: DrivenNode, what: Any) -> Due:
-        """Let a core begin with a message. Returns the heap's entry for its end."""
+    def _begun(self, node: DrivenNode, message: Any) -> Due:
+        """Start a core on a message. Returns the heap entry for its end."""
         node_id, cpu, core = node.id, self._cpus[node.id], node.id
         if cpu is None or cpu.cores == 1:
             node.serving = True
-        else:  # its message leaves the mailbox, for another core may finish first
+        else:  # take the message out of the mailbox, since another core may finish first
             core = next(core for core in range(cpu.cores) if core not in node.at_work)
             node.at_work[core] = node.mailbox.popleft()
             node.serving = len(node.at_work) == cpu.cores
         if self.recorder is not None:
             self.recorder.serves(node_id, self.now_ns)
-        service_ns = node.impairments.cpu_extra_ns + (0 if cpu is None else cpu.service_ns(what))
+        service_ns = node.impairments.cpu_extra_ns + (0 if cpu is None else cpu.service_ns(message))
         self._busy_ns[node_id] += service_ns
         return (self.now_ns + service_ns, self.number(), SERVED, node_id, core, node.incarnation)
 
     def _served(self, node: DrivenNode, core: int, *, incarnation: int) -> bool:
-        """A core has finished a message: handle it now, and begin with the next. During a pause the work is lost."""
+        """Handle the message that a core has finished, and start on the next. During a pause the work is lost."""
         if incarnation != node.incarnation:
             return False
         node.serving = False

@@ -29,7 +29,7 @@ from splitbrain.cluster.models.codec import size_bytes
 
 ENDS = (*OF_OPERATIONS, CallBegan, CallEnded)
 """The events at the start and the end of an operation, or of a service's call."""
-LIFE = 1 << 40  # steps of one process of a host; its next process counts from the next multiple
+LIFE = 1 << 40  # step numbers per host process; a restarted process counts from the next multiple
 
 
 class Arrival(msgspec.Struct, frozen=True, gc=False):
@@ -51,7 +51,7 @@ class Asked(msgspec.Struct, frozen=True, gc=False):
 
 
 class MessageRecorder:
-    """Watches the nodes of one loop. Times are ns since the start of the run."""
+    """Records the handler runs and messages of one loop's nodes. Times are ns since the start of the run."""
 
     def __init__(self, journal: Journal, *, origin_ns: int = 0, life: int = 0) -> None:
         self._journal = journal
@@ -60,33 +60,33 @@ class MessageRecorder:
         self._clock: Callable[[], int] | None = None
         self._steps: dict[NodeId, Handled] = {}  # the last handler run of each node
         self._waiting: dict[NodeId, list[Arrival]] = defaultdict(list)
-        self._again: dict[NodeId, int] = {}  # arrivals that a resume has put back into the loop's heap
-        self._asked: dict[NodeId, list[Asked]] = defaultdict(list)
-        self._ends: dict[NodeId, list[OperationSeen]] = defaultdict(list)  # emitted by handlers, not yet by their nodes
+        self._requeued: dict[NodeId, int] = {}  # arrivals that a resume has put back into the loop's heap
+        self._unsent: dict[NodeId, list[Asked]] = defaultdict(list)
+        self._ends: dict[NodeId, list[OperationSeen]] = defaultdict(list)  # emitted, but not yet released
         self._set_by: dict[tuple[NodeId, str], int] = {}  # timer -> the step that set it last
-        self._served_ns: dict[NodeId, int] = {}  # when the node's CPU began with its present message
+        self._served_ns: dict[NodeId, int] = {}  # when the node's CPU started on its current message
         self._syncing_ns: dict[NodeId, int] = {}
 
     def close(self) -> None:
-        """Complete the journal."""
+        """Flush and close the journal."""
         self._journal.close()
 
     def flush(self) -> None:
-        """Write the pending entries: a killed process loses the rest."""
+        """Write the pending entries, which a killed process would lose."""
         self._journal.flush()
 
     def measure_by(self, clock: Callable[[], int]) -> None:
-        """Measure the handlers' time by this clock."""
+        """Measure the duration of handlers with this clock."""
         self._clock = clock
 
-    # what arrives
+    # arrivals
 
     def arrived(self, node: NodeId, arrival: Arrival) -> None:
         """Note a message that arrives, unless it had arrived before and a resume has put it back into the heap."""
-        if self._again.get(node):
-            for known in self._waiting[node]:
-                if known.message is arrival.message and known.sender == arrival.sender:
-                    self._again[node] -= 1
+        if self._requeued.get(node):
+            for earlier in self._waiting[node]:
+                if earlier.message is arrival.message and earlier.sender == arrival.sender:
+                    self._requeued[node] -= 1
                     return
         self._waiting[node].append(arrival)
 
@@ -96,7 +96,7 @@ class MessageRecorder:
 
     def resumed(self, node: NodeId, again: int) -> None:
         """Note that `again` messages, which waited during a pause, will arrive a second time."""
-        self._again[node] = again
+        self._requeued[node] = again
 
     def serves(self, node: NodeId, now_ns: int) -> None:
         """Note that the node's modelled CPU begins with a message."""
@@ -117,10 +117,10 @@ class MessageRecorder:
         """Record a handler run for a message."""
         due_ns = arrived_ns = now_ns
         waiting = self._waiting[node]
-        for place, known in enumerate(waiting):  # nearly always the first: they are handled in order
-            if known.message is message and known.sender == sender:
-                due_ns, arrived_ns = known.due_ns, known.arrived_ns
-                del waiting[place]
+        for index, arrival in enumerate(waiting):  # nearly always the first: they are handled in order
+            if arrival.message is message and arrival.sender == sender:
+                due_ns, arrived_ns = arrival.due_ns, arrival.arrived_ns
+                del waiting[index]
                 break
         served_ns = self._served_ns.pop(node, now_ns)
         kind = type(message).__name__
@@ -151,7 +151,7 @@ class MessageRecorder:
 
     def asks(self, node: DrivenNode, target: NodeId, message: Message) -> None:
         """Note that a handler sends a message."""
-        self._asked[node.id].append(Asked(target, message, self._steps[node.id].step, node.world.now_ns))
+        self._unsent[node.id].append(Asked(target, message, self._steps[node.id].step, node.world.now_ns))
 
     def sets(self, node: NodeId, timer: str) -> None:
         """Note that a handler sets a timer."""
@@ -170,29 +170,29 @@ class MessageRecorder:
             self._write(now_ns, node, self._ends[node].pop(0))
 
     def sent(self, source: NodeId, target: NodeId, message: Message, *, dues_ns: Sequence[int], now_ns: int) -> None:
-        """Record a message when it leaves its node, with its times of arrival."""
-        asked = self._take(source, target, message, now_ns)
+        """Record a message when it leaves its node, with its arrival times."""
+        pending = self._take(source, target, message, now_ns)
         kind, size = type(message).__name__, size_bytes(message)
-        about = MessageSent(target, kind, size, tuple(dues_ns), asked.step, asked.asked_ns, _process(message))
-        self._write(now_ns, source, about)
+        event = MessageSent(target, kind, size, tuple(dues_ns), pending.step, pending.asked_ns, _process(message))
+        self._write(now_ns, source, event)
 
     def sent_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
-        """Record a node's message to itself, once the disk has what it waited for."""
-        asked = self._take(node, node, message, now_ns)
-        self._write(now_ns, node, ToldItself(type(message).__name__, asked.step, asked.asked_ns))
+        """Record a node's message to itself, once the saves before it are durable."""
+        pending = self._take(node, node, message, now_ns)
+        self._write(now_ns, node, ToldItself(type(message).__name__, pending.step, pending.asked_ns))
 
     def _take(self, source: NodeId, target: NodeId, message: Message, now_ns: int) -> Asked:
-        asked = self._asked[source]
-        for place, one in enumerate(asked):  # nearly always the first: messages leave in order
-            if one.message is message and one.target == target:
-                return asked.pop(place)
+        pending = self._unsent[source]
+        for index, send in enumerate(pending):  # nearly always the first: messages leave in order
+            if send.message is message and send.target == target:
+                return pending.pop(index)
         return Asked(target, message, -1, now_ns)
 
     def waited(self, node: DrivenNode, event: Waited) -> None:
         """Record that a request has waited inside its service."""
         self._write(node.world.now_ns, node.id, event)
 
-    # disks, ends
+    # syncs and stops
 
     def sync_begins(self, node: NodeId, now_ns: int) -> None:
         """Note the start of a sync of the node's disk."""
@@ -204,7 +204,15 @@ class MessageRecorder:
 
     def forget(self, node: NodeId) -> None:
         """Drop the notes on a node that has stopped."""
-        of_nodes = (self._steps, self._waiting, self._again, self._asked, self._ends, self._served_ns, self._syncing_ns)
+        of_nodes = (
+            self._steps,
+            self._waiting,
+            self._requeued,
+            self._unsent,
+            self._ends,
+            self._served_ns,
+            self._syncing_ns,
+        )
         for table in of_nodes:
             table.pop(node, None)
         for key in [key for key in self._set_by if key[0] == node]:
@@ -215,7 +223,7 @@ class MessageRecorder:
 
 
 class WitnessedNode:
-    """The node API; it notes each send, timer and event in the recorder first."""
+    """Wraps the node API to report each send, timer and event to the recorder."""
 
     def __init__(self, node: DrivenNode, recorder: MessageRecorder) -> None:
         self._node = node
@@ -245,12 +253,12 @@ class WitnessedNode:
         self._node.emit(event)
 
     def waited(self, process: int, serial: int, what: str, where: str, since_ns: int) -> None:
-        """Note a wait of a request that is over; see `splitbrain.actors.watched_flows`."""
+        """Record that a request has stopped waiting; called by `splitbrain.actors.watched_flows`."""
         self._recorder.waited(self._node, Waited(process, serial, what, where, self.monotonic_ns() - since_ns))
 
 
 def _process(message: Message) -> int:
     """The client process that a message names; -1 if it names none."""
-    about = getattr(message, "command", message)
-    process: int = getattr(about, "process", -1)
+    carrier = getattr(message, "command", message)
+    process: int = getattr(carrier, "process", -1)
     return process

@@ -14,22 +14,22 @@ COUNTED: frozenset[type[Event]] = frozenset({Invoke, Return, RoleChanged, NodeSt
 
 
 class ProgressCounter:
-    """Counts answers and their latencies, and keeps the last leader and the faults in force."""
+    """Counts completed operations and their latencies, and tracks the last leader and the active faults."""
 
     def __init__(self, topology: Topology, duration_ns: int) -> None:
         self._topology = topology
         self._duration_ns = duration_ns
         self._answered = 0
         self._failed = 0
-        self._intended_ns: dict[int, int] = {}  # of the open operation of each process
+        self._intended_ns: dict[int, int] = {}  # intended start of each process's pending operation
         self._latencies = Buckets()
-        self._reported = Buckets()  # the latencies at the last progress
+        self._reported = Buckets()  # the latencies at the last call of `progress`
         self._leader: NodeId | None = None
         self._faults: dict[int, str] = {}
 
     def observe(self, time_ns: int, node: NodeId, event: Event) -> None:
         """Count an event of a node; `time_ns` is since the start."""
-        if type(event) is Invoke:  # the two that come with every operation, before all others
+        if type(event) is Invoke:  # test the two most frequent events first
             self._intended_ns[event.process] = event.intended_ns
         elif type(event) is Return:
             intended_ns = self._intended_ns.pop(event.process, time_ns)

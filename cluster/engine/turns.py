@@ -1,4 +1,4 @@
-"""The names of a heap's entries in a script; see `splitbrain.cluster.steering`."""
+"""Maps a heap entry to the key by which a script names it; see `splitbrain.cluster.steering`."""
 
 from typing import Any
 
@@ -9,12 +9,12 @@ KINDS = {DELIVER: "deliver", TIMER: "timer", SYNCED: "synced", SERVED: "served",
 
 
 def key_of(kind: int, node: NodeId, sender: int, what: Any) -> tuple[str, NodeId, int, str, Any]:
-    """The fields that a heap's entry shares with its turn: kind, node, sender, name, what."""
-    word = KINDS[kind]
+    """The fields that identify a heap entry in a script: (kind, node, sender, name, payload)."""
+    kind_name = KINDS[kind]
     if kind == DELIVER:
-        return word, node, sender, type(what).__name__, None
+        return kind_name, node, sender, type(what).__name__, None
     if kind == TIMER:
-        return word, node, sender, what, None  # the sender's field has the time that it was set for
+        return kind_name, node, sender, what, None  # the sender field holds the time that it was set for
     if kind in (SYNCED, FAIL):
-        return word, node, -1, "", tuple(what[:2])  # without the end on a real disk
-    return word, node, -1, "", what
+        return kind_name, node, -1, "", tuple(what[:2])  # leaves out the end offset that a real disk adds
+    return kind_name, node, -1, "", what

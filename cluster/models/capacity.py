@@ -14,7 +14,7 @@ FORMAT = 2
 
 
 class CapacityError(Exception):
-    """A file is no capacity profile. The message has the file and the remedy."""
+    """A file is not a valid capacity profile. The message names the file and the remedy."""
 
 
 class Cost(msgspec.Struct, frozen=True):
@@ -32,22 +32,22 @@ class MachineModel(msgspec.Struct, frozen=True, kw_only=True):
     """The costs of hosts, in processor time of one core."""
 
     cores: int
-    turn_ns: int = 0  # a turn of the loop: waking up, checking sockets, writing the journal and the disk's log
+    turn_ns: int = 0  # one iteration of the event loop: waking up, polling sockets, writing journal and disk log
     frame_ns: int = 0  # sending or receiving a frame
-    sync_ns: int = 0  # the work for a sync, beside the disk's time
-    wake_ns: int = 0  # until a sleeping host works; uses no processor time
+    sync_ns: int = 0  # the CPU work of a sync, on top of the disk's time
+    wake_ns: int = 0  # latency of waking a sleeping host; uses no processor time
     send: Cost = Cost()  # sending a message to another host
     receive: Cost = Cost()  # receiving one from another host
     handle: Cost = Cost()  # handling any message
 
 
 class Capacity(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """One machine."""
+    """The capacity profile of one machine."""
 
     format: int = FORMAT
     machine: str = ""  # its name, and the date of the measurement
     fsync_ns: int  # the median fdatasync of a small record
-    costs: MachineModel  # of the Ray fabric's hosts; handlers are Raft's
+    costs: MachineModel  # of the Ray fabric's hosts, measured with Raft's handlers
 
 
 def write_capacity(path: Path, capacity: Capacity) -> None:
@@ -57,10 +57,10 @@ def write_capacity(path: Path, capacity: Capacity) -> None:
 
 def read_capacity(path: str | os.PathLike[str]) -> Capacity:
     """Read a profile. Raises CapacityError."""
-    import yaml  # here: few runs have a profile
+    import yaml  # imported late: few runs have a profile
 
-    try:  # not by msgspec.yaml, whose loader in C crashes the process on deeply nested values
-        found = msgspec.convert(yaml.safe_load(Path(path).read_bytes()), Capacity)
+    try:  # not with msgspec.yaml, whose C loader crashes the process on deeply nested values
+        capacity = msgspec.convert(yaml.safe_load(Path(path).read_bytes()), Capacity)
     except OSError as error:
         raise CapacityError(
             f"{path} can't be read: {error.strerror}; `splitbrain calibrate {path}` makes it"
@@ -69,15 +69,15 @@ def read_capacity(path: str | os.PathLike[str]) -> Capacity:
         raise CapacityError(f"{path} is no capacity profile: {error}; `splitbrain calibrate` makes one") from error
     except RecursionError as error:
         raise CapacityError(f"{path} is no capacity profile: its values are nested too deeply") from error
-    if found.format > FORMAT:
-        raise CapacityError(f"{path}: format {found.format} is newer than this splitbrain's ({FORMAT})")
-    if wrong := ", ".join(_impossible(found)):
+    if capacity.format > FORMAT:
+        raise CapacityError(f"{path}: format {capacity.format} is newer than this splitbrain's ({FORMAT})")
+    if wrong := ", ".join(_impossible(capacity)):
         raise CapacityError(f"{path}: no machine has {wrong}; `splitbrain calibrate` measures what this one has")
-    return found
+    return capacity
 
 
 def _impossible(part: Any, path: str = "") -> Iterator[str]:
-    """The impossible numbers, each with its place in the file: a negative cost, or no core."""
+    """Yield "path: value" for each impossible number: a negative or infinite cost, or fewer than one core."""
     for field in part.__struct_fields__:
         value = getattr(part, field)
         if isinstance(value, msgspec.Struct):

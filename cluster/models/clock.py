@@ -1,8 +1,8 @@
-"""A node's two clocks while a fault works on them; a healthy node needs none of this.
+"""A node's wall clock and monotonic clock under a clock fault. A healthy node has no `Clock`.
 
-Both run at the node's own rate, and so do its timers. The wall clock may also have an offset, or stand still. After the
-heal the wall clock is right again, as after a synchronisation; the monotonic one never jumps, and only runs at the
-right rate again.
+Both run at the node's own rate, and so do its timers. The wall clock may also have an offset, or be frozen. After the
+heal the wall clock is correct again, as after a synchronisation; the monotonic clock never jumps, and only returns to
+the correct rate.
 """
 
 from splitbrain.cluster.models.node_impairments import NodeImpairments

@@ -1,7 +1,7 @@
-"""Frames: all messages of one host to another in one turn of its loop, as one MessagePack value.
+"""The wire format between hosts: a frame holds all messages to one host from one loop iteration, as MessagePack.
 
 A frame is a list of (due ns, source, target, message). Decoding checks every value against the message types of the
-run, and refuses a frame if any of it is malformed or no message of this run.
+run, and rejects the frame if any part is malformed or is not a message of this run.
 """
 
 from collections.abc import Iterable
@@ -28,37 +28,37 @@ def size_bytes(message: Message) -> int:
 
 
 class MalformedFrame(ValueError):
-    """Bytes that are no frame of this run."""
+    """Bytes that are not a valid frame of this run."""
 
 
 class Codec:
-    """Frames of the messages that these actors handle, between this many nodes."""
+    """Encodes and decodes frames of the message types that a run's actors handle."""
 
     def __init__(self, kinds: Iterable[type[Actor]], nodes: int) -> None:
         """Args:
-        kinds: what each node runs, in order of ids.
+        kinds: the actor class of each node, in order of ids.
         """
         self._kinds = tuple(kinds)
         handled = (message for actor in self._kinds for message in actor.handlers)
-        every: dict[type[Message], None] = dict.fromkeys((Corrupted, *handled))
+        message_types: dict[type[Message], None] = dict.fromkeys((Corrupted, *handled))
         self._encode = msgspec.msgpack.Encoder(order="deterministic").encode
         due_ns: Any = Annotated[int, msgspec.Meta(ge=0, lt=1 << 62)]  # the compiled heap compares times as C integers
         node: Any = Annotated[int, msgspec.Meta(ge=0, lt=nodes)]
-        by_name = {message.__name__: message for message in every}
-        self._decoders: dict[type[Actor], Any] = {}  # of several systems two may have a message of the same name
-        if len(by_name) < len(every):
+        by_name = {message.__name__: message for message in message_types}
+        self._decoders: dict[type[Actor], Any] = {}  # per receiver, if two systems have message types of the same name
+        if len(by_name) < len(message_types):
             for actor in dict.fromkeys(self._kinds):
-                own = {message.__name__: message for message in actor.handlers}
-                self._decoders[actor] = msgspec.msgpack.Decoder(_union((by_name | own).values())).decode
-        message: Any = msgspec.Raw if self._decoders else _union(every)
+                its_messages = {message.__name__: message for message in actor.handlers}
+                self._decoders[actor] = msgspec.msgpack.Decoder(_union((by_name | its_messages).values())).decode
+        message: Any = msgspec.Raw if self._decoders else _union(message_types)
         self._decode = msgspec.msgpack.Decoder(list[tuple[due_ns, node, node, message]]).decode
 
     def encode(self, letters: list[Letter]) -> bytes:
-        """Encode letters as a frame."""
+        """Encode envelopes as a frame."""
         return self._encode(letters)
 
     def decode(self, frame: bytes | memoryview) -> list[Letter]:
-        """Decode a frame to letters. Raises MalformedFrame."""
+        """Decode a frame to envelopes. Raises MalformedFrame."""
         try:
             letters: list[Letter] = self._decode(frame)
             if self._decoders:
@@ -66,11 +66,11 @@ class Codec:
                     (due_ns, source, target, self._decoders[self._kinds[target]](raw))
                     for due_ns, source, target, raw in letters
                 ]
-        except (ValueError, RecursionError) as error:  # msgspec's own errors, and a name that is no UTF-8
+        except (ValueError, RecursionError) as error:  # msgspec's errors, and a name that is not UTF-8
             raise MalformedFrame(str(error)) from error
         return letters
 
 
 def _union(kinds: Iterable[type[Message]]) -> Any:
-    """A type that is any of these."""
+    """The union of these types."""
     return reduce(or_, kinds)

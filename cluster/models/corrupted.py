@@ -1,8 +1,8 @@
-"""A message corrupted on its way: its bytes with one bit flipped, beside the checksum of the original bytes.
+"""A message corrupted in transit: its bytes with one bit flipped, and the checksum of the original bytes.
 
-Without such a fault messages carry no checksum of ours: the simulator passes them as they are, and on Ray the transport
-protects them (CURVE authenticates each frame). A link with a `corrupt` fault makes a checksum, flips a bit, and sends
-both; the receiver notices the wrong checksum, as with a faulty network card.
+Messages normally carry no checksum: the simulator passes them as objects, and on Ray the transport protects them (CURVE
+authenticates each frame). A link with a `corrupt` fault computes a checksum, flips a bit, and sends both; the receiver
+detects the mismatch, as with a faulty network card.
 """
 
 import zlib
@@ -25,29 +25,29 @@ class Corrupted(Message, frozen=True):
 
 
 def corrupt(message: Message, draw: int) -> Corrupted:
-    """Encode a message and flip a drawn bit."""
+    """Encode a message and flip the bit that the random number `draw` selects."""
     content = bytearray(_ENCODE(message))
     checksum = zlib.crc32(content)
-    place, bit = divmod(draw % (8 * len(content)), 8)
-    content[place] ^= 1 << bit
+    index, bit = divmod(draw % (8 * len(content)), 8)
+    content[index] ^= 1 << bit
     return Corrupted(type(message).__name__, bytes(content), checksum)
 
 
 def is_intact(corrupted: Corrupted) -> bool:
-    """Whether the checksum still fits. CRC-32 detects every single flipped bit, at any length."""
+    """Whether the checksum still matches. CRC-32 detects every single flipped bit, at any length."""
     return zlib.crc32(corrupted.content) == corrupted.checksum
 
 
 def handlers_of(kind: type[Actor]) -> dict[type[Message], Handler]:
-    """An actor's handlers, with one for corrupted messages; one table for each class of actors."""
-    found = _TABLES.get(kind)
-    if found is None:
-        found = _TABLES[kind] = {**kind.handlers, Corrupted: refuse_corrupted}
-    return found
+    """An actor's handler table plus a handler for `Corrupted`; cached per actor class."""
+    table = _TABLES.get(kind)
+    if table is None:
+        table = _TABLES[kind] = {**kind.handlers, Corrupted: refuse_corrupted}
+    return table
 
 
 def refuse_corrupted(actor: Any, sender: NodeId, corrupted: Corrupted) -> None:
-    """Count a message with a wrong checksum; no actor gets it."""
+    """Count a message with a wrong checksum; the actor never sees it."""
     assert not is_intact(corrupted), "a flipped bit that the checksum misses"
     actor.node.refuse(sender, corrupted.kind)
 

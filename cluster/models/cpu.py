@@ -1,7 +1,7 @@
-"""A server's CPU as a model: each core needs a fixed time for each message and for each byte, first come, first served.
+"""A model of a server's CPU: each core takes a fixed time per message and per byte, first come, first served.
 
 Meanwhile new messages wait in the node's mailbox, and so do timers (which cost nothing themselves). So a leader, a hot
-shard or a database saturates as queueing theory says. Client nodes have no such limit: one stands for many machines.
+shard or a database saturates as queueing theory predicts. Client nodes have no limit: each represents many machines.
 """
 
 from typing import Any
@@ -20,8 +20,8 @@ class CpuModel(msgspec.Struct, frozen=True, kw_only=True):
 
     message_ns: int
     byte_ns: int = 0  # of the message's encoded size
-    request_ns: int = 0  # added for a request of a client or another service; answers cost no more than other messages
-    cores: int = 1  # messages that it works on at once
+    request_ns: int = 0  # added for a request from a client or another service, but not for a reply
+    cores: int = 1  # how many messages are served at once
 
     def service_ns(self, message: Any) -> int:
         """The time that a core needs for a message."""

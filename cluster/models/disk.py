@@ -1,7 +1,7 @@
-"""A node's disk as a model: records are written in order, one sync at a time makes all written so far durable.
+"""A model of a node's disk: records are written in order, and a sync makes all records written so far durable.
 
-A record is the tuple of all saves of a node's handlers in one step; it survives whole or not at all. In a crash the
-unsynced records are lost, except a drawn number of the first ones, which may have reached the disk anyway.
+One sync runs at a time. A record is the tuple of all saves of a node's handlers in one step, and is atomic. A crash
+loses the unsynced records, except for a random prefix of them, which may have reached the disk anyway.
 """
 
 from collections.abc import Sequence
@@ -14,28 +14,28 @@ from splitbrain.actors.node import Stored
 
 Record: TypeAlias = tuple[tuple[Any, ...], ...]
 """("save", facts), ("append", log, items), ("cut", log, length) and ("snapshot", state, log, items to drop from its
-front), in the order asked for."""
+front), in the order of the calls."""
 
 FOLD_AT = 32  # durable records that are kept before they are merged into the image, which only a restart reads
 
 
 PLAIN = frozenset((int, str, float, bool, bytes, type(None)))
-"""Types of values that can't change."""
+"""Immutable types."""
 
 
 def unshared(value: Any) -> Any:
-    """The value itself if it can't change, else a copy: only a save may change the disk."""
+    """The value itself if it is immutable, else a deep copy: only a save may change the disk."""
     kind = type(value)
     if kind in PLAIN or (kind is tuple and PLAIN.issuperset(map(type, value))):
         return value
-    config = getattr(kind, "__struct_config__", None)  # of frozen classes the fields are frozen too
+    config = getattr(kind, "__struct_config__", None)  # the fields of frozen structs are assumed to be frozen too
     return value if config is not None and config.frozen else deepcopy(value)
 
 
 def apply_record(image: Stored, record: Record) -> None:
     """Apply one record to the disk's image. Raises ValueError for an unknown instruction."""
     if image.rotten and record and record[0][0] not in ("rot", "torn"):
-        image.rotten.clear()  # the node knew of it since its start, and this whole write is its answer
+        image.rotten.clear()  # the node has known of the rot since its start, and this complete write handles it
     for instruction in record:
         if instruction[0] == "append":  # most are
             _, log, items = instruction
@@ -51,7 +51,7 @@ def apply_record(image: Stored, record: Record) -> None:
                 image.rotten[log] = max(len(items), image.rotten.get(log, 0))
                 del items[at:]
             case ("torn",):
-                pass  # the rest is only half of a record
+                pass  # marks the remaining instructions as half of a record
             case ("wipe",):
                 image.facts.clear()
                 image.logs.clear()
@@ -64,8 +64,11 @@ def apply_record(image: Stored, record: Record) -> None:
 
 
 Damage: TypeAlias = Literal["wiped", "rotten", "misdirected"]
-"""Damage to the disk of a node that is down: all is lost; an item of a log is unreadable, so that its checksum cuts the
-log off there; a read returns another item than the requested one, once."""
+"""Damage to the disk of a node that is down.
+
+wiped: everything is lost. rotten: a log item fails its checksum, which truncates the log there. misdirected: a read
+returns a different item than the requested one, until the next restart.
+"""
 
 
 def damage_done(image: Stored, damage: Damage, draw: Random) -> Record:
@@ -79,7 +82,7 @@ def damage_done(image: Stored, damage: Damage, draw: Random) -> Record:
 
 
 def misdirected(image: Stored, draw: Random) -> Stored:
-    """The content of this disk, with two neighbouring items of a log mixed up."""
+    """A copy of the disk's content in which one random log item is replaced by the item after it."""
     logs = {name: list(items) for name, items in image.logs.items()}
     log = _drawn_log(image, draw)
     if log is not None and len(logs[log]) > 1:
@@ -94,9 +97,10 @@ def _drawn_log(image: Stored, draw: Random) -> str | None:
 
 
 def torn(record: Record) -> Record:
-    """The first half of a record: of its last instruction half the items, or all instructions but the last.
+    """The part of a record that survives a torn write.
 
-    A snapshot is written beside the old one and then replaces it as a whole, so half of such a record is nothing.
+    If the last instruction appends several items, half of them survive; otherwise that instruction is lost. A snapshot
+    is written beside the old one and then replaces it atomically, so nothing of a record with a snapshot survives.
     """
     if any(instruction[0] == "snapshot" for instruction in record):
         return ()
@@ -107,7 +111,7 @@ def torn(record: Record) -> Record:
 
 
 class Disk:
-    """The records written, and those that are durable. Marks count records: 1 is the first."""
+    """A node's written and durable records. A mark is a count of records: mark 1 covers the first."""
 
     __slots__ = ("_folded", "_gap", "_image", "_records", "asked", "durable", "lying", "syncing")
 
@@ -115,8 +119,8 @@ class Disk:
         self.asked = 0
         self.durable = 0
         self.syncing = False
-        self.lying = False  # the present sync writes nothing
-        self._gap = False  # records before the remaining ones are lost for good
+        self.lying = False  # the sync in progress reports success but writes nothing
+        self._gap = False  # an earlier record was lost, so later unsynced ones can't survive a crash
         self._image = image
         self._folded = 0  # the image has the records up to this mark
         self._records: list[Record] = []  # the later records
@@ -128,24 +132,24 @@ class Disk:
         return self.asked
 
     def add(self, log: str, items: Sequence[Any]) -> None:
-        """Append to a log at once, on a disk without delay on which all earlier records are durable."""
+        """Append to a log durably at once. Only for a disk without latency whose earlier records are all durable."""
         if self._records or self._image.rotten:
             self.write_at_once((("append", log, tuple(items)),))
             return
-        found = self._image.logs.get(log)
-        if found is None:
-            found = self._image.logs[log] = []
-        found.extend(items)
+        stored = self._image.logs.get(log)
+        if stored is None:
+            stored = self._image.logs[log] = []
+        stored.extend(items)
 
     def put(self, facts: dict[str, Any]) -> None:
-        """Save facts at once, as `add` does."""
+        """Save facts durably at once, under the same conditions as `add`."""
         if self._records or self._image.rotten:
             self.write_at_once((("save", facts),))
         else:
             self._image.facts.update(facts)
 
     def write_at_once(self, record: Record) -> None:
-        """Write a record at once, on a disk without delay on which all earlier records are durable."""
+        """Write a record durably at once, under the same conditions as `add`."""
         self._fold(self.durable)
         apply_record(self._image, record)
 
@@ -172,7 +176,7 @@ class Disk:
         return any(instruction[0] == "append" for record in self.unsynced() for instruction in record)
 
     def tear(self) -> Record:
-        """Write half of the next record and lose the rest of it, with all that follows. Returns that half."""
+        """Write half of the next record, and lose the rest of it and all later records. Returns the written half."""
         self._fold(self.durable)
         half = torn(self._records[0]) if self._records else ()
         half = (("torn",), *half) if half else ()
@@ -182,7 +186,7 @@ class Disk:
         return half
 
     def _forget(self, mark: int) -> None:
-        """Drop the records of a sync that lied: they are in no file."""
+        """Drop the records of a sync that falsely reported success."""
         self._fold(self.durable)
         del self._records[: mark - self.durable]
         self._folded = mark
@@ -196,9 +200,9 @@ class Disk:
         return Stored(facts, logs, unshared(self._image.snapshot), dict(self._image.rotten))
 
     def crash(self, draw: Random) -> Stored:
-        """The disk's content after a crash: the durable records and a drawn number of the following ones.
+        """The disk's content after a crash: the durable records and a random number of the following ones.
 
-        Those are durable from now on; `unsynced` returns the lost records.
+        The surviving records are durable from now on; `unsynced` returns the lost ones.
         """
         kept = draw.randint(0, self.asked - self.durable)
         self.durable += 0 if self._gap else kept  # after a gap no record can be kept
@@ -215,7 +219,7 @@ class Disk:
 
 
 class Misread(Disk):
-    """A disk whose reads mix up two items of a log, the same two each time; its content is right."""
+    """A disk with intact content whose reads return one wrong log item, the same each time."""
 
     __slots__ = ("_misread",)
 

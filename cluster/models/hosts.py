@@ -15,7 +15,7 @@ CLIENT_HOST = "clients"
 def pack_hosts(topology: Topology, density: int, *, by_region: bool = False) -> dict[str, tuple[NodeId, ...]]:
     """Host name -> its nodes. A host of one server has that server's name; clients share one, or one in each region."""
     hosts: dict[str, tuple[NodeId, ...]] = {}
-    for service in topology.services.values():  # each on its own hosts, so that the end of a host hits only one
+    for service in topology.services.values():  # services share no host, so that killing a host hits only one
         for servers in _by_region(topology, service).values():
             for at in range(0, len(servers), density):
                 nodes = servers[at : at + density]
@@ -34,6 +34,6 @@ def _by_region(topology: Topology, nodes: Sequence[NodeId]) -> dict[str, tuple[N
 
 
 def host_name(topology: Topology, nodes: tuple[NodeId, ...]) -> str:
-    """n1 for one server, n1-n9 for several."""
+    """The name of a host: "n1" for one server, "n1-n9" for several."""
     first, last = topology.name(nodes[0]), topology.name(nodes[-1])
     return first if len(nodes) == 1 else f"{first}-{last}"

@@ -1,9 +1,9 @@
-"""Latency profiles: round trips between regions, read from data files, and the delay tables made of them.
+"""Latency profiles: round trips between regions, read from data files, and the delay tables derived from them.
 
-A one-way trip is base + gamma(shape 2): half the profile's round trip at its median, with the profile's jitter as
-standard deviation. Equal halves are an assumption: published round trips don't show the two directions separately.
-Sometimes a trip takes longer by a spike; the spikes' sizes have a heavy tail (Pareto, index 2). And a route between two
-regions may take a detour for a minute, in one direction, which makes all its trips longer.
+A one-way trip is base + gamma(shape 2): its median is half the profile's round trip, and its standard deviation is the
+profile's jitter. Equal halves are an assumption: published round trips don't show the two directions separately.
+Sometimes a spike is added; the sizes of spikes have a heavy tail (Pareto, index 2). A route between two regions may
+also take a detour for a minute, in one direction, which makes all its trips longer.
 """
 
 from array import array
@@ -38,13 +38,13 @@ class Profile(msgspec.Struct, frozen=True, kw_only=True):
     spike_ms: float = 0.0  # the smallest spike between regions; half of them are above 1.4 times it, 1% above 10 times
     spike_inside_region_ms: float = 0.0
     detour_share: float = 0.0  # share of the minutes in which a route between regions takes a detour
-    detour_stretch: float = 0.0  # by up to this share of the round trip
+    detour_stretch: float = 0.0  # a detour adds up to this share of the round trip
     regions: tuple[str, ...]
     rtt_ms: dict[str, dict[str, float]] = {}
     inside_rtt_ms: dict[str, float] = {}  # by region, if its inner round trip is known; else inside_region_rtt_ms
 
     def trip(self, source: str, target: str, inside_region_rtt_ns: int | None = None) -> "Trip":
-        """The distribution of one-way trips from a region to a region. Raises KeyError for a pair not measured."""
+        """The distribution of one-way trips between two regions. Raises KeyError for a pair that was not measured."""
         if source == target:
             rtt_ns = round(self.inside_ms(source) * 1e6) if inside_region_rtt_ns is None else inside_region_rtt_ns
             deviation_ms, spike_ms = self.jitter_inside_region_ms, self.spike_inside_region_ms
@@ -75,15 +75,15 @@ class Trip(msgspec.Struct, frozen=True, kw_only=True):
 
     base_ns: int
     scale_ns: int
-    spikes_from: int = 1 << 64  # a draw of 64 bits from here on means a spike
+    spikes_from: int = 1 << 64  # a 64-bit draw at or above this adds a spike
     spike_ns: int = 0  # the smallest spike
 
     def table(self) -> tuple[int, ...]:
-        """4,096 delays in ns; an even draw from them has this distribution."""
+        """4,096 delays in ns; a uniform draw from them has this distribution, without the spikes."""
         return _delays(self.base_ns, self.scale_ns)
 
     def packed_table(self) -> "array[int]":
-        """The same in one array, which stays in the processor's cache. All equal trips share it: don't change it."""
+        """`table` as a compact array, which stays in the processor's cache. Equal trips share it: don't change it."""
         return _packed_delays(self.base_ns, self.scale_ns)
 
 
@@ -99,7 +99,7 @@ def _delays(base_ns: int, scale_ns: int) -> tuple[int, ...]:
 
 @cache
 def _gamma2_quantiles() -> tuple[int, ...]:
-    """Shipped as data, for a logarithm's last bit differs between machines."""
+    """The quantiles of gamma(shape 2) in millionths. Read from a file: a logarithm's last bit differs by machine."""
     lines = (PROFILES / "gamma2_quantiles.txt").read_text().split("\n")
     quantiles = tuple(int(line) for line in lines if line and not line.startswith("#"))
     assert len(quantiles) == TABLE_SIZE
@@ -121,7 +121,7 @@ def load_profile(name: str) -> Profile:
     """Read a profile. Raises UnknownProfile."""
     if name not in profile_names():
         raise UnknownProfile(f"no latency profile {name!r}; there are {', '.join(profile_names())}")
-    import yaml  # here: to read a plan takes none
+    import yaml  # imported late: reading a plan needs no YAML
 
     data = yaml.load((PROFILES / f"{name}.yaml").read_text(), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
     return msgspec.convert({**data, "date": str(data["date"])}, Profile, strict=False)

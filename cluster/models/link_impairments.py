@@ -1,6 +1,6 @@
 """The rarer impairments of links: jitter, reordering, corruption, bursts of loss, bandwidth, flapping.
 
-The common cases use up a message's 64 random bits; the ones here use a hash of them, so that no draw shifts.
+Delay, loss and duplication use up a message's 64 random bits. These use a hash of those bits, so no other draw shifts.
 """
 
 from collections.abc import Iterable
@@ -17,29 +17,29 @@ class Passage(NamedTuple):
 
     dropped: bool
     late_ns: int = 0
-    overtaken: bool = False  # it leaves the order of its link
+    overtaken: bool = False  # later messages may overtake it
     touched: bool = False
-    corrupted: bool = False  # a bit of it is flipped on the way
+    corrupted: bool = False  # one of its bits is flipped in transit
 
 
 class LinkImpairments:
     """The rules on one link, combined, with their state between messages."""
 
     def __init__(self, rules: Iterable[LinkRule], before: "LinkImpairments | None") -> None:
-        found = list(rules)
-        self.jitter_ns = sum(rule.jitter_ns for rule in found)
-        self.reorder = round(max(rule.reorder for rule in found) * SHARE)
-        self.reorder_ns = max(rule.reorder_ns for rule in found)
-        self.corrupt = round(max(rule.corrupt for rule in found) * SHARE)
-        self.bytes_s = min((rule.bytes_s for rule in found if rule.bytes_s), default=0.0)
-        self.buffer_ns = _buffer_ns(found)
-        self.flap_ns = min((rule.flap_ns for rule in found if rule.flap_ns), default=0)
-        self.burst_begins, self.burst_ends = _bursts(max(found, key=lambda rule: rule.burst_loss))
+        active = list(rules)
+        self.jitter_ns = sum(rule.jitter_ns for rule in active)
+        self.reorder = round(max(rule.reorder for rule in active) * SHARE)
+        self.reorder_ns = max(rule.reorder_ns for rule in active)
+        self.corrupt = round(max(rule.corrupt for rule in active) * SHARE)
+        self.bytes_s = min((rule.bytes_s for rule in active if rule.bytes_s), default=0.0)
+        self.buffer_ns = _buffer_ns(active)
+        self.flap_ns = min((rule.flap_ns for rule in active if rule.flap_ns), default=0)
+        self.burst_begins, self.burst_ends = _bursts(max(active, key=lambda rule: rule.burst_loss))
         self._bad: bool = before is not None and before._bad  # in a burst
-        self._free_ns: int = before._free_ns if before is not None else 0  # when the line has sent all its messages
+        self._free_ns: int = before._free_ns if before is not None else 0  # when the link has transmitted its backlog
 
     def judge(self, bits: int, now_ns: int, size_bytes: int) -> Passage:
-        """Decide on one message by its random bits."""
+        """Decide the outcome of one message from its random bits."""
         more = _mixed(bits)
         if self._in_burst(more & 0xFFFFF):
             return Passage(dropped=True, touched=True)
@@ -66,30 +66,30 @@ class LinkImpairments:
         return self._bad
 
     def _transmit(self, now_ns: int, size_bytes: int) -> int:
-        """The time that a message waits for the line and is on it."""
+        """Queue a message on a bandwidth-limited link. Returns its queueing plus transmission time in ns."""
         self._free_ns = max(now_ns, self._free_ns) + int(size_bytes * 1e9 / self.bytes_s)
         return self._free_ns - now_ns
 
 
 def impairments_of(rules: tuple[LinkRule, ...], before: LinkImpairments | None) -> LinkImpairments | None:
-    """The impairments of a link by these rules; None if they have none of this kind."""
+    """Combine a link's rules, keeping the state of `before`; None if no rule has one of these impairments."""
     return LinkImpairments(rules, before) if any(map(impairs, rules)) else None
 
 
 def impairs(rule: LinkRule) -> bool:
-    """Whether a rule has an impairment of this kind."""
+    """Whether a rule has any of the impairments of this module."""
     rates = rule.reorder, rule.corrupt, rule.bytes_s, rule.burst_loss
     return any(rates) or rule.jitter_ns > 0 or rule.flap_ns > 0
 
 
 def _buffer_ns(rules: Iterable[LinkRule]) -> int:
-    """The longest possible wait in the buffer, on the slowest line of the rules."""
+    """The longest possible wait in the buffer of any rule that limits bandwidth."""
     slow = [rule for rule in rules if rule.bytes_s]
     return int(max((rule.buffer_bytes / rule.bytes_s for rule in slow), default=0) * 1e9)
 
 
 def _bursts(rule: LinkRule) -> tuple[int, int]:
-    """The chances, of SHARE, that a burst begins and that it ends: so that its share of all messages is the rule's."""
+    """The chances per message, out of SHARE, that a burst begins and that it ends, to give the rule's loss rate."""
     if not rule.burst_loss:
         return 0, SHARE
     ends = 1 / max(1.0, rule.burst_length)
@@ -98,7 +98,7 @@ def _bursts(rule: LinkRule) -> tuple[int, int]:
 
 
 def _mixed(bits: int) -> int:
-    """Make other 64 random bits from these. Source: Steele, Lea, Flood, "Fast splittable PRNGs", 2014 (splitmix64)."""
+    """Derive 64 new random bits with splitmix64. Source: Steele, Lea, Flood, "Fast splittable PRNGs", 2014."""
     bits = (bits + 0x9E3779B97F4A7C15) & _MASK
     bits = ((bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9) & _MASK
     bits = ((bits ^ (bits >> 27)) * 0x94D049BB133111EB) & _MASK

@@ -24,15 +24,15 @@ from splitbrain.cluster.topology import Topology
 SHARE = 1 << 20
 BLOCKS = (1, 3, 12, 64)  # draws at a time, the last size repeated: most links carry little, and large blocks are cheap
 MINUTE_NS = 60_000_000_000
-_PLACE = Struct("<QQQ").pack
+_pack_block_id = Struct("<QQQ").pack
 _LARGEST_DRAW = (1 << 64) - 1
 
 
 class Link:
     """One directed link. `pass_` is called once for each message.
 
-    A fast loop may use its fields: it takes `draws.pop()`, after `refill` if that is empty. For bits below
-    `plain_below` only the delay table and the order matter; for all others it calls `pass_bits`. Compiled loops rely on
+    A fast loop may use the fields directly: it takes `draws.pop()`, after `refill` if that is empty. For a draw below
+    `plain_below` only the delay table and FIFO order matter; for any other it calls `pass_bits`. Compiled loops rely on
     the item types of the arrays `draws` and `table`: see `link.pxi`.
     """
 
@@ -67,7 +67,7 @@ class Link:
         self.table = trip.packed_table()
         self.last_due_ns = 0
         self.detour_ns = 0
-        self.lost = self.held_up = self.doubled = self.impaired = 0  # messages, since the rules were last combined
+        self.lost = self.held_up = self.doubled = self.impaired = 0  # message counts since the last `settle`
         self.spoils: int | None = None  # the draw of the last message, if it arrives corrupted
         self.impairments: LinkImpairments | None = None  # the rarer kinds, besides loss, duplicates and delay
         self.judge(())
@@ -88,11 +88,11 @@ class Link:
         self.plain_below = min(self.trip.spikes_from, _LARGEST_DRAW) if plain else 0
 
     def refill(self) -> "array[int]":
-        """Draw the next block of this link's stream, once `draws` is empty: a hash of (seed, link, block's number)."""
+        """Refill the empty `draws` with the next block of this link's stream: a hash of (seed, link, block number)."""
         number = self._blocks
         self._blocks += 1
         count = BLOCKS[number] if number < len(BLOCKS) else BLOCKS[-1]
-        self.draws.frombytes(shake_128(self._seed + _PLACE(*self._place, number)).digest(8 * count))
+        self.draws.frombytes(shake_128(self._seed + _pack_block_id(*self._place, number)).digest(8 * count))
         if sys.byteorder == "big":
             self.draws.byteswap()
         return self.draws
@@ -102,11 +102,11 @@ class Link:
         return (self.draws or self.refill()).pop()
 
     def pass_(self, now_ns: int, message: Message | None = None) -> tuple[int, ...]:
-        """When a message sent now arrives: never (), once, or twice. Its size counts where bandwidth is bounded."""
+        """The arrival times of a message sent now: none, one or two. Its size matters if bandwidth is limited."""
         return self.pass_bits(self.draw(), now_ns, message)
 
     def pass_bits(self, bits: int, now_ns: int, message: Message | None = None) -> tuple[int, ...]:
-        """When a message sent now with this draw arrives."""
+        """Like `pass_`, with the message's 64 random bits already drawn."""
         if (bits >> 12) & 0xFFFFF < self.loss:
             self.lost += 1
             return ()
@@ -135,28 +135,28 @@ class Link:
         return (due,)
 
     def settle(self) -> Counter[int]:
-        """How many messages each fault's rules dropped, doubled, corrupted or held up since the last call, by fault.
+        """Count by fault the messages that its rules dropped, duplicated, corrupted or delayed since the last call.
 
-        A message that a cut dropped counts for no other fault.
+        A message dropped by a `drop` rule does not count for another fault's loss rate.
         """
         cut = any(rule.drop for rule in self.rules)
-        found: Counter[int] = Counter()
+        counts: Counter[int] = Counter()
         for injection in dict.fromkeys(rule.injection for rule in self.rules):
-            mine = [rule for rule in self.rules if rule.injection == injection]
-            found[injection] += self.lost * any(rule.drop or (rule.loss > 0 and not cut) for rule in mine)
-            found[injection] += self.held_up * any(rule.delay_ns > 0 for rule in mine)
-            found[injection] += self.doubled * any(rule.duplicate > 0 for rule in mine)
-            found[injection] += self.impaired * any(map(impairs, mine))
+            its_rules = [rule for rule in self.rules if rule.injection == injection]
+            counts[injection] += self.lost * any(rule.drop or (rule.loss > 0 and not cut) for rule in its_rules)
+            counts[injection] += self.held_up * any(rule.delay_ns > 0 for rule in its_rules)
+            counts[injection] += self.doubled * any(rule.duplicate > 0 for rule in its_rules)
+            counts[injection] += self.impaired * any(map(impairs, its_rules))
         self.lost = self.held_up = self.doubled = self.impaired = 0
-        return found
+        return counts
 
     def _spike_ns(self, bits: int) -> int:
-        """A Pareto variable with index 2, by its quantile function: the smallest spike over the root of an even draw.
+        """Draw a Pareto variable with index 2 by inversion: the smallest spike over the square root of a uniform draw.
 
-        Roots of integers are the same on any machine.
+        Integer square roots are the same on any machine.
         """
-        even = (_more_bits(bits) >> 44) + 1  # of 1..2^20
-        return self.trip.spike_ns * (1 << 20) // isqrt(even << 20)
+        uniform = (_more_bits(bits) >> 44) + 1  # 1..2^20
+        return self.trip.spike_ns * (1 << 20) // isqrt(uniform << 20)
 
 
 def _more_bits(bits: int) -> int:
@@ -165,7 +165,7 @@ def _more_bits(bits: int) -> int:
 
 
 class Network:
-    """All links, made at first use; each combines its rules once when they change."""
+    """All links, created at first use. A link recombines its rules only when they change."""
 
     def __init__(self, topology: Topology, profile: Profile, *, seed: int, inside_region_rtt_ns: int | None) -> None:
         self._topology = topology
@@ -178,8 +178,8 @@ class Network:
         self._trips: dict[tuple[str, str], Trip] = {}  # by regions
         self._minute = 0
         self._detours: dict[tuple[str, str], int] = {}  # of this minute, by regions
-        self._touched: Counter[int] = Counter()  # messages by injection of a fault
-        self.spoils = False  # whether any link spoils messages
+        self._touched: Counter[int] = Counter()  # affected messages, by the number of the fault
+        self.spoils = False  # whether any rule corrupts messages
 
     def links_from(self, source: NodeId) -> dict[NodeId, Link]:
         """The links of one sender that were used so far, by receiver."""
@@ -197,22 +197,22 @@ class Network:
         return link
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
-        """Put exactly these rules on the links from now on."""
+        """Replace the rules in force with these."""
         self.spoils = any(rule.corrupt for rule in rules)
         self._rules = [(frozenset(rule.sources), frozenset(rule.targets), rule) for rule in rules]
         for source, links in self._links.items():
             for target, link in links.items():
-                over = self._rules_over(source, target)
-                if over != link.rules:
+                link_rules = self._rules_over(source, target)
+                if link_rules != link.rules:
                     self._settle(link)
-                    link.judge(over)
+                    link.judge(link_rules)
 
     def next_detours_ns(self, now_ns: int) -> int | None:
         """When routes may change next; None if they never do."""
         return (now_ns // MINUTE_NS + 1) * MINUTE_NS if self._profile.detour_share else None
 
     def take_detours(self, now_ns: int) -> None:
-        """A new minute has begun: draw for each route whether it takes a detour."""
+        """At the start of a minute, draw again for each route whether it takes a detour."""
         self._minute = now_ns // MINUTE_NS
         self._detours.clear()
         for source, links in self._links.items():
@@ -235,7 +235,7 @@ class Network:
             self._touched += link.settle()
 
     def touched(self) -> list[tuple[int, int]]:
-        """How many messages each fault has affected, those in force included; each message is returned once."""
+        """Drain the counts of affected messages of all faults, active ones included, as (fault number, messages)."""
         for links in self._links.values():
             for link in links.values():
                 self._settle(link)
@@ -244,10 +244,10 @@ class Network:
         return counts
 
     def settled(self) -> list[tuple[int, int]]:
-        """The faults that are no longer on the links, with the messages that each affected; each is returned once."""
-        at_work = {rule.injection for _, _, rule in self._rules}
-        over = sorted(injection for injection in self._touched if injection not in at_work)
-        return [(injection, self._touched.pop(injection)) for injection in over]
+        """Drain the counts of affected messages of the faults that no longer have a rule in force."""
+        active = {rule.injection for _, _, rule in self._rules}
+        ended = sorted(injection for injection in self._touched if injection not in active)
+        return [(injection, self._touched.pop(injection)) for injection in ended]
 
     def _new_link(self, source: NodeId, target: NodeId) -> Link:
         route = self._topology.regions[source], self._topology.regions[target]

@@ -1,6 +1,6 @@
-"""A server's network card as a model: it sends one message after another, at its bandwidth.
+"""A model of a server's network card: it sends one message after another, at its bandwidth.
 
-Only the sending side is modelled, without delays by a receiver's card.
+Only the sending side is modelled: the receiver's card adds no delay.
 """
 
 import msgspec
@@ -20,7 +20,7 @@ class NicModel(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Nics:
-    """The cards of a loop's nodes: the time when each has sent all its messages."""
+    """The cards of a loop's nodes; tracks when each has sent its backlog."""
 
     def __init__(self, model: NicModel) -> None:
         self._model = model

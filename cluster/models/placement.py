@@ -1,9 +1,9 @@
-"""Where the voters of a replicated log should be, and its leader, so that writes take the least time.
+"""Placement of a replicated log's voters and leader in regions, to minimise write latency.
 
 A write goes from the client to the leader and back, and the leader waits for its nearest peers until a majority has it.
-So only the leader and its nearest voters matter, and the best placement for a leader takes the nearest regions.
-Checking one placement per leader therefore finds the same optimum as checking all. It is no bound for protocols that
-relay messages through a third region, or whose followers answer the client.
+So only the leader and its nearest voters matter, and the best placement for a leader uses the nearest regions.
+Checking one placement per leader therefore finds the same optimum as checking all. The result is no lower bound for
+protocols that relay messages through a third region, or whose followers reply to the client.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -17,11 +17,11 @@ RoundTripMs: TypeAlias = Callable[[str, str], float]
 """The time from one region to another and back."""
 
 EARTH_RADIUS_KM = 6371.0
-KM_A_MS = 102.0  # of a round trip: light in fibre goes about 204 km in a millisecond, and has to come back
+KM_A_MS = 102.0  # km of distance per ms of round trip: light in fibre covers about 204 km per ms
 
 
 class Placement(NamedTuple):
-    """Voters, and what writes take. Times leave out disks and machines."""
+    """The regions of the voters, and the resulting write latencies, without disk and CPU time."""
 
     voters: tuple[str, ...]  # regions; the first one's server leads
     commit_ms: float  # from the leader to a majority and back
@@ -47,7 +47,7 @@ def placements(
     for leader in regions:
         nearest = sorted((region for region in regions if region != leader), key=lambda to: round_trip_ms(leader, to))
         chosen = nearest[: voters - 1]
-        needed = voters // 2  # answers, besides the leader's own copy
+        needed = voters // 2  # acknowledgements needed besides the leader's own copy
         commit_ms = round_trip_ms(leader, chosen[needed - 1]) if needed else 0.0
         writes_ms = {client: round_trip_ms(client, leader) + commit_ms for client in clients}
         yield Placement((leader, *chosen), commit_ms, writes_ms)
@@ -66,32 +66,34 @@ def in_one_region(
 def measured(profile: Profile) -> RoundTripMs:
     """The round trips of a profile, as both fabrics emulate them.
 
-    A profile has a value from each end of a link, and they may differ. Each direction takes half of its own.
+    The round trips measured at the two ends may differ. Each direction takes half of its sender's value.
     """
     rtt_ms = profile.rtt_ms
-    return lambda one, other: profile.inside_ms(one) if one == other else (rtt_ms[one][other] + rtt_ms[other][one]) / 2
+    return lambda source, target: (
+        profile.inside_ms(source) if source == target else (rtt_ms[source][target] + rtt_ms[target][source]) / 2
+    )
 
 
 def fibre_floor(one: str, other: str) -> float:
-    """The round trip of light in a fibre along the shortest way on the Earth. Raises KeyError for an unknown place."""
-    return _distance_km(_places()[one], _places()[other]) / KM_A_MS
+    """The round trip in ms of light in a fibre along the great circle. Raises KeyError for an unknown region."""
+    return _distance_km(_coordinates()[one], _coordinates()[other]) / KM_A_MS
 
 
 def has_place(region: str) -> bool:
-    """Whether it is known where a region is."""
-    return region in _places()
+    """Whether a region's coordinates are known."""
+    return region in _coordinates()
 
 
 @cache
-def _places() -> dict[str, tuple[float, float]]:
+def _coordinates() -> dict[str, tuple[float, float]]:
     """Region -> its latitude and longitude, in radians."""
     lines = (line.split() for line in (PROFILES / "places.txt").read_text().splitlines() if not line.startswith("#"))
     return {region: (radians(float(latitude)), radians(float(longitude))) for region, latitude, longitude in lines}
 
 
-def _distance_km(one: tuple[float, float], other: tuple[float, float]) -> float:
-    """Along a great circle (haversine)."""
-    (latitude, longitude), (latitude2, longitude2) = one, other
+def _distance_km(start: tuple[float, float], end: tuple[float, float]) -> float:
+    """The great-circle distance between two (latitude, longitude) pairs, by the haversine formula."""
+    (latitude, longitude), (latitude2, longitude2) = start, end
     height = sin((latitude2 - latitude) / 2) ** 2
     width = cos(latitude) * cos(latitude2) * sin((longitude2 - longitude) / 2) ** 2
     return 2 * EARTH_RADIUS_KM * asin(sqrt(height + width))
