@@ -19,7 +19,7 @@ from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.hosts import pack_hosts
 from splitbrain.cluster.models.link_rule import LinkRule as LinkRule  # imported here for faults, which use both
-from splitbrain.cluster.models.node_impairments import NodeImpairments, together
+from splitbrain.cluster.models.node_impairments import NodeImpairments, combined
 from splitbrain.cluster.topology import Topology
 
 Heal: TypeAlias = Callable[[], None]
@@ -140,7 +140,7 @@ class Control(ABC):
 
     def impairments(self, node: NodeId) -> NodeImpairments:
         """How a node is impaired at present, by all faults together."""
-        return together(self._impairments.get(node, {}).values())
+        return combined(self._impairments.get(node, {}).values())
 
     def ail(self, nodes: Iterable[NodeId], ailment: NodeImpairments) -> Heal:
         """`impair`, by its name in release 0.1."""

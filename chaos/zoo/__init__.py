@@ -114,7 +114,7 @@ def mutant_class(system: str, mutant: str) -> type[Actor]:
     """
     if not is_own(mutant):
         return MUTANTS[system][mutant]
-    kind, right = load_class(mutant), SYSTEMS[system]
-    if not issubclass(kind, right):
-        raise NoSuchClass(f"{mutant}: {kind.__name__} is no subclass of {public_name(right)}")
+    kind, correct = load_class(mutant), SYSTEMS[system]
+    if not issubclass(kind, correct):
+        raise NoSuchClass(f"{mutant}: {kind.__name__} is no subclass of {public_name(correct)}")
     return kind

@@ -125,24 +125,24 @@ SAGA: dict[str, type[Actor]] = {"pivot-forgotten": PivotForgotten, "unanswered-k
 OUTBOX: dict[str, type[Actor]] = {"marked-first": MarkedFirst}
 INBOX: dict[str, type[Actor]] = {"key-in-memory": KeyInMemory}
 
-WHOLE, SEEN, TOLD = "transfers happen as a whole", "no part of a transfer is seen", "one event for each order"
+ATOMIC, ISOLATED, ONE_EVENT = "transfers happen as a whole", "no part of a transfer is seen", "one event for each order"
 KNOWN = "general knowledge"
 R_STAR = "Mohan, Lindsay, Obermarck, Transaction management in R*, 1986"
 
 ACCOUNTS_FACTS = {
-    "lock-released-early": Fact(SEEN, KNOWN, hunted=False),
-    "promise-in-memory": Fact(WHOLE, R_STAR, hunted=False),
-    "end-forgotten": Fact(WHOLE, KNOWN, hunted=False),
-    "undone-twice": Fact(WHOLE, KNOWN, hunted=False),
-    "undone-then-done": Fact(WHOLE, KNOWN, hunted=False),
+    "lock-released-early": Fact(ISOLATED, KNOWN, hunted=False),
+    "promise-in-memory": Fact(ATOMIC, R_STAR, hunted=False),
+    "end-forgotten": Fact(ATOMIC, KNOWN, hunted=False),
+    "undone-twice": Fact(ATOMIC, KNOWN, hunted=False),
+    "undone-then-done": Fact(ATOMIC, KNOWN, hunted=False),
 }
 TWO_PHASE_COMMIT_FACTS = {
-    "decision-forgotten": Fact(WHOLE, R_STAR, hunted=False),
-    "silence-is-yes": Fact(WHOLE, KNOWN, hunted=False),
+    "decision-forgotten": Fact(ATOMIC, R_STAR, hunted=False),
+    "silence-is-yes": Fact(ATOMIC, KNOWN, hunted=False),
 }
 SAGA_FACTS = {
-    "pivot-forgotten": Fact(WHOLE, KNOWN, hunted=False),
-    "unanswered-kept": Fact(WHOLE, KNOWN, hunted=False),
+    "pivot-forgotten": Fact(ATOMIC, KNOWN, hunted=False),
+    "unanswered-kept": Fact(ATOMIC, KNOWN, hunted=False),
 }
-OUTBOX_FACTS = {"marked-first": Fact(TOLD, KNOWN, hunted=False)}
-INBOX_FACTS = {"key-in-memory": Fact(TOLD, KNOWN, hunted=False)}
+OUTBOX_FACTS = {"marked-first": Fact(ONE_EVENT, KNOWN, hunted=False)}
+INBOX_FACTS = {"key-in-memory": Fact(ONE_EVENT, KNOWN, hunted=False)}

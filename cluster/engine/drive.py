@@ -46,7 +46,7 @@ class World(Protocol):
         """Send messages and publish events, in order."""
 
 
-class Nowhere:
+class DetachedWorld:
     """The `World` of a crashed node: it discards all timers, syncs and outputs."""
 
     def __init__(self, world: World) -> None:
@@ -168,7 +168,7 @@ class DrivenNode:
 
     def end(self) -> None:
         """Detach the actor from the loop, because the node has crashed or the run is over."""
-        self.world = Nowhere(self.world)
+        self.world = DetachedWorld(self.world)
         self.instant = False  # later writes don't reach the disk
         hook_of(self.actor, "crashed")()
 

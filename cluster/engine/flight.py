@@ -26,7 +26,7 @@ from splitbrain.cluster.journal import write_whole
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 FOLDER, SUFFIX = "inputs", ".flight"
-STARTED, AILS, CARRIED, PAUSED, RESUMED, STOPPED, LEFT, WROTE = range(16, 24)
+STARTED, IMPAIRED, CARRIED, PAUSED, RESUMED, STOPPED, LEFT, WROTE = range(16, 24)
 """The kinds of lines, besides the loop's DELIVER (a message), TIMER (a wake-up) and SYNCED (the end of a sync)."""
 
 EVENT = -1
@@ -38,7 +38,7 @@ NAMES = {
     TIMER: "timer",
     SYNCED: "synced",
     STARTED: "started",
-    AILS: "ails",
+    IMPAIRED: "ails",
     CARRIED: "carried out",
     PAUSED: "paused",
     RESUMED: "resumed",

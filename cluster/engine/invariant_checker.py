@@ -19,7 +19,7 @@ from splitbrain.cluster.topology import Topology
 
 SHOWN = 30  # the longest field value that a report quotes, in characters
 
-Look: TypeAlias = Callable[..., Any]
+Check: TypeAlias = Callable[..., Any]
 """A check, which is given the arguments of the handler that has just run."""
 
 
@@ -48,9 +48,9 @@ class InvariantChecker:
             check()
             node.look = check
 
-    def _parts_check(self, node: DrivenNode) -> Look:
+    def _parts_check(self, node: DrivenNode) -> Check:
         """Build the check for an actor that contains other actors; it checks only the parts that have changed."""
-        part_checks: dict[Actor, Look] = {}
+        part_checks: dict[Actor, Check] = {}
 
         def run_checks(*args: Any) -> None:
             for name, part in node.actor.changed_parts().items():
@@ -62,7 +62,7 @@ class InvariantChecker:
 
     def _actor_check(
         self, node: DrivenNode, actor: Actor, of_whom: str = "", peers: Mapping[NodeId, Actor] | None = None
-    ) -> Look:
+    ) -> Check:
         """Build the check for one incarnation of an actor. It remembers and returns the values that must only grow."""
         check = hook_of(actor, "check")
         check_with_peers: Callable[..., Any] = actor.check_with_peers
@@ -87,7 +87,7 @@ class InvariantChecker:
             before = now
             return now
 
-        quick_check: Callable[..., Look] | None = type(actor).quick_check
+        quick_check: Callable[..., Check] | None = type(actor).quick_check
         return quick_check(actor, peers, run_checks) if self._quick and quick_check is not None else run_checks
 
     def _report(self, node: NodeId, invariant: str, args: tuple[Any, ...]) -> None:

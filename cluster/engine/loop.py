@@ -19,7 +19,7 @@ from splitbrain.actors.settings import Settings
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.drive import DrivenNode, Effect
 from splitbrain.cluster.engine.due import DELIVER, DETOURS, FAIL, SERVED, SYNCED, TIMER, TURN
-from splitbrain.cluster.engine.machine import Letter, Machine
+from splitbrain.cluster.engine.machine import Envelope, Machine
 from splitbrain.cluster.engine.mailboxes import Mailboxes
 from splitbrain.cluster.engine.message_recorder import Arrival
 from splitbrain.cluster.fabric import Setup
@@ -340,7 +340,7 @@ class Loop(Mailboxes):
 
     # callbacks of the `Machine` model
 
-    def leave_host(self, letter: Letter) -> None:
+    def leave_host(self, letter: Envelope) -> None:
         """Put a message on its link when it leaves its host; its delay counts from when it was sent."""
         sent_ns, source, target, message = letter
         dues_ns = self.network.link(source, target).pass_(sent_ns, message)

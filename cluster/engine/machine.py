@@ -23,7 +23,7 @@ AWAKE, BEGINS, DONE = range(3)
 """The stages of a host's turn: it has woken up; it has got a core; it has finished its current work."""
 
 
-Letter: TypeAlias = tuple[int, NodeId, NodeId, Message]
+Envelope: TypeAlias = tuple[int, NodeId, NodeId, Message]
 """(time of sending, sender, receiver, message)"""
 
 
@@ -41,7 +41,7 @@ class World(Protocol):
     def handle_mail(self, node: DrivenNode, count: int) -> None:
         """Handle the first `count` entries of a node's mailbox."""
 
-    def leave_host(self, letter: Letter) -> None:
+    def leave_host(self, letter: Envelope) -> None:
         """Put a message on its link."""
 
 
@@ -57,8 +57,8 @@ class Host:
         self.mail: dict[NodeId, None] = {}  # its nodes with new messages, in order of arrival
         self.taken: list[tuple[NodeId, int, int]] = []  # in this turn: node, incarnation, number of messages
         self.owes_ns = 0  # CPU time for syncs and frames that is not charged yet
-        self.outbox: dict[Host, list[Letter]] = {}  # messages that it has to write into frames
-        self.leaving: dict[Host, list[Letter]] = {}  # messages that it is writing into frames
+        self.outbox: dict[Host, list[Envelope]] = {}  # messages that it has to write into frames
+        self.leaving: dict[Host, list[Envelope]] = {}  # messages that it is writing into frames
 
 
 class Machine:
@@ -79,7 +79,7 @@ class Machine:
         host.mail[node] = None
         self._wake(host)
 
-    def post(self, letter: Letter) -> None:
+    def post(self, letter: Envelope) -> None:
         """Send a node's message: its host must write a frame, unless the receiver is on the same host."""
         _, source, target, message = letter
         host, other = self._host_of[source], self._host_of[target]

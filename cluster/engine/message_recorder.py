@@ -29,7 +29,7 @@ from splitbrain.cluster.models.codec import size_bytes
 
 ENDS = (*OF_OPERATIONS, CallBegan, CallEnded)
 """The events at the start and the end of an operation, or of a service's call."""
-LIFE = 1 << 40  # step numbers per host process; a restarted process counts from the next multiple
+STEPS_PER_PROCESS = 1 << 40  # step numbers per host process; a restarted process counts from the next multiple
 
 
 class Arrival(msgspec.Struct, frozen=True, gc=False):
@@ -41,7 +41,7 @@ class Arrival(msgspec.Struct, frozen=True, gc=False):
     arrived_ns: int
 
 
-class Asked(msgspec.Struct, frozen=True, gc=False):
+class PendingSend(msgspec.Struct, frozen=True, gc=False):
     """A message that a handler has sent, and that may wait for the disk."""
 
     target: NodeId
@@ -56,12 +56,12 @@ class MessageRecorder:
     def __init__(self, journal: Journal, *, origin_ns: int = 0, life: int = 0) -> None:
         self._journal = journal
         self._origin_ns = origin_ns
-        self._last_step = life * LIFE
+        self._last_step = life * STEPS_PER_PROCESS
         self._clock: Callable[[], int] | None = None
         self._steps: dict[NodeId, Handled] = {}  # the last handler run of each node
         self._waiting: dict[NodeId, list[Arrival]] = defaultdict(list)
         self._requeued: dict[NodeId, int] = {}  # arrivals that a resume has put back into the loop's heap
-        self._unsent: dict[NodeId, list[Asked]] = defaultdict(list)
+        self._unsent: dict[NodeId, list[PendingSend]] = defaultdict(list)
         self._ends: dict[NodeId, list[OperationSeen]] = defaultdict(list)  # emitted, but not yet released
         self._set_by: dict[tuple[NodeId, str], int] = {}  # timer -> the step that set it last
         self._served_ns: dict[NodeId, int] = {}  # when the node's CPU started on its current message
@@ -111,7 +111,7 @@ class MessageRecorder:
         impaired = node.impairments
         if impaired.version or impaired.settings:
             self._write(now_ns, node.id, Deployed(impaired.version, impaired.settings))
-        return WitnessedNode(node, self)
+        return RecordingNode(node, self)
 
     def handles(self, node: NodeId, sender: NodeId, message: Message, *, now_ns: int) -> None:
         """Record a handler run for a message."""
@@ -151,7 +151,7 @@ class MessageRecorder:
 
     def asks(self, node: DrivenNode, target: NodeId, message: Message) -> None:
         """Note that a handler sends a message."""
-        self._unsent[node.id].append(Asked(target, message, self._steps[node.id].step, node.world.now_ns))
+        self._unsent[node.id].append(PendingSend(target, message, self._steps[node.id].step, node.world.now_ns))
 
     def sets(self, node: NodeId, timer: str) -> None:
         """Note that a handler sets a timer."""
@@ -181,12 +181,12 @@ class MessageRecorder:
         pending = self._take(node, node, message, now_ns)
         self._write(now_ns, node, ToldItself(type(message).__name__, pending.step, pending.asked_ns))
 
-    def _take(self, source: NodeId, target: NodeId, message: Message, now_ns: int) -> Asked:
+    def _take(self, source: NodeId, target: NodeId, message: Message, now_ns: int) -> PendingSend:
         pending = self._unsent[source]
         for index, send in enumerate(pending):  # nearly always the first: messages leave in order
             if send.message is message and send.target == target:
                 return pending.pop(index)
-        return Asked(target, message, -1, now_ns)
+        return PendingSend(target, message, -1, now_ns)
 
     def waited(self, node: DrivenNode, event: Waited) -> None:
         """Record that a request has waited inside its service."""
@@ -222,7 +222,7 @@ class MessageRecorder:
         self._journal.write(time_ns + self._origin_ns, node, event)
 
 
-class WitnessedNode:
+class RecordingNode:
     """Wraps the node API to report each send, timer and event to the recorder."""
 
     def __init__(self, node: DrivenNode, recorder: MessageRecorder) -> None:

@@ -31,7 +31,7 @@ from splitbrain.cluster.live.host_plan import HostPlan, far_folder
 from splitbrain.cluster.live.low_latency import be_punctual
 from splitbrain.cluster.live.remote_folder import lodge
 from splitbrain.cluster.live.socket import LARGEST_BYTES, LOOPBACK, Inbox, Outbox, Waker
-from splitbrain.cluster.models.codec import Codec, Letter, MalformedFrame
+from splitbrain.cluster.models.codec import Codec, Envelope, MalformedFrame
 from splitbrain.cluster.streams import stream
 
 NEVER_AUTOMATICALLY = 1 << 62
@@ -79,8 +79,8 @@ class HostLoop(DurableLoop):
         self._commands: SimpleQueue[Callable[[], None]] = SimpleQueue()
         self._outboxes: dict[str, Outbox] = {}
         self._host_of: dict[NodeId, str] = {}
-        self._letters: dict[str, list[Letter]] = defaultdict(list)
-        self._arrived: list[Letter] = []  # received, for one of the next turns
+        self._letters: dict[str, list[Envelope]] = defaultdict(list)
+        self._arrived: list[Envelope] = []  # received, for one of the next turns
         self._lags: list[tuple[int, int]] = []  # of each turn: by how many ns it was late, its entries
         self._lag = Buckets(bits=4)  # how late all entries were: after a second without a processor many wait
         self._bytes = self._malformed = 0
@@ -226,14 +226,14 @@ class HostLoop(DurableLoop):
             self._queue_letters(letters[:room])
             room -= len(letters)
 
-    def _queue_letters(self, letters: list[Letter]) -> None:
+    def _queue_letters(self, letters: list[Envelope]) -> None:
         if self._quick is not None:
             self._quick.queue(self, letters)
             return
         for due_ns, source, target, message in letters:
             heapq.heappush(self.heap, (due_ns, self.number(), DELIVER, target, source, message))
 
-    def _open(self, frame: bytes) -> list[Letter]:
+    def _open(self, frame: bytes) -> list[Envelope]:
         self._bytes += len(frame)
         try:
             return self._codec.decode(frame)
@@ -286,7 +286,7 @@ class HostLoop(DurableLoop):
     def _carry_out(self, node: DrivenNode) -> None:
         node.carry_out()
 
-    def _send(self, host: str, letters: list[Letter]) -> None:
+    def _send(self, host: str, letters: list[Envelope]) -> None:
         outbox, frame = self._outboxes.get(host), self._codec.encode(letters)
         if outbox is not None and outbox.send(frame):
             return

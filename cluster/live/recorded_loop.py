@@ -7,9 +7,9 @@ from splitbrain.actors.node import Node
 from splitbrain.cluster.engine.drive import DrivenNode, Effect
 from splitbrain.cluster.engine.due import SYNCED
 from splitbrain.cluster.engine.flight import (
-    AILS,
     CARRIED,
     FOLDER,
+    IMPAIRED,
     LEFT,
     PAUSED,
     RESUMED,
@@ -72,7 +72,7 @@ class RecordedLoop(HostLoop):
     def change_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
         for node, impaired in impairments.items():
             if node in self.nodes:
-                self._lines.append((AILS, node, self.now_ns, impaired))
+                self._lines.append((IMPAIRED, node, self.now_ns, impaired))
         super().change_impairments(impairments)
 
     def crash(self, node_id: NodeId) -> None:

@@ -18,7 +18,7 @@ from splitbrain.cluster.models.corrupted import Corrupted
 MAX_FRAME_BYTES = 16 * 1024 * 1024
 _ENCODE = msgspec.msgpack.Encoder(order="deterministic").encode
 
-Letter: TypeAlias = tuple[int, NodeId, NodeId, Message]
+Envelope: TypeAlias = tuple[int, NodeId, NodeId, Message]
 """(due ns since the start of the run, source, target, message)"""
 
 
@@ -53,14 +53,14 @@ class Codec:
         message: Any = msgspec.Raw if self._decoders else _union(message_types)
         self._decode = msgspec.msgpack.Decoder(list[tuple[due_ns, node, node, message]]).decode
 
-    def encode(self, letters: list[Letter]) -> bytes:
+    def encode(self, letters: list[Envelope]) -> bytes:
         """Encode envelopes as a frame."""
         return self._encode(letters)
 
-    def decode(self, frame: bytes | memoryview) -> list[Letter]:
+    def decode(self, frame: bytes | memoryview) -> list[Envelope]:
         """Decode a frame to envelopes. Raises MalformedFrame."""
         try:
-            letters: list[Letter] = self._decode(frame)
+            letters: list[Envelope] = self._decode(frame)
             if self._decoders:
                 letters = [
                     (due_ns, source, target, self._decoders[self._kinds[target]](raw))

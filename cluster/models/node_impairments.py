@@ -29,7 +29,7 @@ class NodeImpairments(msgspec.Struct, frozen=True, kw_only=True):
 HEALTHY = NodeImpairments()
 
 
-def together(impairments: Iterable[NodeImpairments]) -> NodeImpairments:
+def combined(impairments: Iterable[NodeImpairments]) -> NodeImpairments:
     """Combine impairments: times and rates add up; the smallest inbox and the latest version win."""
     parts = list(impairments)
     if len(parts) <= 1:

@@ -79,7 +79,7 @@ def fibre_floor(one: str, other: str) -> float:
     return _distance_km(_coordinates()[one], _coordinates()[other]) / KM_A_MS
 
 
-def has_place(region: str) -> bool:
+def has_coordinates(region: str) -> bool:
     """Whether a region's coordinates are known."""
     return region in _coordinates()
 

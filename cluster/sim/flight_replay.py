@@ -18,9 +18,9 @@ from splitbrain.actors.node import Actor, Node
 from splitbrain.cluster.engine.drive import DrivenNode, Effect
 from splitbrain.cluster.engine.due import DELIVER, SYNCED, TIMER
 from splitbrain.cluster.engine.flight import (
-    AILS,
     CARRIED,
     EVENT,
+    IMPAIRED,
     LEFT,
     NAMES,
     OUTPUTS,
@@ -135,7 +135,7 @@ class FlightLoop(Loop):
                 node.sync_done(content)
             case _ if line.what == CARRIED:
                 node.carry_out()
-            case _ if line.what == AILS:
+            case _ if line.what == IMPAIRED:
                 self.impairments[line.node] = content
                 node.impair(content)
             case _ if line.what in (PAUSED, RESUMED):
@@ -154,7 +154,7 @@ class FlightLoop(Loop):
                 return sender, message
             case _ if line.what == STARTED:
                 return typed_start(line.content, self.setup.actors[line.node].kind)
-            case _ if line.what == AILS:
+            case _ if line.what == IMPAIRED:
                 return msgspec.msgpack.decode(line.content, type=NodeImpairments)
         return msgspec.msgpack.decode(line.content)
 

@@ -8,7 +8,14 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, load_profile
-from splitbrain.cluster.models.placement import Placement, fibre_floor, has_place, in_one_region, measured, placements
+from splitbrain.cluster.models.placement import (
+    Placement,
+    fibre_floor,
+    has_coordinates,
+    in_one_region,
+    measured,
+    placements,
+)
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
 from splitbrain.experiments.near_words import did_you_mean
@@ -47,7 +54,7 @@ def place(*, clients: str, voters: int, by: str, latency: str, among: str | None
     found = sorted(placements(allowed, asking, voters, measured(profile)), key=BY[by])
     runs = [] if no_run else [_simulated(one, asking, profile.name, store) for one in found[:CONFIRMED]]
     floor = None
-    if all(map(has_place, (*asking, *allowed))):
+    if all(map(has_coordinates, (*asking, *allowed))):
         floor = min(BY[by](one) for one in placements(allowed, asking, voters, fibre_floor))
     together = min(in_one_region(allowed, asking, voters, measured(profile)), key=BY[by])
     document = {

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.cluster.models.latency import load_profile, profile_names
-from splitbrain.cluster.models.placement import fibre_floor, has_place, in_one_region, measured, placements
+from splitbrain.cluster.models.placement import fibre_floor, has_coordinates, in_one_region, measured, placements
 
 REGIONS = "abcdef"
 
@@ -54,7 +54,7 @@ def test_no_placement_with_several_voters_in_a_region_beats_the_best_single_regi
 def test_no_measured_round_trip_is_faster_than_light_in_a_fibre(name):
     """So that a wrong place, or a wrong row of a profile, would show."""
     profile = load_profile(name)
-    assert all(map(has_place, profile.regions))
+    assert all(map(has_coordinates, profile.regions))
     round_trip = measured(profile)
     for one, row in profile.rtt_ms.items():
         for other in row:
