@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.checkers.linearizable.models.locks import FencingLock, Lease, Mutex
     from splitbrain.experiments.checkers.linearizable.models.registers import MultiRegister
     from splitbrain.experiments.checkers.verdict import Verdict
+    from splitbrain.experiments.checkers.violation import OperationRef, Violation
     from splitbrain.experiments.metrics.sample import Metric, Sample
     from splitbrain.experiments.recording.recording import FaultRecord, Observed, Recording
 else:
@@ -33,7 +34,8 @@ else:
 # fmt: off
 __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
     # Checkers
-    "Checker", "Verdict", "Operation", "Outcome", "Value", "Recording", "Observed", "FaultRecord",
+    "Checker", "Verdict", "Violation", "OperationRef",
+    "Operation", "Outcome", "Value", "Recording", "Observed", "FaultRecord",
     # Models
     "Model", "REFUSED", "UNSEEN",
     # Built-in models

@@ -6,6 +6,7 @@ from typing import Any
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.violation import Indexed, Violation
 
 LISTED = 20  # of each kind
 
@@ -17,34 +18,68 @@ def verdict_of(
     method: str,
     unknown: str = "",
     harmless: Sequence[str] = (),
+    history: Indexed | None = None,
+    suspected: Violation | None = None,
     **evidence: Any,
 ) -> Verdict:
     """Invalid if there is an anomaly of any kind that is not harmless; else unknown if `unknown` gives a reason.
 
     Args:
-        anomalies: kind -> cases; a case that is a mapping has its description under `what`.
+        anomalies: kind -> cases, as `violation_of` takes them.
         unknown: why nothing, or not everything, was tested.
         harmless: kinds that are reported but do not make the history invalid.
+        history: the operations that the cases refer to; without it the verdict has no violations.
+        suspected: what `unknown` describes, if the last reads came too soon to judge it.
     """
-    found = {kind: list(cases[:LISTED]) for kind, cases in anomalies.items() if cases}
+    found = {kind: list(map(as_evidence, cases[:LISTED])) for kind, cases in anomalies.items() if cases}
     counts = {kind: len(cases) for kind, cases in anomalies.items() if cases}
     broken = [kind for kind in found if kind not in harmless]
-    reason = "; ".join(f"{kind.replace('-', ' ')}: {_words(found[kind][0])}{_more(counts[kind])}" for kind in broken)
+    reason = "; ".join(f"{kind.replace('-', ' ')}: {first_case(found[kind], counts[kind])}" for kind in broken)
+    violations = [
+        violation_of(kind, case, history, in_reason=not number)
+        for kind in broken
+        for number, case in enumerate(anomalies[kind][:LISTED])
+        if history is not None
+    ]
     return Verdict(
         valid=False if broken else "unknown" if unknown else True,
         checked=checked,
         method=method,
         reason=reason or unknown,
         evidence={**evidence, "anomalies": found, "counts": counts},
+        violations=tuple(violations),
+        suspected=None if broken else suspected,
     )
+
+
+def violation_of(kind: str, case: Any, history: Indexed, *, in_reason: bool = True) -> Violation:
+    """One case of an anomaly as a violation.
+
+    Args:
+        case: a mapping with its sentence under `what`, and indexes in the history under `operations` and `operation`,
+            which is the one that shows it. `about` may hold fields of the violation that the evidence lacks, with
+            `operations` as indexes.
+    """
+    facts = case if isinstance(case, Mapping) else {}
+    indexes = [*facts.get("operations", ()), *([facts["operation"]] if "operation" in facts else ())]
+    fields = {"operations": indexes, **facts.get("about", {})}
+    return Violation.of(
+        history, *fields.pop("operations"), property=kind, text=_words(case), in_reason=in_reason, **fields
+    )
+
+
+def as_evidence(case: Any) -> Any:
+    """A case without `about`."""
+    return {name: fact for name, fact in case.items() if name != "about"} if isinstance(case, Mapping) else case
+
+
+def first_case(cases: Sequence[Any], count: int) -> str:
+    """The first case of a kind in words, with the number of the others."""
+    return _words(cases[0]) + (f" (and {count - 1:,} more)" if count > 1 else "")
 
 
 def _words(case: Any) -> str:
     return str(case["what"]) if isinstance(case, Mapping) and "what" in case else str(case)
-
-
-def _more(count: int) -> str:
-    return f" (and {count - 1:,} more)" if count > 1 else ""
 
 
 def named(

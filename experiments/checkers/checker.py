@@ -66,7 +66,7 @@ class Checker(NamedTuple):
         if default and self.bounds_convergence and run.final is not None and run.final.wait_ns:
             default = {self.name: min(default[self.name], run.final.wait_ns)}
         verdict = self.of_run(msgspec.structs.replace(run, within_ns=default | run.within_ns))
-        if verdict.valid != "unknown" or "too soon to tell" not in verdict.reason:
+        if verdict.valid != "unknown":
             return verdict
         from splitbrain.experiments.checkers.stuck_calls import unless_stuck  # here: few verdicts need it
 

@@ -192,6 +192,7 @@ def document(verdict: Verdict, model: str, *, operations: int, wall_s: float) ->
         "wall_s": wall_s,
         "anomalies": {"not-linearizable": found} if isinstance(found, list) else found,
         "explanation": verdict.reason,
+        "violations": msgspec.to_builtins(verdict.violations),
         **rungs,
     }
 
@@ -206,7 +207,7 @@ def assumed(history: Columns, verdict: Verdict, model: str, options: Options) ->
         notes.append("failed compares were left out; --failed observed: each found another value than it expected")
     if COMPARE_DIFFERED in errors:
         notes.append("failed compares each found another value than they expected; --failed dropped leaves them out")
-    if verdict.valid == "unknown" and "(`within`)" in verdict.reason:
+    if verdict.suspected is not None and model in with_bound():
         notes.append("--within TIME sets the bound; --within 0s judges the last reads as they are")
     if verdict.valid is False:
         notes += _of_time_outs(history)

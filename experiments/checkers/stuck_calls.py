@@ -4,13 +4,13 @@ A checker of last reads says "too soon to tell" while work may be under way. Suc
 a read keeps an early one the last. So the verdict is invalid in place of unknown.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from msgspec.structs import replace
 
 from splitbrain.actors.errors import is_progress
+from splitbrain.experiments.checkers.old_verdicts import suspected_in
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.pending_work import (
@@ -26,9 +26,6 @@ from splitbrain.experiments.recording.pending_work import (
 WITHIN_NS = 10_000_000_000  # the shortest time for which a stuck call has failed
 FEWEST = 3  # failed attempts that show it
 
-EXCUSE = re.compile(r"\. But |, but consumers|, too soon to tell")
-"""Where the finding ends in the reason of a verdict that came too soon."""
-
 
 @dataclass(slots=True)
 class Failing:
@@ -42,11 +39,14 @@ class Failing:
 
 def unless_stuck(verdict: Verdict, run: Recording) -> Verdict:
     """Invalid in place of a verdict that says "too soon to tell", if `stuck_in` finds a call."""
-    stuck = stuck_in(run)
-    if stuck is None:
+    suspected = suspected_in(verdict)
+    if suspected is None or (stuck := stuck_in(run)) is None:
         return verdict
-    reason = f"{EXCUSE.split(verdict.reason)[0]}; {stuck}"
-    return replace(verdict, valid=False, reason=reason, evidence=verdict.evidence | {"stuck": stuck})
+    violation = replace(suspected, text=f"{suspected.text}; {stuck}")
+    evidence = verdict.evidence | {"stuck": stuck}
+    return replace(
+        verdict, valid=False, reason=violation.text, evidence=evidence, violations=(violation,), suspected=None
+    )
 
 
 def stuck_in(run: Recording) -> str | None:

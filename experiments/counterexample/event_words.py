@@ -13,7 +13,7 @@ from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import DiskFailed, InvariantBroken, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.named import who_is
 from splitbrain.experiments.checkers.internal.raft_safety import entry_named
-from splitbrain.experiments.counterexample.mentions import Mentions
+from splitbrain.experiments.counterexample.focus import Focus
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage, voters
 from splitbrain.experiments.plurals import plural
 from splitbrain.experiments.recording import Observed
@@ -34,7 +34,7 @@ PLACES = {
 class EventDescriber:
     """Describes events in words. It tracks each node's state, to say what an event changed."""
 
-    def __init__(self, name: Callable[[NodeId], str], named: Mentions, heard: Sequence[CapturedMessage]) -> None:
+    def __init__(self, name: Callable[[NodeId], str], named: Focus, heard: Sequence[CapturedMessage]) -> None:
         self._name = name
         self._named = named
         self._heard = heard
@@ -205,11 +205,9 @@ class EventDescriber:
         return NAMED if is_news else SECOND, f"{who}, in term {event.term}, commits {what}"
 
 
-def election_weight(term: int, named: Mentions) -> int:
+def election_weight(term: int, named: Focus) -> int:
     """The priority of a term's candidates and votes."""
-    if named.elections is None:
-        return LAST
-    return FIRST if term in named.elections else LAST if named.elections else SECOND
+    return FIRST if term in named.terms else LAST
 
 
 def _count(entries: int) -> str:

@@ -93,11 +93,11 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield ""
     yield from textwrap.wrap(f"Setup: {_setting(document)}.", WIDTH, subsequent_indent="  ")
     yield "What happens:"
-    lines = story_of(plan_of(document), shrunk.reason)
+    lines = story_of(plan_of(document), shrunk.reason, violations=shrunk.violations)
     yield from (f"  {row}" for line in lines for row in line.wrapped(WIDTH - 2))
     yield from legend([line.written() for line in lines])
     yield ""
-    near = nearest(document, shrunk.reason)
+    near = nearest(document, shrunk.reason, violations=shrunk.violations)
     yield from _what_it_takes(shrunk, near)
     yield ""
     yield "To replay it (exit code 1 if it still fails, 0 if it passes):"

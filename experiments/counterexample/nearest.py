@@ -2,13 +2,14 @@
 
 import contextlib
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from splitbrain.cluster.sim.trace import first_parting
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.event_words import LAST
 from splitbrain.experiments.counterexample.fault_words import noun_of
 from splitbrain.experiments.counterexample.shrink.paths import Document, replaced, without
@@ -40,11 +41,13 @@ class Nearest(msgspec.Struct, frozen=True, kw_only=True):
     there: str  # the same for the passing run
 
 
-def nearest(document: Document, reason: str, *, try_document: TryDocument = try_document) -> Nearest | None:
+def nearest(
+    document: Document, reason: str, *, violations: Sequence[Violation] = (), try_document: TryDocument = try_document
+) -> Nearest | None:
     """The smallest change found that makes a failing document pass; None if no change that was tried does."""
     for change, other in neighbours(document):
         if _passes(other, try_document):
-            return _compared(document, other, change, reason)
+            return _compared(document, other, change, reason, violations)
     return None
 
 
@@ -102,9 +105,11 @@ def _passes(document: Document, judge: TryDocument) -> bool:
         return False
 
 
-def _compared(document: Document, other: Document, change: str, reason: str) -> Nearest:
+def _compared(
+    document: Document, other: Document, change: str, reason: str, violations: Sequence[Violation]
+) -> Nearest:
     here, there = plan_of(document), plan_of(other)
-    mine, its = _events_of(here, reason), _events_of(there, reason)
+    mine, its = _events_of(here, reason, violations), _events_of(there, reason, violations)
     return Nearest(
         change=change,
         document=other,
@@ -114,9 +119,9 @@ def _compared(document: Document, other: Document, change: str, reason: str) -> 
     )
 
 
-def _events_of(plan: Plan, reason: str) -> list[Line]:
+def _events_of(plan: Plan, reason: str, violations: Sequence[Violation]) -> list[Line]:
     """The servers' events. Operations are left out: their times differ by some milliseconds in any two runs."""
-    return [line for line in everything_of(plan, reason) if line.kind == "event" and line.weight < LAST]
+    return [line for line in everything_of(plan, reason, violations) if line.kind == "event" and line.weight < LAST]
 
 
 def first_missing(told: list[Line], other: list[Line]) -> str:

@@ -12,6 +12,8 @@ from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.final_state.transfers import changes_of
+from splitbrain.experiments.checkers.old_verdicts import violation_in
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.event_words import (
     FIRST,
     LAST,
@@ -21,7 +23,7 @@ from splitbrain.experiments.counterexample.event_words import (
     election_weight,
 )
 from splitbrain.experiments.counterexample.fault_words import beginning, ending
-from splitbrain.experiments.counterexample.mentions import Mentions, mentions
+from splitbrain.experiments.counterexample.focus import Focus, focus_on
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, overhear, votes
 from splitbrain.experiments.counterexample.subjects import Trace, trace_of
 from splitbrain.experiments.plan import Plan
@@ -76,32 +78,36 @@ def legend(written: Sequence[str]) -> list[str]:
     return [sentence for pattern, sentence in NOTATION.items() if any(re.search(pattern, line) for line in written)]
 
 
-def story_of(plan: Plan, reason: str, *, most: int = MOST) -> list[Line]:
+def story_of(plan: Plan, reason: str, *, violations: Sequence[Violation] = (), most: int = MOST) -> list[Line]:
     """Simulate a plan and describe the events that led to a violation.
 
     Args:
-        reason: the checker's reason; the indices, keys and operations that it mentions have priority.
+        reason: the checker's; it is parsed only if there are no violations.
+        violations: the verdict's; their operations, keys, log entries and terms have priority.
         most: lines; see `shortened`.
     """
-    return shortened(everything_of(plan, reason), most)
+    return shortened(everything_of(plan, reason, violations), most)
 
 
-def everything_of(plan: Plan, reason: str) -> list[Line]:
+def everything_of(plan: Plan, reason: str, violations: Sequence[Violation] = ()) -> list[Line]:
     """Simulate a plan and describe all its events."""
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False)
-    lines = everything(ran.recording, reason, overhear(plan))
+    lines = everything(ran.recording, reason, overhear(plan), violations)
     if ran.failure is not None:
-        lines.append(Line(ran.ended_ns, NAMED if ran.failed == reason else FIRST, ran.failed))
+        is_named = ran.failed == reason or any(one.property == type(ran.failure).__name__ for one in violations)
+        lines.append(Line(ran.ended_ns, NAMED if is_named else FIRST, ran.failed))
     return lines
 
 
-def everything(recording: Recording, reason: str, heard: Sequence[CapturedMessage]) -> list[Line]:
+def everything(
+    recording: Recording, reason: str, heard: Sequence[CapturedMessage], violations: Sequence[Violation] = ()
+) -> list[Line]:
     """Faults, server events and operations in time order. Lines of the same moment keep their order.
 
     Args:
         heard: the run's messages, which show the servers that answered and voted.
     """
-    named = mentions(reason)
+    named = focus_on(violations or [violation_in(reason, recording.history)], recording)
     trace = trace_of(recording, named, heard)
     steps = (Line(one.time_ns, NAMED if one.is_named else FIRST, one.text, "trace") for one in trace.steps)
     lines = (*_faults(recording), *_votes(recording, named, heard), *steps, *_happened(recording, named, heard, trace))
@@ -137,7 +143,7 @@ def _rank(line: Line) -> int:
     return 0 if line.is_named or line.kind == "trace" else 1 if line.kind in ("fault", "end") else 2
 
 
-def _votes(recording: Recording, named: Mentions, heard: Sequence[CapturedMessage]) -> Iterator[Line]:
+def _votes(recording: Recording, named: Focus, heard: Sequence[CapturedMessage]) -> Iterator[Line]:
     """The votes of the elections that the reason is about."""
     name = recording.topology.name
     for (voter, candidate, term), sent_ns in votes(heard).items():
@@ -162,7 +168,7 @@ def _faults(recording: Recording) -> Iterator[Line]:
         yield Line(min(filter(None, to_the_end)), FIRST, "the workload ends, and all remaining faults end", "fault")
 
 
-def _happened(recording: Recording, named: Mentions, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Line]:
+def _happened(recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Line]:
     """Events and operations in time order. An answer is shown with its server's state at that time."""
     teller = EventDescriber(recording.topology.name, named, heard)
     implied = _implied_by_faults(recording)
@@ -236,7 +242,7 @@ class Asked(NamedTuple):
     answer: CapturedMessage | None
 
 
-def _asked(recording: Recording, named: Mentions, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Asked]:
+def _asked(recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Asked]:
     serials: Counter[int] = Counter()
     for place, one in enumerate(recording.history):
         serials[one.process] += 1
@@ -247,7 +253,7 @@ def _asked(recording: Recording, named: Mentions, heard: Sequence[CapturedMessag
         yield Asked(time_ns, weight, place, one, answer)
 
 
-def _operation(asked: Asked, recording: Recording, teller: EventDescriber, named: Mentions) -> str:
+def _operation(asked: Asked, recording: Recording, teller: EventDescriber, named: Focus) -> str:
     """An operation in words: "c1/6: read(k1) returns 5 (operation 35, sent at 977.9 ms), answered by n1"."""
     one = asked.operation
     call = f"{recording.topology.name(one.node)}/{one.process}: {_call(one)}"

@@ -12,7 +12,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.request import Reply
 from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.experiments.checkers.final_state.transfers import changes_of
-from splitbrain.experiments.counterexample.mentions import Mentions
+from splitbrain.experiments.counterexample.focus import Focus
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage
 from splitbrain.experiments.recording import Recording, of_kinds
 
@@ -57,13 +57,13 @@ class Call(NamedTuple):
         return self.end.value if self.end is not None and self.end.outcome == "ok" else None
 
 
-def trace_of(recording: Recording, named: Mentions, heard: Sequence[CapturedMessage]) -> Trace:
+def trace_of(recording: Recording, named: Focus, heard: Sequence[CapturedMessage]) -> Trace:
     """The trace of the message, or of the transfers behind the balances, that a reason names; else an empty one."""
     if named.message is not None:
         return _of_message(recording, named.message, _calls(recording, heard))
     if any(one.function == "transfer" and isinstance(one.value, tuple) for one in recording.history):
         for place, one in enumerate(recording.history):
-            if (place, one.process) in named.places and one.function == "read" and one.outcome == "ok":
+            if named.names(one, 0, place) and one.function == "read" and one.outcome == "ok":
                 return _of_transfers(recording, one, _calls(recording, heard))
     return Trace()
 

@@ -1,7 +1,8 @@
 """Whether a schedule was carried out: its faults hit a server, and its commands were carried out."""
 
 from splitbrain.experiments.checkers.internal.commands import undone_commands
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import Recording
 
 
@@ -11,12 +12,19 @@ def schedule_verdict(recording: Recording) -> Verdict | None:
     Returns: unknown, with the first such step and the remedy; None if all steps ran or were allowed to fail.
     """
     missed = [skipped for skipped in recording.skipped if skipped.error]
-    found = [f"{one.fault} at {one.planned_ns / 1e9:.3g} s hit nobody ({one.reason})" for one in missed]
-    undone = [one.text for one in undone_commands(recording) if not one.may_be]
+    found = [
+        Violation(
+            property="faults are injected",
+            text=f"{one.fault} at {one.planned_ns / 1e9:.3g} s hit nobody ({one.reason})",
+            time_ns=one.planned_ns,
+        )
+        for one in missed
+    ]
+    undone = [one.violation("commands are carried out") for one in undone_commands(recording) if not one.may_be]
     found += undone
     if not found:
         return None
     more = f", and {len(found) - 1} more" if len(found) > 1 else ""
     time = "give it time, or, " if undone else ""
-    reason = f"{found[0]}{more}; {time}if that may be, say allow_empty: true"
-    return Verdict(valid="unknown", checked=len(found), reason=reason)
+    reason = f"{found[0].text}{more}; {time}if that may be, say allow_empty: true"
+    return Verdict(valid="unknown", checked=len(found), reason=reason, violations=first_in_reason(found))

@@ -1,9 +1,9 @@
 """Runs checkers on a run. With several services, a checker judges the named one, or each of them."""
 
 from collections.abc import Iterable, Mapping
-from typing import get_args
+from typing import NamedTuple, get_args
 
-import msgspec
+from msgspec.structs import replace
 
 from splitbrain.actors.events.groups import OfGroup
 from splitbrain.experiments.checkers import CHECKERS
@@ -11,12 +11,28 @@ from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.needs import verdict_of
 from splitbrain.experiments.checkers.verdict import Verdict, worst_of
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.connected import by_connected_services
+from splitbrain.experiments.recording.connected import connected_parts
 from splitbrain.experiments.recording.in_groups import by_group, has_groups, is_new_group
 from splitbrain.experiments.recording.services import by_service, of_workloads, workloads_in
 
 IN_GROUPS = frozenset(get_args(OfGroup))
 """The events that belong to one group, in a system with many groups."""
+
+
+class _Part(NamedTuple):
+    """A part of a run that is judged by itself."""
+
+    services: tuple[str, ...]  # () in a run of one system
+    group: int | None = None
+
+    def __str__(self) -> str:
+        services = ", ".join(self.services)
+        return services if self.group is None else f"group {self.group}{f' of {services}' if services else ''}"
+
+    def located(self, verdict: Verdict) -> Verdict:
+        """The verdict on this part, with the part named in its violations."""
+        violations = (replace(one, services=self.services, group=self.group) for one in verdict.violations)
+        return replace(verdict, violations=tuple(violations))
 
 
 def verdicts_of(
@@ -40,14 +56,17 @@ def verdicts_of(
         checker, service = parted(name)
         if service is not None:
             bound = {checker: run.within_ns[name]} if name in run.within_ns else {}
-            view = msgspec.structs.replace(views.get(service, run), within_ns=run.within_ns | bound)
+            view = replace(views.get(service, run), within_ns=run.within_ns | bound)
             groups = _groups(checker, {service: view})
-            found[name] = _of_each(checker, groups) if len(groups) > 1 else verdict_of(checker, view)
+            is_whole = len(groups) <= 1
+            found[name] = (
+                _Part((service,)).located(verdict_of(checker, view)) if is_whole else _of_each(checker, groups)
+            )
         elif groups := _groups(checker, views or ({"": run} if has_groups(run) else {})):
             found[name] = _of_each(checker, groups)
         else:
             understood = _understood(checker, run)
-            parts = by_connected_services(understood)
+            parts = {_Part(services): part for services, part in connected_parts(understood).items()}
             found[name] = _of_each(checker, parts) if parts else verdict_of(checker, understood)
     return found
 
@@ -71,19 +90,19 @@ def _reads_services(name: str) -> bool:
     return service is not None or not CHECKERS[checker].models
 
 
-def _groups(checker: str, views: Mapping[str, Recording]) -> dict[str, Recording]:
+def _groups(checker: str, views: Mapping[str, Recording]) -> dict[_Part, Recording]:
     """The parts that are judged separately: each service, or each of its groups if the checker reads group events.
 
     {} if the whole run is judged at once.
     """
-    found: dict[str, Recording] = {}
+    found: dict[_Part, Recording] = {}
     if not views or (row := CHECKERS[checker]).models:
         return {}
     for service, view in views.items():
-        of_service = f" of {service}" if service else ""
+        services = (service,) if service else ()
         groups = by_group(view) if IN_GROUPS.intersection(row.events) else {}
-        found |= {f"group {group}{of_service}": one for group, one in groups.items()} or {service: view}
-    return {} if list(found) == [""] else found
+        found |= {_Part(services, group): one for group, one in groups.items()} or {_Part(services): view}
+    return {} if list(found) == [_Part(())] else found
 
 
 def _understood(checker: str, run: Recording) -> Recording:
@@ -94,10 +113,10 @@ def _understood(checker: str, run: Recording) -> Recording:
     known = sorted(name for name in workloads if run.models.get(name, "") in models)
     if not known or len(known) == len(workloads):
         return run
-    return msgspec.structs.replace(run, history=of_workloads(run.history, known))
+    return replace(run, history=of_workloads(run.history, known))
 
 
-def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
+def _of_each(checker: str, views: Mapping[_Part, Recording]) -> Verdict:
     """One verdict on all services that the checker can judge: invalid if one is, else unknown if one is.
 
     A part that had nothing to judge yet leaves the verdict to the others: see `_is_idle`.
@@ -112,7 +131,9 @@ def _of_each(checker: str, views: Mapping[str, Recording]) -> Verdict:
         checked=sum(verdict.checked for verdict in verdicts.values()),
         method=wrong.method,
         reason="" if wrong.valid is True else f"{worst}: {wrong.reason}",
-        evidence=wrong.evidence if len(verdicts) == 1 else {**wrong.evidence, "service": worst},
+        evidence=wrong.evidence if len(verdicts) == 1 else {**wrong.evidence, "service": str(worst)},
+        violations=worst.located(wrong).violations,
+        suspected=wrong.suspected,
     )
 
 

@@ -8,7 +8,12 @@ from splitbrain.experiments.recording.services import asked_by
 
 
 def by_connected_services(run: Recording) -> dict[str, Recording]:
-    """Names of connected services -> the run with their clients' operations alone; {} if all these are connected."""
+    """`connected_parts`, each under the names of its services in one text."""
+    return {", ".join(services): part for services, part in connected_parts(run).items()}
+
+
+def connected_parts(run: Recording) -> dict[tuple[str, ...], Recording]:
+    """Connected services -> the run with their clients' operations alone; {} if all these are connected."""
     topology = run.topology
     asked = tuple(dict.fromkeys(topology.asked))
     if len(asked) < 2 or not run.known_of or not all(known.shows_calls for known in run.known_of.values()):
@@ -17,7 +22,7 @@ def by_connected_services(run: Recording) -> dict[str, Recording]:
     parts = {}
     for services in dict.fromkeys(connected[service] for service in asked):
         if history := asked_by(run.history, [one for one in topology.clients if topology.service_of(one) in services]):
-            parts[", ".join(one for one in asked if one in services)] = replace(run, history=history)
+            parts[tuple(one for one in asked if one in services)] = replace(run, history=history)
     return parts if len(parts) > 1 else {}
 
 

@@ -1,18 +1,16 @@
-"""The operations that contradict each other, found by looking up a checker's evidence in the history.
+"""The operations and leaders that contradict each other, found by looking up a verdict's violations in the record."""
 
-Evidence comes in several shapes (`experiments/checkers/`): operations with a window around them, indexes into the
-history, sentences that name operations, and terms with their leaders. All of them are handled here.
-"""
-
-import re
-from collections.abc import Collection, Iterator, Mapping
-from typing import Any, NamedTuple
+from collections.abc import Collection, Mapping
+from typing import NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import parted
 from splitbrain.experiments.checkers.final_state.write_anomalies import seen_by, value_of
-from splitbrain.experiments.checkers.internal.election_safety import two_leaders
+from splitbrain.experiments.checkers.old_verdicts import services_in, violations_in
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.violation import Violation, located
+from splitbrain.experiments.plurals import plural
 from splitbrain.experiments.recording.leadership import beliefs
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.report.operation_words import in_words
@@ -20,11 +18,6 @@ from splitbrain.experiments.report.source import Source
 
 EACH, ALL = 8, 24  # the most shown per checker, and in all
 NEIGHBOURS = 6  # nearby operations on the same key
-NAMED = re.compile(r"\boperation (\d+) \(([a-z][\w-]*)[^()]*? by (?:process |[^\s/]+/)(\d+)(?:, (\d+\.\d+)-)?")
-"""How checkers name an operation: "operation 17 (put by c1/4, 123.4-130.1 ms)", the time being optional."""
-BY_PLACE = re.compile(r"\b([a-z][\w-]*) (\d+) of process (\d+)\b")  # in older stored runs: "read 17 of process 4"
-BY_TIME = re.compile(r"/(\d+) \(([a-z][\w-]*), (\d+\.\d)\.\.")  # in older stored runs: "c1/4 (put, 123.4..130.1 ms)"
-MS = 1_000_000  # ns
 
 
 class Interval(NamedTuple):
@@ -65,15 +58,6 @@ class Contradiction(NamedTuple):
         return stuck[0] if stuck else max(one.from_ns for one in self.named)
 
 
-class Case(NamedTuple):
-    """A contradiction as the evidence describes it, before its operations are looked up."""
-
-    words: str
-    places: tuple[int, ...] = ()  # in the history
-    stuck: int | None = None
-    term: int | None = None
-
-
 def contradictions(source: Source) -> tuple[list[Contradiction], int]:
     """The contradictions that invalid verdicts name, and the number of those that are not shown."""
     found: list[Contradiction] = []
@@ -82,24 +66,26 @@ def contradictions(source: Source) -> tuple[list[Contradiction], int]:
     for check, verdict in verdicts.items():
         if verdict.valid is not False:
             continue
-        cases = list(dict.fromkeys(_cases(verdict.evidence))) or [Case(verdict.reason)]
-        left_out += max(0, len(cases) - EACH)
-        services = _services(source, check, verdict.evidence)
-        for case in cases[:EACH]:
-            if case.term is not None:
-                about, intervals = f"term {case.term}", _leaders(source, case.term, services)
+        services = _services(source, check, verdict)
+        judged = _as_judged(source, check, services)
+        violations = verdict.violations or violations_in(verdict, judged.placed, resolved=EACH)
+        left_out += max(0, len(violations) - EACH)
+        for violation in violations[:EACH]:
+            if violation.terms and len(violation.nodes) > 1:
+                about = f"{plural('term', len(violation.terms))} {' and '.join(map(str, violation.terms))}"
+                intervals = [bar for term in violation.terms for bar in _leaders(source, term, services)]
             else:
-                about, intervals = _operations(_as_judged(source, check, services), case)
+                about, intervals = _operations(judged, violation)
             if intervals:
-                found.append(Contradiction(check, about, case.words or verdict.reason, intervals))
+                found.append(Contradiction(check, about, violation.text or verdict.reason, intervals))
     return found[:ALL], left_out + max(0, len(found) - ALL)
 
 
-def _services(source: Source, check: str, evidence: Mapping[str, Any]) -> set[str]:
-    """The services that a verdict is about. Its evidence may name them: `db`, `web, api` or `group 3 of db`."""
+def _services(source: Source, check: str, verdict: Verdict) -> set[str]:
+    """The services that a verdict is about; all, if it names none."""
     services = set(source.recording.topology.services)
-    named = parted(check)[1] or str(evidence.get("service", "")).rpartition(" of ")[2]
-    return services.intersection(named.split(", ")) or services
+    named = verdict.violations[0].services if verdict.violations else services_in(verdict.evidence)
+    return services.intersection([parted(check)[1]]) or services.intersection(named) or services
 
 
 def _as_judged(source: Source, check: str, services: Collection[str]) -> Source:
@@ -115,42 +101,6 @@ def _as_judged(source: Source, check: str, services: Collection[str]) -> Source:
     return source.of_clients(clients, numbered_anew=not from_file)
 
 
-def _cases(evidence: Any) -> Iterator[Case]:
-    """Walk through evidence of any shape."""
-    if isinstance(evidence, list | tuple):
-        for item in evidence:
-            if isinstance(item, str):
-                if _names_operations(item):
-                    yield Case(item)
-            else:
-                yield from _cases(item)
-    if not isinstance(evidence, Mapping):
-        return
-    words = str(evidence.get("what") or evidence.get("explanation") or "")
-    window, one, several = (evidence.get(name) for name in ("window", "operation", "operations"))
-    if isinstance(window, list) and isinstance(one, Mapping):
-        places = tuple(int(other["operation"]) for other in window if isinstance(other, Mapping))
-        yield Case(words, places, int(one["operation"]))
-    elif isinstance(one, int):
-        yield Case(words, (one,), one)
-    elif isinstance(several, list) and all(isinstance(place, int) for place in several):
-        yield Case(words, tuple(several))
-    elif isinstance(evidence.get("term"), int) and "nodes" in evidence and len(evidence["nodes"]) > 1:
-        yield Case(words, term=evidence["term"])
-    elif "split" in evidence and isinstance(evidence["split"], Mapping):
-        for term, nodes in evidence["split"].items():
-            yield Case(two_leaders(int(term), list(map(str, nodes))), term=int(term))
-    elif _names_operations(words):
-        yield Case(words)
-    else:
-        for item in evidence.values():
-            yield from _cases(item)
-
-
-def _names_operations(words: str) -> bool:
-    return any(form.search(words) for form in (NAMED, BY_PLACE, BY_TIME))
-
-
 def _leaders(source: Source, term: int, services: Collection[str]) -> list[Interval]:
     """The servers that believed they led in a term, each with the time for which it did."""
     run = source.recording
@@ -161,25 +111,23 @@ def _leaders(source: Source, term: int, services: Collection[str]) -> list[Inter
     ]
 
 
-def _operations(source: Source, case: Case) -> tuple[str, list[Interval]]:
-    """A case's key, and its operations with their neighbours on the same keys, in order of their start."""
-    places = case.places or tuple(_places_in(source, case.words))
-    named = dict(source.placed("list_contains(?, place)", list(places)))
-    if not named or (case.places and _are_others(named, case.words)):
+def _operations(source: Source, violation: Violation) -> tuple[str, list[Interval]]:
+    """A violation's key, and its operations with their neighbours on the same keys, in order of their start."""
+    references = (*violation.window, *violation.operations)
+    times_ns = [reference.invoke_ns for reference in references]
+    candidates = dict(source.placed("list_contains(?, invoke_ns)", times_ns)) if references else {}
+    places = located(references, candidates.items())  # the history lacks the calls between services
+    if not places:
         return "", []
-    stuck = case.stuck if case.stuck in named else max(named)
+    named = {place: candidates[place] for place in places.values()}
+    numbers = {place: reference.index for reference, place in places.items()}  # as in the violation's text
+    stuck = places.get(references[-1], max(named))
     named |= _winner(source, named, stuck)
     rows = [*named.items(), *_neighbours(source, named, stuck)]
     rows.sort(key=lambda row: (row[1].invoke_ns, row[0]))
     keys = {one.key for one in named.values()}
     about = keys.pop() if len(keys) == 1 else ""
-    return about, [_interval(source, place, one, _mark(place, stuck, named)) for place, one in rows]
-
-
-def _are_others(found: Mapping[int, Operation], words: str) -> bool:
-    """Whether a sentence means other operations by these numbers, such as the calls between services."""
-    named = ((int(place), int(process)) for place, _, process, _ in NAMED.findall(words))
-    return any(place in found and found[place].process != process for place, process in named)
+    return about, [_interval(source, numbers.get(place, place), one, _mark(place, stuck, named)) for place, one in rows]
 
 
 def _winner(source: Source, named: Mapping[int, Operation], stuck: int) -> dict[int, Operation]:
@@ -209,21 +157,6 @@ def _neighbours(source: Source, named: Mapping[int, Operation], stuck: int) -> l
         "AND (outcome = 'ok' OR value <> 'null')), place)"
     )
     return source.placed(wanted, keys, end_ns, begin_ns, list(named))
-
-
-def _places_in(source: Source, words: str) -> Iterator[int]:
-    """The indexes of the operations that a sentence names, if they are in the history."""
-    named = NAMED.findall(words)
-    by_place = [(function, place, process) for place, function, process, invoked_ms in named if not invoked_ms]
-    by_time = [(process, function, invoked_ms) for _, function, process, invoked_ms in named if invoked_ms]
-    for function, place, process in (*by_place, *BY_PLACE.findall(words)):
-        for found, one in source.placed("place = ?", int(place)):
-            if one.function == function and one.process == int(process):
-                yield found
-    for process, function, invoked_ms in (*by_time, *BY_TIME.findall(words)):
-        near = "process = ? AND function = ? AND abs(invoke_ns - ?) <= ?"
-        values = (int(process), function, round(float(invoked_ms) * MS), MS // 20 + 1)
-        yield from (place for place, _ in source.placed(near, *values))
 
 
 def _interval(source: Source, place: int, one: Operation, mark: str) -> Interval:

@@ -169,7 +169,7 @@ def _violations(found: Gathered) -> Markup:
     )
     cases = [_case(number, one, bool(found.recorded)) for number, one in enumerate(found.wrong)]
     rest = h("details", h("summary", f"{len(cases) - OPEN} more of them"), cases[OPEN:]) if len(cases) > OPEN else None
-    more = f"{found.wrong_left_out:,} more are not drawn." if found.wrong_left_out else None
+    more = f"At least {found.wrong_left_out:,} more are not drawn." if found.wrong_left_out else None
     parts = (cases[:OPEN], rest, h("p", more, cls="note") if more else None)
     return h("div", h("h2", "What contradicts what"), h("p", about, cls="lead"), parts)
 

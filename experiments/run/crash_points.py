@@ -10,7 +10,8 @@ from splitbrain.cluster.journal import InvariantBroken, Journal
 from splitbrain.cluster.sim.checked_loop import WithInvariants
 from splitbrain.cluster.sim.crash_points import CrashPoint, Write, WritesLoop
 from splitbrain.cluster.sim.simulation import Simulator
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
@@ -78,19 +79,23 @@ def with_crash_points(plan: Plan, judged: Judged, watch: Callable[[Progress], No
 def verdict_of(explored: Explored) -> Verdict:
     """The verdict on all crash points; unknown if the system never wrote to a disk."""
     reason = "" if explored.points else "no server wrote to its disk, so there was no point to crash at"
-    if explored.failed:
-        first = explored.failed[0]
-        reason = (
-            f"a crash of {first.node} at write {first.point.write} ({first.time_ms:.3f} ms) that keeps"
-            f" {first.point.kept} unsynced records: {first.reason}"
-        )
+    violations = first_in_reason(map(_violation, explored.failed))
     return Verdict(
         valid=False if explored.failed else True if explored.points else "unknown",
         checked=explored.points,
         method="a run for each disk write and each number of unsynced records that survive",
-        reason=reason,
+        reason=violations[0].text if violations else reason,
+        violations=violations,
         evidence={"writes": explored.writes, "failed": msgspec.to_builtins(explored.failed[:LISTED])},
     )
+
+
+def _violation(failed: CrashPointFailed) -> Violation:
+    text = (
+        f"a crash of {failed.node} at write {failed.point.write} ({failed.time_ms:.3f} ms) that keeps"
+        f" {failed.point.kept} unsynced records: {failed.reason}"
+    )
+    return Violation(property="crash recovery", text=text, nodes=(failed.node,), time_ns=round(failed.time_ms * 1e6))
 
 
 def writes_of(plan: Plan) -> list[Write]:

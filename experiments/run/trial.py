@@ -19,6 +19,7 @@ from splitbrain.cluster.sim.loop import CutOff
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.expect.judgement import Holds
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.verdicts import verdicts_of
@@ -62,6 +63,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
     is_cut_off: bool = False  # it took too many steps and was not checked
     unknown: dict[str, str] = {}  # checker -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
+    violations: dict[str, tuple[Violation, ...]] = {}  # for each of `violated` what its reason is about
 
 
 class Ran(msgspec.Struct, frozen=True, kw_only=True):
@@ -133,6 +135,7 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
     return Trial(
         violated=frozenset(broken),
         reasons=broken,
+        violations={name: _about(name, reason, verdicts, ran) for name, reason in broken.items()},
         digest=ran.digest,
         wall_s=time.perf_counter() - began_s,
         faults=len(ran.recording.faults),
@@ -145,6 +148,15 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
         decided=tuple(name for name, verdict in verdicts.items() if verdict.valid != "unknown"),
         is_cut_off=ran.is_cut_off,
     )
+
+
+def _about(name: str, reason: str, verdicts: Mapping[str, Verdict], ran: Ran) -> tuple[Violation, ...]:
+    """The violations of a checker; `CRASHED` has the error's type as its property, an expectation its line."""
+    if name in verdicts:
+        return verdicts[name].violations
+    if name == CRASHED:
+        return (Violation(property=type(ran.failure).__name__, text=reason, time_ns=ran.ended_ns),)
+    return (Violation(property=name, text=reason),)
 
 
 def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = True, whole: bool = False) -> Ran:

@@ -92,7 +92,7 @@ def _sheet(document: Document, trial: Trial, mistake: Mistake | None, hints: lis
     """The evidence of a run."""
     violation = min(trial.violated)
     reason = trial.reasons[violation]
-    story = story_of(plan_of(document), reason, most=LINES)
+    story = story_of(plan_of(document), reason, violations=trial.violations.get(violation, ()), most=LINES)
     return Sheet(
         system=_what_runs(document),
         violation=violation,

@@ -27,7 +27,8 @@ def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[s
     elif names := needed(document):
         steps = "this fault" if len(names) == 1 else "any one of these faults"
         yield f"The run passes if {steps} is removed: {', '.join(names)}."
-    if (near := nearest(document, trial.reasons[violation])) is not None:
+    near = nearest(document, trial.reasons[violation], violations=trial.violations.get(violation, ()))
+    if near is not None:
         yield f"A similar run passes: the one {near.change}."
         if near.here:
             yield f"This happens in the failing run, but not in the similar run that passes: {near.here}"

@@ -70,8 +70,9 @@ def mystery(seed: int, progress: Callable[[str], None]) -> Mystery:
     place = place_of_mutant(document)
     assert place is not None, "a mutant was hunted"
     system, mutant = place[1], at(document, place)
-    reasons = try_document(document, with_digest=False).reasons
-    violation = min(reasons)
+    trial = try_document(document, with_digest=False)
+    violation, reason = min(trial.reasons.items())
+    story = story_of(plan_of(document), reason, violations=trial.violations.get(violation, ()), most=LINES)
     return Mystery(
         seed=seed,
         system=system,
@@ -79,8 +80,8 @@ def mystery(seed: int, progress: Callable[[str], None]) -> Mystery:
         breaks=FACTS[system][mutant].breaks,
         what=" ".join((MUTANTS[system][mutant].__doc__ or "").split("\n\n")[0].split()),
         violation=violation,
-        reason=reasons[violation],
-        story=[line.written() for line in story_of(plan_of(document), reasons[violation], most=LINES)],
+        reason=reason,
+        story=[line.written() for line in story],
         document={**(right_twin(document) or document), "name": f"mystery-{seed}"},
     )
 

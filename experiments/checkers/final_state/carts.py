@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.anomalies import verdict_of, violation_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.final_state.delays import REGIONS_SETTLE, is_early, is_held_up, too_soon
 from splitbrain.experiments.checkers.functions import refuse_unknown
@@ -117,26 +117,50 @@ def carts_kept(
     if fates is None:
         return verdict_of({}, checked=0, method="the last read of each cart", unknown="nobody read a cart")
     found = {
-        "item-lost": _cases("item {} was added to {}, but the last read lacks it", fates.lost),
-        "item-returned": _cases("item {} was removed from {}, but the last read shows it again", fates.returned),
-        "item-doubled": _cases("item {} is in {} twice", fates.doubled),
-        "item-phantom": _cases("item {} is in {}, but no client added it", fates.phantom),
+        "item-lost": _cases("item {} was added to {}, but the last read lacks it", fates.lost, history, "add"),
+        "item-returned": _cases(
+            "item {} was removed from {}, but the last read shows it again", fates.returned, history, "remove"
+        ),
+        "item-doubled": _cases("item {} is in {} twice", fates.doubled, history, "add"),
+        "item-phantom": _cases("item {} is in {}, but no client added it", fates.phantom, history, "add"),
     }
     soon = []
     if fates.lost or fates.returned:
         early = read_too_soon(history, held_up, settle)
         for kind in ("item-lost", "item-returned"):
-            soon += [case["what"] for case in found[kind] if (case["cart"], case["item"]) in early]
+            soon += [(kind, case) for case in found[kind] if (case["cart"], case["item"]) in early]
             found[kind] = [case for case in found[kind] if (case["cart"], case["item"]) not in early]
     ends_ns = {key: read.return_ns or 0 for key, read in _last_reads(history).items()}
     is_tested = any(one.function == "add" and one.invoke_ns <= ends_ns.get(one.key, -1) for one in history)
     untested = "" if is_tested else "no cart was read after a client had begun to add an item to it"
-    unknown = too_soon(soon[0], max(settle)) if soon else untested
-    return verdict_of(found, checked=fates.certain, method="the last read of each cart", unknown=unknown)
+    suspected = violation_of(*soon[0], history) if soon else None
+    unknown = too_soon(suspected.text, max(settle)) if suspected else untested
+    return verdict_of(
+        found,
+        history=history,
+        suspected=suspected,
+        checked=fates.certain,
+        method="the last read of each cart",
+        unknown=unknown,
+    )
 
 
-def _cases(what: str, items: Sequence[tuple[str, Any]]) -> list[dict[str, Any]]:
-    return [{"cart": key, "item": item, "what": what.format(item, key)} for key, item in items]
+def _cases(
+    what: str, items: Sequence[tuple[str, Any]], history: Sequence[Operation], function: str
+) -> list[dict[str, Any]]:
+    """A case for each (cart, item), with the cart's last read and the item's last change by this function."""
+    if not items:
+        return []
+    last = _last_reads(history)
+    read_at = {one.key: index for index, one in enumerate(history) if one == last.get(one.key)}
+    changed_at = {(one.key, one.value): index for index, one in enumerate(history) if one.function == function}
+
+    def about(key: str, item: Any) -> dict[str, Any]:
+        return {"operations": (changed_at.get((key, item), read_at[key]), read_at[key]), "values": (item,)}
+
+    return [
+        {"cart": key, "item": item, "what": what.format(item, key), "about": about(key, item)} for key, item in items
+    ]
 
 
 CARTS_KEPT = Checker(

@@ -6,7 +6,7 @@ from typing import Any
 
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.anomalies import named, verdict_of
+from splitbrain.experiments.checkers.anomalies import named, verdict_of, violation_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.final_state.delays import REGIONS_SETTLE, is_early, is_held_up, too_soon
 from splitbrain.experiments.checkers.functions import is_number, refuse_unknown
@@ -56,11 +56,25 @@ def counts_kept(
             before = (one for one in added[key] if one.outcome == "ok" and (one.ended_ns or 0) < read.invoke_ns)
             early = is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, before, settle)
             if early and is_number(value) and _may_lack_changes(begun, value):
-                soon.append(what)
+                soon.append({"operation": place, "what": what})
             else:
                 wrong.append({"operation": place, "what": what})
-    unknown = too_soon(soon[0], max(settle)) if soon else "" if tested else "nobody read a counter that was changed"
-    return verdict_of({"wrong-sum": wrong}, checked=len(last), method="the last read of each counter", unknown=unknown)
+    suspected = violation_of("wrong-sum", soon[0], history) if soon else None
+    unknown = (
+        too_soon(suspected.text, max(settle))
+        if suspected
+        else ""
+        if tested
+        else "nobody read a counter that was changed"
+    )
+    return verdict_of(
+        {"wrong-sum": wrong},
+        history=history,
+        suspected=suspected,
+        checked=len(last),
+        method="the last read of each counter",
+        unknown=unknown,
+    )
 
 
 def _is_count(value: Any) -> bool:

@@ -10,17 +10,18 @@ from splitbrain.actors.events.distributed import EventTaken
 from splitbrain.actors.events.streams import Drained, Lagged
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.anomalies import verdict_of, violation_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read
+from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read, with_operations
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 
 SENDS, READS = ("send",), ("read",)
 TAKE = "take"  # the function by which consumers hand a message to an inbox
-TOO_SOON = (
-    "the last read lacks {:,} of the acknowledged messages, but consumers were not through: too soon to tell. "
+LACKING = "the last read lacks {:,} of the acknowledged messages"
+TOO_SOON = LACKING + (
+    ", but consumers were not through: too soon to tell. "
     "Give the workload a longer settle time, in which it only reads while all consumers run (with a queue, longer "
     "than its visibility and wait together), and record events"
 )
@@ -38,6 +39,7 @@ class Effects(NamedTuple):
     doubled: list[Any]
     phantom: list[Any]
     is_too_soon: bool = False  # messages are missing, but consumers were not through, so they may yet come
+    read_index: int = -1  # of that read in the history
 
 
 class Readers(NamedTuple):
@@ -73,6 +75,7 @@ def effects_in(
         doubled=[one for one, times in effects.items() if times > 1],
         phantom=[one for one in effects if one not in possible],
         is_too_soon=is_too_soon,
+        read_index=seen.read_index,
     )
 
 
@@ -212,14 +215,22 @@ def delivered(
     effects = effects_in(history, events, run=run)
     if effects is None:
         return verdict_of({}, checked=0, method="the last read", unknown="no client read the effects of the messages")
-    lost = [] if effects.is_too_soon else effects.lost
     found = {
-        "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in lost],
+        "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in effects.lost],
         "message-doubled": [_case("{} had its effect twice", one) for one in effects.doubled],
         "message-phantom": [_case("{} had an effect, but was refused or not sent", one) for one in effects.phantom],
     }
+    found = {
+        kind: with_operations(cases, "message", history, "send", effects.read_index) for kind, cases in found.items()
+    }
+    suspected = None
+    if effects.is_too_soon:
+        first = found.pop("message-lost")[0] | {"what": LACKING.format(len(effects.lost))}
+        suspected = violation_of("message-lost", first, history)
     unknown = TOO_SOON.format(len(effects.lost)) if effects.is_too_soon else "" if effects.certain else NO_MESSAGE
-    return verdict_of(found, checked=effects.certain, method="the last read", unknown=unknown)
+    return verdict_of(
+        found, history=history, suspected=suspected, checked=effects.certain, method="the last read", unknown=unknown
+    )
 
 
 def _case(what: str, message: Any) -> dict[str, Any]:

@@ -6,10 +6,10 @@ from typing import Any
 
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.anomalies import verdict_of, violation_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.final_state.delays import held_up_in, is_early, is_held_up, too_soon
-from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read
+from splitbrain.experiments.checkers.final_state.last_read import LastRead, last_read, with_operations
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.pending_work import SETTLE, Span, settle_times_in
@@ -35,13 +35,26 @@ def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), s
     seen = last_read(history, *ADDS)
     if seen is None or len(seen.result) != 2:
         return verdict_of({}, checked=0, method="the last read", unknown="nobody read the orders")
-    found, checked = _anomalies(seen), len(set(seen.result[0]))
+    found = {
+        kind: with_operations(cases, "order", history, "add", seen.read_index)
+        for kind, cases in _anomalies(seen).items()
+    }
+    checked = len(set(seen.result[0]))
     missing = found["event-lost"]
     if not missing or not may_still_come(seen, held_up, settle):
         unknown = "" if checked else "the last read shows no order"
-        return verdict_of(found, checked=checked, method="the last read", unknown=unknown)
-    unknown = too_soon(f"the last read lacks the event of order {missing[0]['order']}", max(settle))
-    return verdict_of(found, checked=checked, method="the last read", unknown=unknown, harmless=("event-lost",))
+        return verdict_of(found, history=history, checked=checked, method="the last read", unknown=unknown)
+    what = f"the last read lacks the event of order {missing[0]['order']}"
+    unknown, suspected = too_soon(what, max(settle)), violation_of("event-lost", missing[0] | {"what": what}, history)
+    return verdict_of(
+        found,
+        history=history,
+        suspected=suspected,
+        checked=checked,
+        method="the last read",
+        unknown=unknown,
+        harmless=("event-lost",),
+    )
 
 
 def _anomalies(seen: LastRead) -> dict[str, list[dict[str, Any]]]:

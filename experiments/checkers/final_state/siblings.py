@@ -45,7 +45,8 @@ from splitbrain.experiments.checkers.final_state.write_anomalies import (
     judge_siblings,
     resends_in,
 )
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import by_key
 from splitbrain.experiments.recording.pending_work import SETTLE, Span, settle_times_in
@@ -56,6 +57,16 @@ UNSEEN = "and no later write had read {value}, so none was allowed to replace it
 UNSHOWN = "nor the value of any write that had read {value}"
 MISSED = "{key}: {reader} no longer returns {value}, although its process had seen it in {writer}"
 RETURNED = "{key}: {reader} returns {value} again, although its process had seen it go in {writer}"
+REPLACED = "{key}: {writer} replaced {value}, but the last read, {reader}, still returns it as a sibling"
+STALE = "{key}: {reader} does not return {value}, although {writer} had written it before"
+ANOMALY_OF = {
+    BACK: "resurrection",
+    LOST: "lost-write",
+    MISSED: "non-monotonic-read",
+    RETURNED: "resurrection",
+    REPLACED: "false-sibling",
+    STALE: "stale-read",
+}
 
 
 def acknowledged_kept(
@@ -144,9 +155,8 @@ def no_false_siblings(
 ) -> Verdict:
     """The last read of a key shows no value that a confirmed write had replaced."""
     judged = judge_siblings(history, events)
-    text = "{key}: {writer} replaced {value}, but the last read, {reader}, still returns it as a sibling"
     found = _but_forgotten(judged.false_siblings, events, quorums or {})
-    return _last_verdict(history, judged, found, text, name, held_up, settle)
+    return _last_verdict(history, judged, found, REPLACED, name, held_up, settle)
 
 
 def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
@@ -162,7 +172,7 @@ def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str
         history,
         judged,
         judged.stale,
-        "{key}: {reader} does not return {value}, although {writer} had written it before",
+        STALE,
         name,
         checked=judged.reads,
     )
@@ -191,12 +201,14 @@ def context_sessions(
     if not checked:
         return Verdict(valid="unknown", checked=0, reason="no process read a key that it had read or written before")
     first = min(missed or back, key=lambda one: (one.read.process, one.key), default=None)
+    violations = _violations(history, [first] if first else [], MISSED if missed else RETURNED, name)
     return Verdict(
         valid=first is None,
         checked=checked,
         method="what each process knew",
-        reason="" if first is None else _sentences(history, [first], MISSED if missed else RETURNED, name)[0],
+        reason=violations[0].text if violations else "",
         evidence={"found": len(missed) + len(back)},
+        violations=violations,
     )
 
 
@@ -273,11 +285,13 @@ def _last_verdict(
         return verdict
     after = f"that read came {judged.settled_ns[found[0].key] / 1e9:.3f} s after the key's last write"
     remedy = f"give the workload a settle time above {settle.after_write_ns / 1e9:g} s, in which it only reads"
-    (what,) = _sentences(history, found[:1], text, name)
-    reason = f"{what}. But {after}, too soon to tell: {remedy}"
+    (suspected,) = _violations(history, found[:1], text, name)
+    reason = f"{suspected.text}. But {after}, too soon to tell: {remedy}"
     if is_held_up(found[0].read, held_up, settle.after_fault_ns):
-        reason = too_soon(what, settle.after_fault_ns)
-    return msgspec.structs.replace(verdict, valid="unknown", reason=reason, evidence={"too_soon": len(found)})
+        reason = too_soon(suspected.text, settle.after_fault_ns)
+    return msgspec.structs.replace(
+        verdict, valid="unknown", reason=reason, evidence={"too_soon": len(found)}, suspected=suspected
+    )
 
 
 def _verdict(
@@ -294,32 +308,40 @@ def _verdict(
         return Verdict(
             valid="unknown", checked=0, reason="no key was read after its last write; give the workload a settle time"
         )
-    sentences = _sentences(history, found[:5], text, name)
+    violations = _violations(history, found[:5], text, name)
+    sentences = [violation.text for violation in violations]
     return Verdict(
         valid=not found,
         checked=checked,
         method="what each write had seen",
         reason=sentences[0] if found else "",
         evidence={"found": len(found), "writes": judged.writes, "first": sentences},
+        violations=violations,
     )
 
 
-def _sentences(history: Sequence[Operation], found: list[Finding], text: str, name: Callable[[int], str]) -> list[str]:
-    """A few findings in words. The history supplies the numbers of their operations."""
+def _violations(
+    history: Sequence[Operation], found: list[Finding], text: str, name: Callable[[int], str]
+) -> tuple[Violation, ...]:
+    """A few findings as violations. The history supplies the indexes of their operations."""
     if not found:
-        return []
+        return ()
     wanted = [operation for one in found for operation in (one.write, one.read)]
     keys = {one.key for one in found}
     numbered = [pair for key, placed in by_key(history) if key in keys for pair in placed if pair[1] in wanted]
 
-    def who(operation: Operation) -> str:
-        return next(named(one, place, name, when=span(one)) for place, one in numbered if one == operation)
+    def violation(finding: Finding) -> Violation:
+        write, read = (next(index for index, one in numbered if one == own) for own in (finding.write, finding.read))
+        sentence = text.replace("{why}", UNSHOWN if finding.was_seen else UNSEEN).format(
+            value=finding.value,
+            key=finding.key,
+            writer=named(finding.write, write, name, when=span(finding.write)),
+            reader=named(finding.read, read, name, when=span(finding.read)),
+        )
+        operations = {write: finding.write, read: finding.read}
+        return Violation.of(operations, write, read, property=ANOMALY_OF[text], text=sentence, values=(finding.value,))
 
-    texts = [text.replace("{why}", UNSHOWN if one.was_seen else UNSEEN) for one in found]
-    return [
-        own.format(value=one.value, key=one.key, writer=who(one.write), reader=who(one.read))
-        for own, one in zip(texts, found, strict=True)
-    ]
+    return first_in_reason(map(violation, found))
 
 
 CONTEXT_SESSIONS = Checker(

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, TypeAlias
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation
 from splitbrain.actors.request_formats import FIRST_BALANCE
-from splitbrain.experiments.checkers.anomalies import named, verdict_of
+from splitbrain.experiments.checkers.anomalies import named, verdict_of, violation_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.final_state.delays import held_up_in, is_held_up, too_soon
 from splitbrain.experiments.checkers.functions import refuse_unknown
@@ -42,7 +42,7 @@ class Read(NamedTuple):
 
     def finding(self, what: str = "") -> dict[str, Any]:
         """This read as a case of an anomaly."""
-        return {"operation": self.place, "what": f"{self}{what}"}
+        return {"operation": self.place, "what": f"{self}{what}", "about": {"keys": tuple(map(str, self.balances))}}
 
 
 def transfers_whole(history: Sequence[Operation]) -> Verdict:
@@ -55,7 +55,11 @@ def transfers_whole(history: Sequence[Operation]) -> Verdict:
     reads = reads_of(history)
     partial = [read.finding(", so it sees only part of a transfer") for read in reads if read.is_partial]
     return verdict_of(
-        {"partial-read": partial}, checked=len(reads), method="the total of every read", unknown="" if reads else UNREAD
+        {"partial-read": partial},
+        history=history,
+        checked=len(reads),
+        method="the total of every read",
+        unknown="" if reads else UNREAD,
     )
 
 
@@ -98,17 +102,21 @@ def transfers_kept(
         if known is None or shown in known:
             continue
         if _has_parts_of(known, shown) and is_held_up(read.operation, spans, settle.after_fault_ns):
-            unfinished.append(read)
+            unfinished.append(read.finding(", a part of a transfer that had no answer"))
         else:
             unexplained.append(read.finding(", which no combination of whole transfers explains"))
     below = [read.finding() for read in reads if min(read.balances.values()) < 0]
     unknown = "" if quiet else TOO_SOON if reads else UNREAD
-    if unfinished:
-        unknown = too_soon(f"{unfinished[0]}, a part of a transfer that had no answer", settle.after_fault_ns)
+    suspected = None
     if None in possible.values():
         unknown = "too many transfers had no answer"
+    elif unfinished:
+        suspected = violation_of("unexplained", unfinished[0], history)
+        unknown = too_soon(suspected.text, settle.after_fault_ns)
     return verdict_of(
         {"unexplained": unexplained, "below-zero": below},
+        history=history,
+        suspected=suspected,
         checked=len(quiet) - len(unfinished),
         method="all outcomes of the transfers",
         unknown=unknown,

@@ -7,7 +7,8 @@ from splitbrain.actors.message import Value
 from splitbrain.experiments.checkers.anomalies import named, span
 from splitbrain.experiments.checkers.checker import SIBLINGS, Checker
 from splitbrain.experiments.checkers.final_state.write_anomalies import value_of
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording.long_history import by_key
 
 LISTED = 5  # findings that are described in words
@@ -28,16 +29,18 @@ def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> 
                 checked += 1
                 why = _fault(puts.get(value), read, name)
                 if why:
-                    foreign.append((place, read, value, why))
+                    foreign.append(((place, read), puts.get(value), value, why))
     if not checked:
         return Verdict(valid="unknown", checked=0, reason="no get returned a value")
-    sentences = [_sentence(history, *one, name) for one in foreign[:LISTED]]
+    violations = first_in_reason(_violation(history, *case, name) for case in foreign[:LISTED])
+    sentences = [violation.text for violation in violations]
     return Verdict(
         valid=not foreign,
         checked=checked,
         method="who wrote each value",
         reason=sentences[0] if sentences else "",
         evidence={"found": len(foreign), "first": sentences},
+        violations=violations,
     )
 
 
@@ -54,14 +57,22 @@ def _fault(placed: tuple[int, Operation] | None, read: Operation, name: Callable
     return ""
 
 
-def _sentence(
-    history: Iterable[Operation], place: int, read: Operation, value: Value, why: str, name: Callable[[int], str]
-) -> str:
-    """A finding in words; if the value was put to another key, which one."""
+def _violation(
+    history: Iterable[Operation],
+    indexed_read: tuple[int, Operation],
+    indexed_put: tuple[int, Operation] | None,
+    value: Value,
+    why: str,
+    name: Callable[[int], str],
+) -> Violation:
+    """A read of a value that it can't have seen. If the value was put to another key, the sentence says which."""
+    place, read = indexed_read
     homes = (one.key for one in history if one.function == "put" and one.key != read.key and value_of(one) == value)
     home = next(homes, None)
     reader = named(read, place, name, when=span(read))
-    return f"{read.key}: {reader} returned {value}, {why if home is None else f'which was written to key {home}'}"
+    text = f"{read.key}: {reader} returned {value}, {why if home is None else f'which was written to key {home}'}"
+    operations = dict([indexed_put, indexed_read] if indexed_put and home is None else [indexed_read])
+    return Violation.of(operations, *operations, property="foreign-value", text=text, values=(value,))
 
 
 def _shown(read: Operation) -> tuple[Value, ...]:

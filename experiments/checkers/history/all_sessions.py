@@ -3,7 +3,10 @@
 from collections.abc import Sequence
 from typing import Any
 
+from msgspec.structs import replace
+
 from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.anomalies import first_case
 from splitbrain.experiments.checkers.checker import VALUES, Checker
 from splitbrain.experiments.checkers.history.causal import causal
 from splitbrain.experiments.checkers.history.pram import pram
@@ -21,13 +24,10 @@ def all_sessions(history: Sequence[Operation], *, initial: Any = None) -> Verdic
     verdicts = {name: checker(history, initial=initial) for name, checker in ALL.items()}
     broken = [name for name, verdict in verdicts.items() if verdict.valid is False]
     unknown = [name for name, verdict in verdicts.items() if verdict.valid == "unknown"]
-    tested = [name for name in verdicts if name not in unknown]
-    open_ = unknown if not tested or any("can't be judged" in verdicts[name].reason for name in unknown) else []
-    reasons = [
-        f"{name}: {verdicts[name].reason.removeprefix(name.replace('-', ' ') + ': ')}" for name in broken or open_
-    ]
+    untested = unknown if len(unknown) == len(verdicts) else []
+    reasons = [f"{name}: {_reason(name, verdicts[name])}" for name in broken or untested]
     return Verdict(
-        valid=False if broken else "unknown" if open_ else True,
+        valid=False if broken else "unknown" if untested else True,
         checked=max(verdict.checked for verdict in verdicts.values()),
         method="session guarantees one by one",
         reason="; ".join(reasons),
@@ -37,7 +37,18 @@ def all_sessions(history: Sequence[Operation], *, initial: Any = None) -> Verdic
             "counts": {name: sum(verdicts[name].evidence["counts"].values()) for name in broken},
             "verdicts": {name: verdict.valid for name, verdict in verdicts.items()},
         },
+        violations=tuple(
+            replace(violation, property=name) for name in broken for violation in verdicts[name].violations
+        ),
     )
+
+
+def _reason(name: str, verdict: Verdict) -> str:
+    """The reason of one guarantee's verdict, without the guarantee's own name."""
+    cases, counts = verdict.evidence["anomalies"], verdict.evidence["counts"]
+    kinds = [violation.property for violation in verdict.violations if violation.in_reason]
+    labels = {kind: "" if kind == name else f"{kind.replace('-', ' ')}: " for kind in kinds}
+    return "; ".join(label + first_case(cases[kind], counts[kind]) for kind, label in labels.items()) or verdict.reason
 
 
 SESSIONS = Checker("sessions", all_sessions, models=VALUES, bytes_an_operation=5_000)

@@ -51,7 +51,9 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
         if below:
             found["negative"].append(_case(one, place, held, f"shows a negative balance for {below[0]!r}"))
     unknown = "" if whole else "nobody read the accounts"
-    verdict = verdict_of(found, checked=len(whole), method="the sum of every read", unknown=unknown, total=due, keys=1)
+    verdict = verdict_of(
+        found, history=history, checked=len(whole), method="the sum of every read", unknown=unknown, total=due, keys=1
+    )
     if total is None and complete:
         verdict.evidence["assumed"] = [f"the total is taken from the first read, {due}; --initial TOTAL gives it"]
     return verdict

@@ -5,7 +5,7 @@ from typing import Any, TypeAlias
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import functions
-from splitbrain.experiments.checkers.anomalies import named, verdict_of
+from splitbrain.experiments.checkers.anomalies import named, verdict_of, violation_of
 from splitbrain.experiments.checkers.checker import SIBLINGS, VALUES, Checker
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import FaultRecord, Recording
@@ -36,6 +36,7 @@ def convergence(
     """
     healed_ns = max((fault.healed_ns or fault.injected_ns for fault in faults), default=-1)
     apart, soon, judged, keys = [], [], 0, 0
+    named_reads: dict[int, Operation] = {}  # a long history is not held in memory
     for key, operations in by_key(history):
         keys += 1
         quiet_ns, reads = _after_all_writes(operations)
@@ -48,12 +49,22 @@ def convergence(
         if differing := _differing(late):
             apart.append(_case(key, *differing))
         elif len(late) < 2 and (differing := _differing(last)):
-            soon.append(_case(key, *differing)["what"])
+            soon.append(_case(key, *differing))
+        named_reads.update(differing or ())
     unknown = "" if judged else "no key was read by two processes after its last write had ended"
     if soon:
         bound = f"replicas have {within_ns / 1e9:g} s to agree after the last write and fault (`within`)"
-        unknown = f"{soon[0]}, too soon to tell: {bound}. Read all keys again after that (`settle`)"
-    return verdict_of({"diverged": apart}, checked=judged, method="last reads", unknown=unknown, keys=keys)
+        unknown = f"{soon[0]['what']}, too soon to tell: {bound}. Read all keys again after that (`settle`)"
+    suspected = violation_of("diverged", soon[0], named_reads) if soon else None
+    return verdict_of(
+        {"diverged": apart},
+        history=named_reads,
+        suspected=suspected,
+        checked=judged,
+        method="last reads",
+        unknown=unknown,
+        keys=keys,
+    )
 
 
 def _of_run(run: Recording) -> Verdict:

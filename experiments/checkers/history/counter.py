@@ -41,7 +41,9 @@ def counter(history: Sequence[Operation], *, initial: Any = 0) -> Verdict:
     wrong = [case for key in by_key for case in _of_key(by_key[key], start)]
     reads = sum(1 for one in history if one.function in READS and one.outcome == "ok")
     unknown = "" if reads else "nobody read the counter"
-    return verdict_of({"out-of-bounds": wrong}, checked=reads, method=METHOD, unknown=unknown, keys=len(by_key))
+    return verdict_of(
+        {"out-of-bounds": wrong}, history=history, checked=reads, method=METHOD, unknown=unknown, keys=len(by_key)
+    )
 
 
 def _of_key(operations: Sequence[tuple[int, Operation]], initial: Any) -> list[dict[str, Any]]:

@@ -58,7 +58,9 @@ def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collect
         elif any(sums.has(one.result) is None for _, one in reads):
             unknown.append(f"the additions of unknown outcome have more than {MOST_SUMS:,} possible sums")
     why = unknown[0] if unknown else "" if checked else "no final read was answered"
-    return verdict_of({"wrong-sum": wrong}, checked=checked, method=METHOD, unknown=why, keys=len(by_key))
+    return verdict_of(
+        {"wrong-sum": wrong}, history=history, checked=checked, method=METHOD, unknown=why, keys=len(by_key)
+    )
 
 
 def g_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collection[int] | None = None) -> Verdict:

@@ -29,9 +29,9 @@ class Told(NamedTuple):
     def __str__(self) -> str:
         return f"{named(self.operation, self.place)} reports {self.cents} cents at version {self.version}"
 
-    def case(self, more: str) -> dict[str, Any]:
-        """This answer as a case of an anomaly."""
-        return {"operation": self.place, "what": f"{self}{more}"}
+    def case(self, more: str, *others: int) -> dict[str, Any]:
+        """This answer as a case of an anomaly; `others` are the indexes of the operations that it contradicts."""
+        return {"operation": self.place, "what": f"{self}{more}", "about": {"operations": (*others, self.place)}}
 
 
 def ledger(history: Sequence[Operation]) -> Verdict:
@@ -60,7 +60,11 @@ def ledger(history: Sequence[Operation]) -> Verdict:
             found[kind].append(case)
     checked = sum(map(len, answers.values()))
     return verdict_of(
-        found, checked=checked, method="the balance at each version", unknown="" if checked else "no answer"
+        found,
+        history=history,
+        checked=checked,
+        method="the balance at each version",
+        unknown="" if checked else "no answer",
     )
 
 
@@ -80,7 +84,8 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
             value: Any = one.operation.value
             before, _ = known.get(one.version - 1, (None, 0))
             if moves[one.version] is not one:
-                yield "doubled", one.case(f", as {named(moves[one.version].operation, moves[one.version].place)} does")
+                twin = moves[one.version]
+                yield "doubled", one.case(f", as {named(twin.operation, twin.place)} does", twin.place)
             if before is not None and one.cents != before + value * CENTS:
                 yield "wrong-sum", one.case(f", but the previous balance was {before} and it moved {value * CENTS}")
     yield from too_early(told, moves)
@@ -89,7 +94,7 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
     if unexplained > open_moves:
         account = told[0].operation.key
         what = f"{account} has {unexplained} unacknowledged movements, but only {open_moves} have an unknown outcome"
-        yield "phantom", {"what": what}
+        yield "phantom", {"what": what, "about": {"operations": (max(told, key=lambda one: one.version).place,)}}
 
 
 def _unacknowledged(answers: Sequence[Told], amounts: Sequence[int]) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -117,7 +122,10 @@ def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[st
                 earliest = one
         move = moves[version]
         if earliest is not None and (earliest.operation.return_ns or 0) < move.operation.invoke_ns:
-            yield "reordered", earliest.case(f", before {named(move.operation, move.place)} created version {version}")
+            yield (
+                "reordered",
+                earliest.case(f", before {named(move.operation, move.place)} created version {version}", move.place),
+            )
 
 
 def missed(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:

@@ -59,7 +59,9 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     unknown = "" if checked > 1 else "fewer than two reads were of several keys at once"
     unknown = f"{len(twice)} keys were written more than once, {next(iter(twice))!r} first" if twice else unknown
     method = "reads of the same keys, by what they saw"
-    return verdict_of({"long-fork": forks}, checked=checked, method=method, unknown=unknown, keys=len(writes))
+    return verdict_of(
+        {"long-fork": forks}, history=history, checked=checked, method=method, unknown=unknown, keys=len(writes)
+    )
 
 
 def _of_others(one: Operation) -> dict[Any, Any]:
@@ -109,7 +111,7 @@ def _forks_across(groups: Mapping[frozenset[Any], Sequence[_Read]]) -> Iterator[
 def _case(one: _Read, other: _Read, mine: Any, theirs: Any) -> dict[str, Any]:
     what = f"{named(one.operation, one.place)} saw {mine!r} but not {theirs!r}"
     what += f", while {named(other.operation, other.place)} saw {theirs!r} but not {mine!r}"
-    return {"operations": sorted((one.place, other.place)), "what": what}
+    return {"operations": sorted((one.place, other.place)), "what": what, "about": {"keys": (str(mine), str(theirs))}}
 
 
 LONG_FORK = Checker(

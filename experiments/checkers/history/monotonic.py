@@ -5,7 +5,7 @@ from typing import Any
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import functions
-from splitbrain.experiments.checkers.anomalies import named, verdict_of
+from splitbrain.experiments.checkers.anomalies import LISTED, named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.long_history import by_key
@@ -27,13 +27,17 @@ def monotonic(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     functions.refuse_unknown(history, (READS, OTHERS), "monotonic")
     fallen: list[dict[str, Any]] = []
     checked = keys = 0
+    named_reads: dict[int, Operation] = {}  # a long history is not held in memory
     for _, operations in by_key(history):
         reads = [pair for pair in operations if _is_read(pair[1])]
-        fallen += _fallen(reads, 2 * clock_bound_ns) or _below(reads, initial)
+        if cases := _fallen(reads, 2 * clock_bound_ns) or _below(reads, initial):
+            fallen += cases
+            by_index = dict(reads)
+            named_reads |= {index: by_index[index] for case in cases[:LISTED] for index in case["operations"]}
         checked, keys = checked + len(reads), keys + bool(reads)
     method = "the largest value read before each read"
     unknown = "" if checked else "nobody read anything"
-    return verdict_of({"fell": fallen}, checked=checked, method=method, unknown=unknown, keys=keys)
+    return verdict_of({"fell": fallen}, history=named_reads, checked=checked, method=method, unknown=unknown, keys=keys)
 
 
 def _is_read(one: Operation) -> bool:

@@ -35,7 +35,7 @@ def pram(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     keys = len({step.version[0] for step in accessed.steps})
     unknown = why_unknown(accessed, bool(readers), "nobody read anything")
     method = "closure of each process's view (Wei et al. 2013)"
-    return verdict_of(found, checked=len(accessed.steps), method=method, unknown=unknown, keys=keys)
+    return verdict_of(found, history=history, checked=len(accessed.steps), method=method, unknown=unknown, keys=keys)
 
 
 PRAM = Checker("pram", pram, models=VALUES, bytes_an_operation=3_000, finds=("writes-reordered",))

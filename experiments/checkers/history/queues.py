@@ -44,7 +44,9 @@ def queue(history: Sequence[Operation], *, ordered: bool = True, initial: Any = 
     checked = sum(1 for one in history if one.function in ENQUEUES)
     unknown = "" if any(one.outcome == "ok" and one.function not in ENQUEUES for one in history) else NO_DEQUEUE
     method = "counts of elements, and their order" if ordered else "counts of elements"
-    return verdict_of(found, checked=checked, method=method, unknown=unknown, harmless=("left",), keys=len(by_key))
+    return verdict_of(
+        found, history=history, checked=checked, method=method, unknown=unknown, harmless=("left",), keys=len(by_key)
+    )
 
 
 def _initial_enqueues(elements: Sequence[Any], operations: list[tuple[int, Operation]]) -> list[tuple[int, Operation]]:
@@ -62,27 +64,38 @@ def _judge(operations: list[tuple[int, Operation]], found: dict[str, list[Any]],
     begun_ns = {one.value: one.invoke_ns for one in reversed(attempts)}  # of the first attempt
     out = [(place, one, item) for place, one in operations for item in taken(one)]
     came = Counter(item for _, _, item in out)
+    taken_at: dict[Any, list[int]] = defaultdict(list)
+    for place, _, item in out:
+        taken_at[item].append(place)
     for item, count in came.items():
         if not tried[item]:
-            found["phantom"].append(_case(item, f"{item!r} was dequeued, but never enqueued"))
+            found["phantom"].append(_case(item, f"{item!r} was dequeued, but never enqueued", *taken_at[item]))
         elif count > tried[item]:
-            found["duplicated"].append(_case(item, f"{item!r} was dequeued {count} times, but enqueued {tried[item]}"))
+            found["duplicated"].append(
+                _case(item, f"{item!r} was dequeued {count} times, but enqueued {tried[item]}", *taken_at[item])
+            )
     for place, one, item in out:
         if (one.return_ns or 0) < begun_ns.get(item, -inf):
-            found["premature"].append(_case(item, f"{named(one, place)} returned {item!r} before its enqueue began"))
+            found["premature"].append(
+                _case(item, f"{named(one, place)} returned {item!r} before its enqueue began", place)
+            )
     # All that was enqueued before one of these times must have left the queue.
-    cleared_ns = [one.invoke_ns for _, one in operations if _saw_empty(one)]
-    cleared_ns += [begun_ns[item] for item in came if ordered and item in begun_ns]
-    for kind, case in _missing(operations, came, max(cleared_ns, default=-inf)):
+    cleared = [(one.invoke_ns, place) for place, one in operations if _saw_empty(one)]
+    cleared += [(begun_ns[item], taken_at[item][0]) for item in came if ordered and item in begun_ns]
+    for kind, case in _missing(operations, came, *max(cleared, default=(-inf, INITIAL))):
         found[kind].append(case)
     if ordered:
         found["out-of-order"] += _out_of_order(operations, out, tried, came)
 
 
 def _missing(
-    operations: list[tuple[int, Operation]], came: Counter[Any], cleared_ns: float
+    operations: list[tuple[int, Operation]], came: Counter[Any], cleared_ns: float, dequeue: int
 ) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Acknowledged elements that never came out, as `lost` or `left`. Of equal elements the earliest came out."""
+    """Acknowledged elements that never came out, as `lost` or `left`. Of equal elements the earliest came out.
+
+    Args:
+        dequeue: the index of the operation that shows that all enqueued before `cleared_ns` must have left.
+    """
     unmatched = dict(came)
     doubts = [one for _, one in operations if one.function not in ENQUEUES and one.outcome == "info"]
     perhaps_taken = inf if any(one.function in DRAINS for one in doubts) else len(doubts)
@@ -95,7 +108,9 @@ def _missing(
             what = f"{one.value!r}, {origin}, never left the queue"
             perhaps_taken -= 1
             is_lost = (one.return_ns or 0) < cleared_ns and perhaps_taken < 0
-            yield ("lost", _case(one.value, what + note)) if is_lost else ("left", _case(one.value, what))
+            yield (
+                ("lost", _case(one.value, what + note, place, dequeue)) if is_lost else ("left", _case(one.value, what))
+            )
 
 
 def taken(one: Operation) -> tuple[Any, ...]:
@@ -135,12 +150,13 @@ def _out_of_order(
                 f"{enqueue.value!r} was enqueued before {best[0].value!r}, but dequeued after it: "
                 f"see {named(dequeue, place)} and {named(best[1], best[2])}"
             )
-            cases.append(_case(enqueue.value, what))
+            cases.append(_case(enqueue.value, what, best[2], place))
     return cases[::-1]
 
 
-def _case(item: Any, what: str) -> dict[str, Any]:
-    return {"element": item, "what": what}
+def _case(item: Any, what: str, *indexes: int) -> dict[str, Any]:
+    about = {"operations": [index for index in indexes if index != INITIAL], "values": (item,)}
+    return {"element": item, "what": what, "about": about}
 
 
 QUEUE = Checker(

@@ -162,6 +162,7 @@ def _judge(history: Sequence[Operation], wanted: Wanted, initial: Any) -> Verdic
     unknown = why_unknown(accessed, tested, f"no process ran the operations that {wanted.name} constrains")
     return verdict_of(
         {wanted.name: violations, "never-written": unwritten},
+        history=history,
         checked=len(accessed.steps),
         method=METHOD,
         unknown=f"{unwritten[0]['what']}, so that read can't be judged" if unwritten else unknown,

@@ -1,7 +1,7 @@
 """Sets: whether the last read has all added elements, and how long each was missed. Each key is a set of its own."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
@@ -26,9 +26,13 @@ class OneSet(NamedTuple):
     adds: list[Operation]
     reads: list[tuple[int, Operation]]  # the answered ones with their places, in order of invocation
     initial: Sequence[Any]
+    added_at: Mapping[Any, int] = {}  # element -> the index of its last add
 
-    def case(self, item: Any, what: str) -> dict[str, Any]:
-        return {"element": item, "what": f"{self.key}: {what}" if self.key else what}
+    def case(self, item: Any, what: str, read: int | None = None) -> dict[str, Any]:
+        """A case of an anomaly; `read` is the index of the operation that shows it."""
+        indexes = [index for index in (self.added_at.get(item), read) if index is not None]
+        about = {"operations": indexes, "values": (item,)}
+        return {"element": item, "what": f"{self.key}: {what}" if self.key else what, "about": about}
 
 
 def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
@@ -51,7 +55,8 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
         tested = tested or bool(certain or there)
         lost = [item for item in certain if item not in there]
         found["lost"] += [
-            one.case(item, f"{item!r} was added, but the last read (operation {place}) lacks it") for item in lost
+            one.case(item, f"{item!r} was added, but the last read (operation {place}) lacks it", place)
+            for item in lost
         ]
         _judge_items(one, one.reads[-1:], found)
     unknown = unknown or (
@@ -59,7 +64,9 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     )
     method = f"the last read ({sets[0].reads[-1][0]})" if len(sets) == 1 and sets[0].reads else "the last read"
     checked = sum(len(one.adds) for one in sets)
-    return verdict_of(found, checked=checked, method=method, unknown=unknown, harmless=("recovered",), keys=len(sets))
+    return verdict_of(
+        found, history=history, checked=checked, method=method, unknown=unknown, harmless=("recovered",), keys=len(sets)
+    )
 
 
 def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
@@ -82,6 +89,7 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     tested = known > len(found["never-read"]) or any(_items(read) for one in sets for _, read in one.reads)
     return verdict_of(
         found,
+        history=history,
         checked=sum(len(one.adds) for one in sets),
         method="each element from when it was known",
         unknown=unknown or ("" if tested else "no read began after an element was added"),
@@ -96,11 +104,13 @@ def _sets(history: Sequence[Operation], initial: Any, checker: str) -> tuple[lis
     refuse_unknown(history, (ADDS, READS), checker, instead="linearizable-set")
     first, unknown = list(elements_of(initial, checker)), ""
     sets: dict[str, OneSet] = {}
+    added_at: dict[str, dict[Any, int]] = defaultdict(dict)
     for place, one in enumerate(history):
         if one.key not in sets:
-            sets[one.key] = OneSet(one.key, [], [], first)
+            sets[one.key] = OneSet(one.key, [], [], first, added_at[one.key])
         if one.function in ADDS:
             sets[one.key].adds.append(one)
+            added_at[one.key][one.value] = place
         elif one.outcome == "ok" and isinstance(one.result, tuple | None):
             sets[one.key].reads.append((place, one))
         elif one.outcome == "ok":
@@ -129,12 +139,14 @@ def _judge_items(one: OneSet, reads: Iterable[tuple[int, Operation]], found: Fou
         seen.update(_items(read))
         for item, count in Counter(_items(read)).items():
             if count > 1:
-                found["duplicated"].append(one.case(item, f"operation {place} read {item!r} {count} times"))
+                found["duplicated"].append(one.case(item, f"operation {place} read {item!r} {count} times", place))
             if item not in begun_ns:
                 why = "whose add failed" if item in failed else "which nobody added"
-                found["unexpected"].append(one.case(item, f"operation {place} read {item!r}, {why}"))
+                found["unexpected"].append(one.case(item, f"operation {place} read {item!r}, {why}", place))
             elif begun_ns[item] > (read.return_ns or 0):
-                found["unexpected"].append(one.case(item, f"operation {place} read {item!r} before its add began"))
+                found["unexpected"].append(
+                    one.case(item, f"operation {place} read {item!r} before its add began", place)
+                )
     recovered = dict.fromkeys(add.value for add in one.adds if add.outcome == "info" and add.value in seen)
     found["recovered"] += [
         one.case(item, f"{item!r} was read, though its add was never answered") for item in recovered
@@ -168,7 +180,9 @@ def _follow(one: OneSet, known_ns: dict[Any, int], found: Found) -> list[float]:
         missed = dict.fromkeys(judged.difference(_items(read)), place)
         missing |= dict.fromkeys(missed, read.invoke_ns)
     for item, place in sorted(missed.items(), key=lambda pair: repr(pair[0])):
-        found["lost"].append(one.case(item, f"{item!r} was in the set, but the last read (operation {place}) lacks it"))
+        found["lost"].append(
+            one.case(item, f"{item!r} was in the set, but the last read (operation {place}) lacks it", place)
+        )
     stale = {item: until_ns - known_ns[item] for item, until_ns in missing.items() if item not in missed}
     for item, age_ns in sorted(stale.items(), key=lambda pair: (-pair[1], repr(pair[0]))):
         found["stale"].append(

@@ -57,6 +57,7 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
     nothing = "no read began after a write to its key had ended" if measured else "nobody read anything"
     return verdict_of(
         {"stale": cases},
+        history=history,
         checked=len(measured),
         method="least age and least number of newer versions, read by read",
         unknown=_without_age(accessed.unwritten, history) or why_unknown(accessed, _is_tested(accessed.steps), nothing),

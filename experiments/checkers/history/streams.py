@@ -52,10 +52,10 @@ def streams(history: Sequence[Operation]) -> Verdict:
     found: dict[str, list[Any]] = defaultdict(list)
     for place, one, (kind, what) in chain(cases, _lost(appends, reads)):
         found[kind].append({"operation": place, "what": f"{named(one, place)}: {what}"})
-    for kind, what in chain(_doubled(seen, wanted), _gaps_of_all(seen)):
-        found[kind].append({"what": what})
+    for kind, stream, what in chain(_doubled(seen, wanted), _gaps_of_all(seen)):
+        found[kind].append({"what": what, "about": {"keys": (str(stream),)}})
     unknown = "" if read else "nobody read an event"
-    return verdict_of(found, checked=read, method="the event at each version", unknown=unknown)
+    return verdict_of(found, history=history, checked=read, method="the event at each version", unknown=unknown)
 
 
 def _wanted(appends: Indexed, requests: dict[int, Any]) -> Counter[tuple[Any, ...]]:
@@ -72,15 +72,15 @@ def _wanted(appends: Indexed, requests: dict[int, Any]) -> Counter[tuple[Any, ..
     return Counter(chain.from_iterable(by_request.values()))
 
 
-def _doubled(seen: dict[Any, Any], wanted: Counter[tuple[Any, ...]]) -> Iterator[tuple[str, str]]:
+def _doubled(seen: dict[Any, Any], wanted: Counter[tuple[Any, ...]]) -> Iterator[tuple[str, str, str]]:
     """Events that are stored at more versions than they were appended."""
     stored = Counter((key[0], *event) for key, (_, event) in seen.items() if isinstance(key, tuple) and event)
     for (stream, *event), count in stored.items():
         if count > (appended := wanted[stream, *event]) > 0:
-            yield "doubled", f"{event} is in {stream} {count} times, but only {appended} were appended"
+            yield "doubled", stream, f"{event} is in {stream} {count} times, but only {appended} were appended"
 
 
-def _gaps_of_all(seen: dict[Any, Any]) -> Iterator[tuple[str, str]]:
+def _gaps_of_all(seen: dict[Any, Any]) -> Iterator[tuple[str, str, str]]:
     """Positions among the events of all streams that leave out a version of a stream, or repeat one."""
     last = dict[str, tuple[int, int]]()  # stream -> (position, version)
     unread = before = 0  # the last position that nobody read, and the last that somebody did
@@ -89,7 +89,11 @@ def _gaps_of_all(seen: dict[Any, Any]) -> Iterator[tuple[str, str]]:
         stream, version = seen[position][1]
         since, known = last.get(stream, (0, 0))
         if version <= known or (version > known + 1 and unread <= since):
-            yield "gap", f"position {position} holds version {version} of {stream}, which follows version {known}"
+            yield (
+                "gap",
+                stream,
+                f"position {position} holds version {version} of {stream}, which follows version {known}",
+            )
         last[stream] = position, version
 
 

@@ -18,9 +18,13 @@ def unique_ids(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
         other = first.setdefault(one.result, place)
         if other != place:
             what = f"operations {other} and {place} both returned {one.result!r}"
-            twice.append({"operations": [other, place], "id": one.result, "what": what})
+            twice.append(
+                {"operations": [other, place], "id": one.result, "what": what, "about": {"values": (one.result,)}}
+            )
     unknown = "" if len(answered) > 1 else f"{'only one' if answered else 'no'} identifier was given out"
-    return verdict_of({"duplicated": twice}, checked=len(answered), method="count of each", unknown=unknown, keys=1)
+    return verdict_of(
+        {"duplicated": twice}, history=history, checked=len(answered), method="count of each", unknown=unknown, keys=1
+    )
 
 
 UNIQUE_IDS = Checker("unique-ids", unique_ids, models=("unique-ids",), bytes_an_operation=200, finds=("duplicate-id",))

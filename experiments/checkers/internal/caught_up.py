@@ -32,10 +32,11 @@ def caught_up(events: Iterable[Observed], topology: Topology) -> Verdict:
             lacking = [_lacking(mine, theirs) for theirs in others.values()]
             if lacking and min(lacking) > 0:
                 what = f"{topology.name(server)} claimed to be caught up but lacked at least {min(lacking)} changes"
-                early.append({"node": server, "what": f"{what}, at {seen.time_ns / 1e9:.3f} s"})
+                about = {"nodes": (topology.name(server),), "time_ns": seen.time_ns}
+                early.append({"node": server, "what": f"{what}, at {seen.time_ns / 1e9:.3f} s", "about": about})
     unknown = "" if checked else "no server recovered from an outage"
     return verdict_of(
-        {"back-too-early": early}, checked=checked, method="changes held, server by server", unknown=unknown
+        {"back-too-early": early}, history=(), checked=checked, method="changes held, server by server", unknown=unknown
     )
 
 

@@ -17,13 +17,15 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.ring_membership import (
     LEAVING_SHARE,
     command_text,
-    done_but_not_kept,
-    done_long_after_refusal,
-    left_empty,
-    moved_long_after_command,
-    refused_though_alive,
+    disobeyed,
+    done_despite_refusal,
+    empty_rings,
+    refused_as_dead,
+    reversed_for_good,
+    reversed_late,
 )
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import Recording, of_kinds
 
 WITHIN_NS = 30_000_000_000  # after the command, and after the last fault
@@ -43,6 +45,10 @@ class Undone(NamedTuple):
     ignored: bool  # it was neither refused nor withdrawn
     may_be: bool  # the schedule allows it
     command: int = -1  # its number in the run
+
+    def violation(self, broken: str) -> Violation:
+        """This command as a violation of a property."""
+        return Violation(property=broken, text=self.text, time_ns=self.given_ns)
 
 
 def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
@@ -65,7 +71,7 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
         return Verdict(valid="unknown", checked=0, reason="no command was given whose outcome a server would report")
     reports = chain(_revived(recording), _done_but_not_forced(recording), _not_kept(recording, within_ns))
     if (untrue := next(reports, None)) is not None:
-        return Verdict(valid=False, checked=given, reason=untrue)
+        return Verdict(valid=False, checked=given, reason=untrue.text, violations=(untrue,))
     whole, recording = recording, _without_the_removed(recording)
     gone = () if recording is whole else whole.faults[-1].nodes
     ignored = [one for one in undone_commands(recording) if one.ignored]
@@ -83,11 +89,12 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
         checked=given,
         reason=first.text if first is not None else "",
         evidence={"ignored": len(ignored or late)},
+        violations=first_in_reason(one.violation("every command ends once") for one in late),
     )
 
 
-def _revived(recording: Recording) -> Iterator[str]:
-    """Descriptions of the commands that were sent once, refused by every server, and then done."""
+def _revived(recording: Recording) -> Iterator[Violation]:
+    """The commands that were sent once, refused by every server, and then done."""
     given: dict[int, str] = {}
     refused: dict[int, set[NodeId]] = defaultdict(set)
     for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
@@ -99,11 +106,12 @@ def _revived(recording: Recording) -> Iterator[str]:
             case CommandDone(command) if command in given:
                 text, server = given.pop(command), recording.topology.name(seen.node)
                 if refused[command].issuperset(recording.topology.fellows((seen.node,))):
-                    yield f"{text} was refused by all servers, and done by {server} at {seen.time_ns / 1e9:.3g} s"
+                    text += f" was refused by all servers, and done by {server} at {seen.time_ns / 1e9:.3g} s"
+                    yield disobeyed(text, recording, seen.time_ns, seen.node)
 
 
-def _done_but_not_forced(recording: Recording) -> Iterator[str]:
-    """Descriptions of the forced quorums that were reported as done before their servers had ever been the voters.
+def _done_but_not_forced(recording: Recording) -> Iterator[Violation]:
+    """The forced quorums that were reported as done before their servers had ever been the voters.
 
     A server reports new members before it tells another server of them, and so before they are committed.
     """
@@ -123,22 +131,23 @@ def _done_but_not_forced(recording: Recording) -> Iterator[str]:
                 at_ns, nodes = given.pop(command)
                 if nodes not in since_ns or since_ns[nodes] > seen.time_ns + recording.clock_bound_ns:
                     server, names = recording.topology.name(seen.node), recording.topology.names(nodes)
-                    yield (
+                    text = (
                         f"force_quorum at {at_ns / 1e9:.3g} s was reported as done by {server} "
                         f"at {seen.time_ns / 1e9:.3g} s, but {names} had not become the voters"
                     )
+                    yield disobeyed(text, recording, seen.time_ns, seen.node, *sorted(nodes))
 
 
-def _not_kept(recording: Recording, within_ns: int) -> Iterator[str]:
-    """Descriptions of the outcomes that the servers of a ring have acted against, later than the bound allows."""
+def _not_kept(recording: Recording, within_ns: int) -> Iterator[Violation]:
+    """The outcomes that the servers of a ring have acted against, later than the bound allows."""
     if _forgetful(recording):
         return
     if _calm_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
-        yield from left_empty(recording, until_ns)
-        yield from done_but_not_kept(recording, until_ns)
-        yield from refused_though_alive(recording, until_ns)
-    yield from moved_long_after_command(recording, within_ns)
-    yield from done_long_after_refusal(recording, within_ns)
+        yield from empty_rings(recording, until_ns)
+        yield from reversed_for_good(recording, until_ns)
+        yield from refused_as_dead(recording, until_ns)
+    yield from reversed_late(recording, within_ns)
+    yield from done_despite_refusal(recording, within_ns)
 
 
 def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterator[Undone]:

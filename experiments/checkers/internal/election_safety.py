@@ -6,7 +6,8 @@ from collections.abc import Iterable
 from splitbrain.actors.election import RoleChanged
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import Observed, of_kinds
 
 
@@ -19,16 +20,21 @@ def election_safety(events: Iterable[Observed], topology: Topology) -> Verdict:
     Returns: invalid, with evidence {term: nodes}, if a term has two leaders; unknown if nobody was ever elected,
         since a run that tests nothing has not passed.
     """
-    leaders = leaders_by_term(events)
+    changes = list(of_kinds(events, RoleChanged))
+    leaders = leaders_by_term(changes)
     split = {term: topology.names(nodes).split(",") for term, nodes in sorted(leaders.items()) if len(nodes) > 1}
     if not leaders:
         return Verdict(valid="unknown", checked=0, reason="nobody was ever elected, so nothing was tested")
+    roles = ((change.time_ns, change.event) for change in changes if isinstance(change.event, RoleChanged))
+    elected_ns = {event.term: time_ns for time_ns, event in roles if event.role == "leader"}
+    violations = first_in_reason(split_brain(term, nodes, elected_ns[term]) for term, nodes in split.items())
     return Verdict(
         valid=not split,
         checked=len(leaders),
         method="count of leaders by term",
-        reason="; ".join(two_leaders(term, nodes) for term, nodes in list(split.items())[:1]),
+        reason=violations[0].text if violations else "",
         evidence={"terms": len(leaders), "split": {str(term): nodes for term, nodes in split.items()}},
+        violations=violations,
     )
 
 
@@ -40,6 +46,12 @@ def leaders_by_term(events: Iterable[Observed]) -> dict[int, set[int]]:
         if isinstance(event, RoleChanged) and event.role == "leader":
             leaders[event.term].add(observed.node)
     return leaders
+
+
+def split_brain(term: int, nodes: list[str], elected_ns: int | None) -> Violation:
+    """Several leaders of one term, the last of which was elected at `elected_ns`."""
+    text = two_leaders(term, nodes)
+    return Violation(property="election safety", text=text, nodes=tuple(nodes), terms=(term,), time_ns=elected_ns)
 
 
 def two_leaders(term: int, nodes: list[str]) -> str:

@@ -19,7 +19,8 @@ from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.membership import WITHIN_NS
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_traits import FaultTraits
 from splitbrain.experiments.recording.intervals import Intervals
@@ -69,24 +70,28 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     faults = sorted([*recording.faults, *_downtimes(recording)], key=lambda fault: fault.earliest_ns)
     episodes = _episodes(faults, recording, within_ns)
     doubts = sorted(belief for own in beliefs.values() for belief in own if belief.health != "alive")
-    objections = [_objection(doubt, causes, topology) for doubt, causes in _with_causes(doubts, episodes, topology)]
-    unfounded = [objection for objection in objections if objection]
+    judged = [
+        _unfounded(doubt, causes, topology)
+        for doubt, causes in _with_causes(doubts, episodes, topology)
+        if causes.explain(doubt) is not None
+    ]
+    unfounded = [violation for violation in judged if violation is not None]
     duties = [*_duties(recording, episodes, within_ns)]
     missed = [
-        f"{topology.name(duty.node)} crashed at {(duty.begin_ns - within_ns) / 1e9:.3f} s, and "
-        f"{topology.name(duty.observer)} still or again considered it alive {within_ns / 1e9:g} s or more later"
+        _missed(duty, topology, within_ns)
         for duty in duties
         if not _is_kept(duty, beliefs.get((duty.observer, duty.node), []))
     ]
-    checked = len(duties) + sum(objection is not None for objection in objections)
+    checked, violations = len(duties) + len(judged), first_in_reason(unfounded + missed)
     if not checked:
         reason = "there was no suspicion and no crash to judge: let one fault at a time last for longer than the bound"
         return Verdict(valid="unknown", checked=0, reason=reason)
     return Verdict(
         valid=not unfounded and not missed,
         checked=checked,
-        reason=next(iter(unfounded + missed), ""),
+        reason=violations[0].text if violations else "",
         evidence={"unfounded": len(unfounded), "missed": len(missed)},
+        violations=violations,
     )
 
 
@@ -188,17 +193,16 @@ def _with_causes(doubts: list[Belief], episodes: list[Episode], topology: Topolo
 # accuracy
 
 
-def _objection(doubt: Belief, causes: _Causes, topology: Topology) -> str | None:
-    """The reason why a suspicion is wrong; "" if it is right, None if it is not judged."""
+def _unfounded(doubt: Belief, causes: _Causes, topology: Topology) -> Violation | None:
+    """The violation by a suspicion that has no cause or outlasts it; None if it is right."""
     has_cause = causes.explain(doubt)
-    if has_cause is None:
-        return None
     if has_cause and doubt.end_ns <= causes.end_ns:
-        return ""
+        return None
     observer, node = topology.name(doubt.observer), topology.name(doubt.node)
     verb = f"considered {node} dead" if doubt.health == "dead" else f"suspected {node}"
     still, time_ns = ("still ", causes.end_ns) if has_cause else ("", doubt.time_ns)
-    return f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} was up and could reach it"
+    text = f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} was up and could reach it"
+    return Violation(property="the living are not taken for dead", text=text, nodes=(observer, node), time_ns=time_ns)
 
 
 def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | None:
@@ -235,6 +239,15 @@ def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> It
             for observer, node in product(servers, crash.nodes):
                 if begin_ns < end_ns and observer not in crash.nodes and node in servers:
                     yield Duty(begin_ns, end_ns, observer, node)
+
+
+def _missed(duty: Duty, topology: Topology, within_ns: int) -> Violation:
+    observer, node = topology.name(duty.observer), topology.name(duty.node)
+    text = (
+        f"{node} crashed at {(duty.begin_ns - within_ns) / 1e9:.3f} s, and "
+        f"{observer} still or again considered it alive {within_ns / 1e9:g} s or more later"
+    )
+    return Violation(property="crashes are noticed", text=text, nodes=(observer, node), time_ns=duty.begin_ns)
 
 
 def _over_ns(fault: FaultRecord, recording: Recording, within_ns: int) -> int:

@@ -1,15 +1,20 @@
 """The invariants of a protocol's own code, checked on each node after each handler."""
 
 from collections.abc import Sequence
+from contextlib import suppress
+from itertools import takewhile
 
 from msgspec.structs import replace
 
+from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import QuorumForced
 from splitbrain.cluster.journal import InvariantBroken, NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import KnownOf, Observed, Recording, of_kinds
+from splitbrain.experiments.recording.partial import NotRecorded
 
 
 def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool = True) -> Verdict:
@@ -30,24 +35,37 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
             checked=0,
             reason="invariants were not checked: only the simulator can do that, during a run that names this check",
         )
-    sentences = [
-        f'{topology.name(one.node)} violated the invariant "{one.event.invariant}" '
-        f"at {one.time_ns / 1e6:.1f} ms{_after(one.event)}"
+    violations = first_in_reason(
+        _violation(one.event, topology.name(one.node), one.time_ns, _elections_at(one, events))
         for one in of_kinds(events, InvariantBroken)
         if isinstance(one.event, InvariantBroken)
-    ]
+    )
+    sentences = [violation.text for violation in violations]
     return Verdict(
         valid=not sentences,
         checked=len(topology.servers),
         method="assertions after each handler",
         reason=sentences[0] if sentences else "",
         evidence={"broken": sentences[:10]},
+        violations=violations,
     )
 
 
-def _after(broken: InvariantBroken) -> str:
-    """The handler that broke it, if it is known."""
-    return f", after handling {broken.after}" if broken.after else ""
+def _violation(broken: InvariantBroken, node: str, time_ns: int, terms: tuple[int, ...]) -> Violation:
+    after = f", after handling {broken.after}" if broken.after else ""
+    text = f'{node} violated the invariant "{broken.invariant}" at {time_ns / 1e6:.1f} ms{after}'
+    return Violation(property=broken.invariant, text=text, nodes=(node,), terms=terms, time_ns=time_ns)
+
+
+def _elections_at(broken: Observed, events: Sequence[Observed]) -> tuple[int, ...]:
+    """The term, if the node was a candidate when it broke an invariant, or had just been elected."""
+    terms: tuple[int, ...] = ()
+    with suppress(NotRecorded):
+        for change in takewhile(lambda change: change.time_ns <= broken.time_ns, of_kinds(events, RoleChanged)):
+            if change.node == broken.node and isinstance(event := change.event, RoleChanged):
+                is_elected = event.role == "leader" and change.time_ns == broken.time_ns
+                terms = (event.term,) if is_elected or event.role == "candidate" else ()
+    return terms
 
 
 def _while_promised(run: Recording) -> Sequence[Observed]:

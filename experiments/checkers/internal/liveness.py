@@ -22,12 +22,14 @@ from splitbrain.experiments.checkers.internal.hung_requests import Streak, Strea
 from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS, RecoveryPhase, calm_of
 from splitbrain.experiments.checkers.internal.waits import Waits
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.violation import MOST_ITEMS, Violation
 from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.in_groups import may_have_groups
 from splitbrain.experiments.recording.leadership import beliefs
 from splitbrain.experiments.recording.partial import require
 
 PAUSES = 2  # a pause between operations counts as waiting if it is no longer than the bound divided by this
+NO_REQUESTS = "no requests"
 
 
 def liveness(
@@ -89,6 +91,7 @@ def liveness(
     reason = "" if answers else "no request was answered, nor pending for as long as the bound"
     evidence: dict[str, Any] = {"calm_ms": (calm.end_ns - calm.start_ns) / 1e6, "longest_ms": longest_ns / 1e6}
     evidence |= {"answers": answers, "within_ms": within_ns / 1e6}
+    keys: list[str] = []
     if longest_ns >= within_ns:
         errors = _errors_in(history, since_ns, since_ns + longest_ns)
         valid, reason = False, _stuck(since_ns, longest_ns, asked, calm, topology)
@@ -101,10 +104,19 @@ def liveness(
     elif hung := streaks.hung():
         valid, reason = _of_keys(hung, calm, topology)
         evidence["keys"] = sorted(keys_of(hung))
+        unexplained = [streak for streak in hung if not streak.is_shed] or hung
+        since_ns, keys = unexplained[0].since_ns, keys_of(unexplained)[:MOST_ITEMS]
     elif not answers and not any(_meets(one, calm) for one in history):
-        reason = "no requests"
+        reason = NO_REQUESTS
     method = "the longest wait for an answer in the calm"
-    return Verdict(valid=valid, checked=answers, method=method, reason=reason, evidence=evidence)
+    violations = (_stall(reason, keys, since_ns, calm, topology),) if valid is False else ()
+    return Verdict(valid=valid, checked=answers, method=method, reason=reason, evidence=evidence, violations=violations)
+
+
+def _stall(text: str, keys: Sequence[str], since_ns: int, calm: RecoveryPhase, topology: Topology) -> Violation:
+    """Requests of these keys, or all requests, that the healthy servers did not answer from `since_ns` on."""
+    healthy = tuple(topology.name(node) for node in topology.servers if node not in calm.ailing)
+    return Violation(property="liveness", text=text, keys=tuple(keys), nodes=healthy, time_ns=since_ns)
 
 
 def _not_lost(history: Iterable[Operation], faults: Iterable[FaultRecord], until_ns: int) -> Iterator[Operation]:
@@ -164,10 +176,10 @@ def liveness_of(run: Recording) -> Verdict:
             verdict = replace(verdict, reason=f"{stalled}. But {remedy}")
     if verdict.valid is False and (lasting := [one.fault for one in excuses if not one.traits.only_adds_servers]):
         reason = f"{verdict.reason}. But {lasting[0]} lasted to the end of the run: heal it earlier"
-        return replace(verdict, valid="unknown", reason=reason)
-    if (verdict.valid is True or verdict.reason == "no requests") and len(whole.topology.services) > 1:
+        return replace(verdict, valid="unknown", reason=reason, violations=())
+    if (verdict.valid is True or verdict.reason == NO_REQUESTS) and len(whole.topology.services) > 1:
         require([CallBegan], run.unrecorded)  # the calls of other services may hang
-    if verdict.reason == "no requests" and _shows_calls(whole):
+    if verdict.reason == NO_REQUESTS and _shows_calls(whole):
         return replace(verdict, evidence=verdict.evidence | {"idle": True})
     return verdict
 
@@ -260,7 +272,7 @@ def stable_leader(
     unseated = (one for one in held if one.end_ns < calm.end_ns and (one.node, one.end_ns) in changes)
     last_term = max(elected, default=-1)
     replaced = [belief for belief in unseated if belief.node not in calm.ailing and belief.term < last_term]
-    reason = ""
+    reason, violations = "", []
     if replaced:
         belief = replaced[0]
         term = min(term for term in elected if term > belief.term)
@@ -268,6 +280,8 @@ def stable_leader(
             f"{topology.name(belief.node)} led in term {belief.term}, healthy since {calm.start_ns / 1e6:.1f} ms, "
             f"and was replaced by {topology.name(elected[term])} in term {term} at {belief.end_ns / 1e6:.1f} ms"
         )
+        nodes, terms = (topology.name(belief.node), topology.name(elected[term])), (belief.term, term)
+        violations = [Violation(property="stable leader", text=reason, nodes=nodes, terms=terms, time_ns=belief.end_ns)]
     waited = "" if held else "the period without faults had no leader, or was too short"
     return Verdict(
         valid=False if replaced else True if held else "unknown",
@@ -275,6 +289,7 @@ def stable_leader(
         method="elections in the calm",
         reason=reason or waited,
         evidence={"replaced": len({belief.term for belief in replaced}), "elections": len(elected)},
+        violations=tuple(violations),
     )
 
 

@@ -9,7 +9,8 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import FaultRecord, Observed, of_kinds
 
 WITHIN_NS = 30_000_000_000  # after the last fault began or ended
@@ -33,18 +34,28 @@ def membership(
         return Verdict(valid="unknown", checked=0, reason="no server was ever suspected or declared dead")
     changed_ns = max([changed_ns, *(moment for fault in faults for moment in _moments(fault))])
     wrong = [
-        f"{topology.name(observer)} wrongly considers {topology.name(node)} {belief}"
+        (topology.name(observer), topology.name(node), belief)
         for observer in sorted(running)
         for node in topology.servers
         if ((belief := beliefs[observer].get(node, "alive")) == "dead") == (node in running)
     ]
     waited_ns = end_ns - changed_ns
     late = waited_ns >= within_ns
+    violations = first_in_reason(
+        Violation(
+            property="membership",
+            text=f"{observer} wrongly considers {node} {belief}, {waited_ns / 1e9:.1f} s after the last change",
+            nodes=(observer, node),
+            time_ns=end_ns,
+        )
+        for observer, node, belief in wrong
+    )
     return Verdict(
         valid=not wrong if late or not wrong else "unknown",
         checked=len(running) * topology.server_count,
-        reason=f"{wrong[0]}, {waited_ns / 1e9:.1f} s after the last change" if wrong else "",
+        reason=violations[0].text if wrong else "",
         evidence={"changes": changes, "wrong": len(wrong)},
+        violations=violations if late else (),
     )
 
 

@@ -18,6 +18,7 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.state.configuration import Configuration, overlap
 from splitbrain.cluster.journal import NodeStarted, Written
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.checkers.anomalies import as_evidence, violation_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.election_safety import two_leaders
 from splitbrain.experiments.checkers.internal.raft_logs import RECENT, Committed, NodeLog, Placed, Record
@@ -28,15 +29,18 @@ from splitbrain.experiments.recording import Observed, of_kinds
 TAKEN = (RoleChanged, LogChanged, logs.Committed, Compacted, MembersChanged, QuorumForced, StateSummed, NodeStarted)
 KINDS = frozenset(TAKEN)
 LISTED = 10  # violations of each property
+LOG_MATCHING = "log matching"
 PROPERTIES = (
     "election safety",
     "leader append-only",
-    "log matching",
+    LOG_MATCHING,
     "leader completeness",
     "state machine safety",
     "commit safety",
     "configurations overlap",
 )
+OF_AN_ENTRY = (LOG_MATCHING, "leader completeness", "state machine safety", "configurations overlap")
+"""The properties whose cases have the `index` of an entry; others have a length, a commit index or none."""
 
 
 quick_follow = None if os.environ.get("SPLITBRAIN_PURE") else compiled(f"{__package__}.quick_replay.follow")
@@ -79,8 +83,13 @@ def _verdict(replay: "Replay") -> Verdict:
         evidence={
             "elections": elections,
             "committed": len(replay.committed),
-            "violations": {name: replay.found[name][:LISTED] for name in broken},
+            "violations": {name: list(map(as_evidence, replay.found[name])) for name in broken},
         },
+        violations=tuple(
+            violation_of(name, case, (), in_reason=not number)
+            for name in broken
+            for number, case in enumerate(replay.found[name])
+        ),
     )
 
 
@@ -111,6 +120,7 @@ class Replay(InTurn):
         self.hole = ""  # the first one that the recording has
         self.leading: set[int] = set()
         self.leaders: dict[int, set[int]] = defaultdict(set)  # by term
+        self.elected_ns: dict[int, int] = {}  # by term: when its last leader was elected
         self.members: dict[tuple[int, int], MembersChanged] = {}  # by (index, term) of its entry
         self.states: dict[int, tuple[int, int]] = {}  # by index: the first checksum of a state machine, and its node
         self.unseen: set[int] = set()  # nodes with an incomplete record of the log: missing entries are no violation
@@ -144,6 +154,8 @@ class Replay(InTurn):
         So they are taken from a log that has the snapshot's last entry, and with it all before (log matching).
         """
         node, event = observed.node, observed.event
+        if isinstance(event, RoleChanged) and event.role == "leader":
+            self.elected_ns[event.term] = observed.time_ns
         if self.survivors is not None and isinstance(event, Compacted) and node not in self.early:
             source = next((one for one in (node, *self.logs) if self.stands(one, event)), node)
             if source != node:
@@ -233,10 +245,17 @@ class Replay(InTurn):
             self.known[node] = min(self.known[node], length)
         return True
 
-    def report(self, name: str, case: dict[str, Any]) -> None:
-        """Note a violation; only the first cases of each property are kept."""
+    def report(self, name: str, case: dict[str, Any], *entries: EntryName, time_ns: int | None = None) -> None:
+        """Note a violation, with the log entries that it is about; only the first cases of each property are kept."""
         if len(self.found[name]) < LISTED:
-            self.found[name].append(case)
+            about = {
+                "nodes": case.get("nodes", ()),
+                "terms": [case["term"]] if "term" in case else (),
+                "log_indexes": [case["index"]] if name in OF_AN_ENTRY else (),
+                "commands": [(process, serial) for _, process, serial in entries if process >= 0],
+                "time_ns": time_ns,
+            }
+            self.found[name].append({**case, "about": about})
 
     def mismatch(self, index: int, first: Placed, other: Placed) -> None:
         term = other.entry[0]
@@ -247,7 +266,8 @@ class Replay(InTurn):
             else f"agree, but the entries before it are of terms {first.before} and {other.before}"
         )
         what = f"at index {index}, term {term}, the logs of {one} and {two} {differs}"
-        self.report("log matching", {"index": index, "term": term, "nodes": [one, two], "what": what})
+        entries = (first.entry, other.entry) if first.entry != other.entry else ()
+        self.report(LOG_MATCHING, {"index": index, "term": term, "nodes": [one, two], "what": what}, *entries)
 
     def last_committed(self) -> int:
         return len(self.committed)
@@ -344,16 +364,18 @@ class Replay(InTurn):
     def diverge(self, position: int, node: int) -> None:
         committed = self.committed[position]
         one, two = self.name(committed.first_by), self.name(node)
-        first, other = entry_named(committed.entry), entry_named(self.logs[node][position])
+        entries = committed.entry, self.logs[node][position]
+        first, other = map(entry_named, entries)
         what = f"at index {position + 1} {one} committed {first} and {two} committed {other}"
-        self.report("state machine safety", {"index": position + 1, "nodes": [one, two], "what": what})
+        self.report("state machine safety", {"index": position + 1, "nodes": [one, two], "what": what}, *entries)
 
     def judge_terms(self) -> None:
         """Election safety: no term has two leaders. A forced quorum may use a lost leader's term again."""
         for term, nodes in sorted(self.leaders.items()):
             if len(nodes) > 1:
                 names = [self.name(node) for node in sorted(nodes)]
-                self.report("election safety", {"term": term, "nodes": names, "what": two_leaders(term, names)})
+                case = {"term": term, "nodes": names, "what": two_leaders(term, names)}
+                self.report("election safety", case, time_ns=self.elected_ns.get(term))
         self.leaders.clear()
 
     def judge_leaders(self) -> None:
@@ -376,8 +398,9 @@ class Replay(InTurn):
         term = min(term for term, reach in self.reach.items() if reach >= index)
         lost = f"{entry_named(self.committed[index - 1].entry)}, committed at index {index} in term {term}"
         what = f"{self.name(election.node)} became leader of term {election.term} with {has} in place of {lost}"
-        nodes = [self.name(election.node)]
-        self.report("leader completeness", {"index": index, "term": election.term, "nodes": nodes, "what": what})
+        case = {"index": index, "term": election.term, "nodes": [self.name(election.node)], "what": what}
+        entries = [*([log[index - 1]] if index <= len(log) else ()), self.committed[index - 1].entry]
+        self.report("leader completeness", case, *entries, time_ns=self.elected_ns.get(election.term))
 
 
 def entry_named(entry: EntryName) -> str:

@@ -10,7 +10,8 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import FaultRecord, Observed, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory
 
@@ -92,13 +93,23 @@ def replicas_agree(
     }
     if not wrong:
         return Verdict(valid=True, checked=checked, method="fingerprints at the end", evidence=evidence)
-    key, why = next(iter(wrong.items()))
     waited_ns = end_ns - disturbed_ns
+    violations = first_in_reason(
+        Violation(
+            property="replicas converge",
+            text=f"{key}: {why}, {waited_ns / 1e9:.1f} s after the last fault or write",
+            keys=(key,),
+            nodes=tuple(map(topology.name, sorted(final.holds[key]))),
+            time_ns=end_ns,
+        )
+        for key, why in wrong.items()
+    )
     return Verdict(
         valid=False if waited_ns >= within_ns else "unknown",
         checked=checked,
-        reason=f"{key}: {why}, {waited_ns / 1e9:.1f} s after the last fault or write",
+        reason=violations[0].text,
         evidence=evidence,
+        violations=violations if waited_ns >= within_ns else (),
     )
 
 

@@ -8,6 +8,7 @@ from splitbrain.actors.events.replicas import Owned
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import Recording, of_kinds
 
 LEAVING_SHARE = {"add_node": 0.0, "replace_node": 0.5, "remove_node": 1.0}
@@ -22,8 +23,8 @@ class Order(NamedTuple):
     text: str
 
 
-def done_but_not_kept(recording: Recording, until_ns: int) -> Iterator[str]:
-    """Descriptions of the commands that were reported as done, and that a server moved against for good by `until_ns`.
+def reversed_for_good(recording: Recording, until_ns: int) -> Iterator[Violation]:
+    """The commands that were reported as done, and that a server moved against for good by `until_ns`.
 
     A crash may swallow the event of a move back. So only a move after the server's own last report counts, since it
     reports the end again after a crash; or, if only others have reported, a move after its last crash.
@@ -48,14 +49,15 @@ def done_but_not_kept(recording: Recording, until_ns: int) -> Iterator[str]:
     for node, (at_ns, last) in sorted(moved.items()):
         if node not in refused and at_ns <= until_ns and (last in ("joining", "normal")) != orders[node].is_member:
             reporter, name = recording.topology.name(done[node]), recording.topology.name(node)
-            yield (
+            text = (
                 f"{orders[node].text} was reported as done by {reporter}, "
                 f"but the place of {name} in the ring has been '{last}' since {at_ns / 1e9:.3g} s"
             )
+            yield disobeyed(text, recording, at_ns, done[node], node)
 
 
-def moved_long_after_command(recording: Recording, within_ns: int) -> Iterator[str]:
-    """Descriptions of the done commands that a server moved against long afterwards, even if it has moved back since.
+def reversed_late(recording: Recording, within_ns: int) -> Iterator[Violation]:
+    """The done commands that a server moved against long afterwards, even if it has moved back since.
 
     Long: in between all servers ran without a fault for the bound, so that each could have heard of the command.
     """
@@ -70,14 +72,15 @@ def moved_long_after_command(recording: Recording, within_ns: int) -> Iterator[s
             case PlaceChanged(place) if order is not None and order.command in done_ns:
                 is_against = place == ("left" if order.is_member else "normal")
                 if is_against and _longest_calm_ns(recording, done_ns[order.command], seen.time_ns) >= within_ns:
-                    yield (
+                    text = (
                         f"{order.text} was reported as done, and all servers had had time to hear of it, but "
                         f"the place of {name} in the ring was '{place}' at {seen.time_ns / 1e9:.3g} s"
                     )
+                    yield disobeyed(text, recording, seen.time_ns, seen.node)
 
 
-def done_long_after_refusal(recording: Recording, within_ns: int) -> Iterator[str]:
-    """Descriptions of the commands that a server which they name had refused, and that were done long afterwards."""
+def done_despite_refusal(recording: Recording, within_ns: int) -> Iterator[Violation]:
+    """The commands that a server which they name had refused, and that were done long afterwards."""
     moved = {seen.node for seen in of_kinds(recording.events, PlaceChanged)}  # other systems may revive a command
     named, given = _named(recording), dict[int, tuple[str, tuple[NodeId, ...]]]()
     refused: dict[int, tuple[int, NodeId]] = {}
@@ -94,15 +97,16 @@ def done_long_after_refusal(recording: Recording, within_ns: int) -> Iterator[st
                 text, _ = given.pop(number)
                 at_ns, refuser = refused.get(number, (seen.time_ns, seen.node))
                 if number in refused and _longest_calm_ns(recording, at_ns, seen.time_ns) >= within_ns:
-                    yield (
+                    text = (
                         f"{text} was refused by {recording.topology.name(refuser)} at {at_ns / 1e9:.3g} s, and done by "
                         f"{recording.topology.name(seen.node)} at {seen.time_ns / 1e9:.3g} s, "
                         "though all servers had had time to hear of the refusal"
                     )
+                    yield disobeyed(text, recording, seen.time_ns, refuser, seen.node)
 
 
-def refused_though_alive(recording: Recording, until_ns: int) -> Iterator[str]:
-    """Descriptions of the removals that a running server had accepted by `until_ns`, and that ended as if it were dead.
+def refused_as_dead(recording: Recording, until_ns: int) -> Iterator[Violation]:
+    """The removals that a running server had accepted by `until_ns`, and that ended as if it were dead.
 
     Runs of earlier releases have no `RemovalAccepted`, so their refusals stand.
     """
@@ -123,14 +127,15 @@ def refused_though_alive(recording: Recording, until_ns: int) -> Iterator[str]:
     for node, at_ns in sorted(accepted.items()):
         name = recording.topology.name(node)
         if orders[node].command in refused - done and reasons.get(node) in (None, DEAD_OWNER.format(name)):
-            yield (
+            text = (
                 f"{orders[node].text} was refused and never done, "
                 f"although {name} was running and had accepted it at {at_ns / 1e9:.3g} s"
             )
+            yield disobeyed(text, recording, at_ns, node)
 
 
-def left_empty(recording: Recording, until_ns: int) -> Iterator[str]:
-    """Descriptions of the servers whose ring has had no member since `until_ns`; earlier releases never report that."""
+def empty_rings(recording: Recording, until_ns: int) -> Iterator[Violation]:
+    """The servers whose ring has had no member since `until_ns`; earlier releases never report that."""
     empty_ns: dict[NodeId, int] = {}
     for seen in of_kinds(recording.events, Owned):
         if isinstance(seen.event, Owned) and seen.event.members:
@@ -139,7 +144,14 @@ def left_empty(recording: Recording, until_ns: int) -> Iterator[str]:
             empty_ns.setdefault(seen.node, seen.time_ns)
     for node, at_ns in sorted(empty_ns.items()):
         if at_ns <= until_ns:
-            yield f"the ring of {recording.topology.name(node)} has had no member since {at_ns / 1e9:.3g} s"
+            text = f"the ring of {recording.topology.name(node)} has had no member since {at_ns / 1e9:.3g} s"
+            yield disobeyed(text, recording, at_ns, node)
+
+
+def disobeyed(text: str, recording: Recording, time_ns: int, *nodes: NodeId) -> Violation:
+    """An outcome of an operator's command that these servers did not keep to."""
+    names = tuple(map(recording.topology.name, dict.fromkeys(nodes)))
+    return Violation(property="operators are obeyed", text=text, nodes=names, time_ns=time_ns)
 
 
 def command_text(given: CommandGiven, at_ns: int) -> str:

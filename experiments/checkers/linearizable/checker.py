@@ -31,7 +31,8 @@ from splitbrain.experiments.checkers.linearizable.prefix import shortest_failing
 from splitbrain.experiments.checkers.linearizable.search import Limits, return_ns
 from splitbrain.experiments.checkers.linearizable.zones import Zones, zones
 from splitbrain.experiments.checkers.picture import text_picture
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import OperationRef, Violation
 
 TIMEOUT_S = 60.0
 CONFIGURATIONS = 2_000_000  # per key; about 250 bytes each
@@ -49,6 +50,7 @@ class Anomaly(NamedTuple):
     key: str
     found_ns: int  # when the operation that shows it returned
     facts: dict[str, Any]
+    violation: Violation = Violation()
 
 
 def linearizable(
@@ -195,14 +197,26 @@ def anomaly_of(
     if writer is not None and all(one.place != writer.place for one in operations):
         operations = sorted([*operations, writer], key=lambda one: one.invoke_ns)
     shown = [facts_of(operation, naming) for operation in operations]
+    in_sentence: list[Placed] = []
+    explanation = explain(prefix, stuck, naming._replace(in_sentence=in_sentence), model, writer)
     facts = {
         "key": prefix.key,
-        "explanation": explain(prefix, stuck, naming, model, writer),
+        "explanation": explanation,
         "operation": facts_of(stuck, naming),
         "window": shown,
         "picture": text_picture(shown, naming.number(stuck)),
     }
-    return Anomaly(prefix.key, return_ns(stuck), facts)
+    named = {naming.number(one): one for one in (*in_sentence, stuck)}
+    others = {naming.number(one): one for one in operations if naming.number(one) not in named}
+    violation = Violation.of(
+        named,
+        *sorted(named),
+        naming.number(stuck),
+        property="linearizability",
+        text=explanation,
+        window=[OperationRef.of(index, one) for index, one in others.items()],
+    )
+    return Anomaly(prefix.key, return_ns(stuck), facts, violation)
 
 
 def verdict_of_parts(parts: Sequence[Part], bound_ns: int) -> Verdict:
@@ -235,6 +249,7 @@ def verdict_of_parts(parts: Sequence[Part], bound_ns: int) -> Verdict:
         method=_method(zoned, keys - zoned) + in_windows + widened,
         reason=reason,
         evidence=evidence,
+        violations=first_in_reason(anomaly.violation for anomaly in anomalies[:ANOMALIES_LISTED]),
     )
 
 

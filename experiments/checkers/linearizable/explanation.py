@@ -22,6 +22,7 @@ class Naming(NamedTuple):
     name: Callable[[NodeId], str] | None = None
     timed: bool = True  # whether times are ns; else they count events
     numbers: Sequence[int] | None = None  # by place, the number of the transaction that a step is part of
+    in_sentence: list[Placed] | None = None  # collects the operations that `long` names
 
     def number(self, operation: Placed) -> int:
         """The number by which the user knows an operation."""
@@ -34,6 +35,8 @@ class Naming(NamedTuple):
 
     def long(self, operation: Placed, value: str = "") -> str:
         """In a sentence: "operation 17 (read by c2/4, 301.0-345.0 ms)". `value` follows the function: " of 7"."""
+        if self.in_sentence is not None:
+            self.in_sentence.append(operation)
         what = f"{operation.asked}{value}"
         return named(operation, self.number(operation), self.name, what=what, when=self.when(operation))
 

@@ -107,6 +107,7 @@ def _together(verdicts: Mapping[str, Verdict]) -> Verdict:
         method="; ".join(f"{model}: {verdict.method}" for model, verdict in verdicts.items()),
         reason="; ".join(f"{model}: {verdicts[model].reason}" for model in broken or unknown),
         evidence=evidence,
+        violations=tuple(violation for model in broken for violation in verdicts[model].violations),
     )
 
 

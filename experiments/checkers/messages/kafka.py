@@ -73,7 +73,7 @@ def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy |
         back(traffic), overtaking(traffic), cycles(history, traffic), *(find(operations) for find in of_history)
     ):
         found.setdefault(kind, []).append(case)
-    return judge(traffic, found, harmless=HARMLESS, unknown=unknown)
+    return judge(traffic, found, harmless=HARMLESS, unknown=unknown, history=operations)
 
 
 def _gaps(history: Sequence[Operation], traffic: Traffic, *, is_policy_known: bool) -> tuple[list[Read], str]:

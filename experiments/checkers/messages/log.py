@@ -31,16 +31,22 @@ def messages(history: Sequence[Operation]) -> Verdict:
     Sound, if values are unique. Complete for the offsets that were acknowledged or read.
     """
     traffic = calls_of(history)
-    return judge(traffic, by_partition(traffic))
+    return judge(traffic, by_partition(traffic), history=history)
 
 
 def judge(
-    traffic: Traffic, found: Mapping[str, Sequence[Any]], *, harmless: Sequence[str] = HARMLESS, unknown: str = ""
+    traffic: Traffic,
+    found: Mapping[str, Sequence[Any]],
+    *,
+    harmless: Sequence[str] = HARMLESS,
+    unknown: str = "",
+    history: Sequence[Operation] | None = None,
 ) -> Verdict:
     """The verdict on all partitions, with the number of anomalies of each.
 
     Args:
         unknown: why the history can't be called valid, if there is a reason.
+        history: that of the traffic, for the verdict's violations.
     """
     counts: dict[str, Counter[str]] = defaultdict(Counter)
     for kind, cases in found.items():
@@ -48,13 +54,19 @@ def judge(
             counts[case.get("partition", "")][kind] += 1
     seen = sum(len(one.records) for one in traffic.reads)
     return verdict_of(
-        found,
+        {kind: list(map(_with_partition, cases)) for kind, cases in found.items()},
+        history=history,
         checked=seen,
         method="who wrote each record",
         unknown=unknown if seen else "nobody read a record",
         harmless=harmless,
         partitions={partition: dict(kinds) for partition, kinds in sorted(counts.items())},
     )
+
+
+def _with_partition(case: Mapping[str, Any]) -> Mapping[str, Any]:
+    """A case whose violation has its partition as the key."""
+    return {**case, "about": {"keys": (case["partition"],), **case.get("about", {})}} if "partition" in case else case
 
 
 def by_partition(traffic: Traffic, *, in_real_time: bool = True) -> dict[str, list[dict[str, Any]]]:
@@ -158,16 +170,19 @@ def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[An
     for offset, value in (*seen.items(), *unread):
         places[value].append(offset)
     written: dict[Value, dict[Name, int]] = defaultdict(dict)  # how often each batch holds a value
+    sent_at: dict[Value, list[int]] = defaultdict(list)  # indexes in the history
     for write in writes:
         for value, times in Counter(write.values).items() if write.operation.outcome != "fail" else ():
             written[value][write.name] = times
+            sent_at[value].append(write.place)
     several = [(sorted(offsets), value) for value, offsets in places.items() if len(offsets) > 1]
     for offsets, value in sorted(several, key=lambda pair: (pair[0], repr(pair[1]))):
         batches = written[value]
         if len(offsets) > sum(batches.values()):
             what = f"record {value} is stored at offsets {', '.join(map(str, offsets))}"
             has_numbers = all(len(name) > 1 for name in batches)
-            yield ("doubled" if has_numbers else "copied"), {"offsets": offsets, "what": what}
+            about = {"operations": sent_at[value], "values": (value,)}
+            yield ("doubled" if has_numbers else "copied"), {"offsets": offsets, "what": what, "about": about}
 
 
 def messages_of(run: Recording) -> Verdict:
@@ -175,7 +190,7 @@ def messages_of(run: Recording) -> Verdict:
     traffic = calls_of(with_doubts(run, lambda one: one.function == "append").history)
     if traffic.committing_ns:
         traffic = traffic._replace(aborted=traffic.aborted | aborted_by_producers(run))
-    return judge(traffic, by_partition(traffic))
+    return judge(traffic, by_partition(traffic), history=run.history)
 
 
 MESSAGES = Checker(

@@ -42,7 +42,8 @@ def missing(
         if possible and not any(removable.may_be_gone(one, offset, read) for one in possible):
             kind = "skipped" if offset in seen and seen[offset] == value else "lost"
             what += f", but {named(read.operation, read.place)} read past that offset without it"
-            yield kind, {"operation": possible[0].place, "read": read.place, "what": what}
+            about = {"operations": (possible[0].place, read.place), "values": (value,)}
+            yield kind, {"operation": possible[0].place, "read": read.place, "what": what, "about": about}
     unseen = len(kept.keys() - passed.keys() - seen.keys())
     if unseen:
         yield "unseen", {"records": unseen, "what": f"no read reached {unseen:,} acknowledged records"}

@@ -85,4 +85,4 @@ def _later(one: Written | None, other: Written) -> Written:
 def _case(write: Written, earlier: Written, why: str) -> tuple[str, dict[str, Any]]:
     what = f"record {write.values[0]} is at offset {write.first} of partition {write.partition}, but record "
     what += f"{earlier.values[0]}, {why}, is at the later offset {earlier.first}"
-    return "reordered", {"operation": write.place, "what": what}
+    return "reordered", {"operation": write.place, "what": what, "about": {"operations": (earlier.place, write.place)}}

@@ -53,7 +53,7 @@ def sequential(history: Sequence[Operation], *, initial: Any = None, timeout_s: 
         elif not finding.ordered:
             found["no-order"] = [_no_order([steps.all[number] for number in finding.steps], history)]
     keys = len({step.key for step in steps.all})
-    return verdict_of(found, checked=len(steps.all), method=SEARCH, unknown=unknown, keys=keys)
+    return verdict_of(found, history=history, checked=len(steps.all), method=SEARCH, unknown=unknown, keys=keys)
 
 
 def sequential_run(history: Sequence[Operation]) -> Verdict:

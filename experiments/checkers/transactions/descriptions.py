@@ -1,6 +1,6 @@
 """Describes anomalies in sentences."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from splitbrain.experiments.checkers.linearizable.explanation import show
@@ -14,9 +14,10 @@ Case = dict[str, Any]
 """`what` in a sentence, and the `operations` that it is about, by their places in the history."""
 
 
-def case(what: str, *operations: int, **facts: Any) -> Case:
+def case(what: str, *operations: int, keys: Iterable[Any] = (), **facts: Any) -> Case:
     """One case of an anomaly."""
-    return {"what": what, "operations": sorted(set(operations)), **facts}
+    about = {"keys": tuple(dict.fromkeys(map(str, keys)))}
+    return {"what": what, "operations": sorted(set(operations)), **facts, "about": about}
 
 
 def txn(node: int, acts: Acts) -> str:
@@ -28,7 +29,8 @@ def cycle_case(cycle: Sequence[Hop], acts: Acts) -> Case:
     """A cycle as a sentence: each transaction comes before the next, and the last before the first."""
     reasons = [_hop(hop, acts) for hop in cycle]
     nodes = [hop.source for hop in cycle if hop.source < len(acts.history)]
-    return case(", ".join(reasons[:-1]) + f", but {reasons[-1]}", *nodes, cycle=[*nodes, nodes[0]])
+    keys = [acts.step(hop.row)[1] for hop in cycle if hop.kind not in (PROCESS, REALTIME) and hop.row >= 0]
+    return case(", ".join(reasons[:-1]) + f", but {reasons[-1]}", *nodes, keys=keys, cycle=[*nodes, nodes[0]])
 
 
 def _hop(hop: Hop, acts: Acts) -> str:

@@ -9,7 +9,7 @@ from msgspec import structs
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments import numpy_later as np
-from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.anomalies import as_evidence, verdict_of, violation_of
 from splitbrain.experiments.checkers.columns import OK, Columns
 from splitbrain.experiments.checkers.picture import text_picture
 from splitbrain.experiments.checkers.transactions.acts import Acts
@@ -28,7 +28,7 @@ from splitbrain.experiments.checkers.transactions.levels import (
     weakest,
 )
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 
 NEVER = (1 << 63) - 1
 Steps = Sequence[tuple[str, Any, Any]]
@@ -64,6 +64,7 @@ def judge(
     is_broken = asked in findings.broken
     verdict = verdict_of(
         cases,
+        history=acts.history,
         checked=answered,
         method=method,
         unknown=_why_unknown(findings, asked, level) if answered else "no transaction succeeded",
@@ -72,7 +73,11 @@ def judge(
         consistency=asked,
     )
     verdict.evidence.update(evidence | ({"assumed": list(notes)} if notes else {}))
-    return structs.replace(verdict, reason=evidence["ladder"]) if verdict.valid is False else verdict
+    if verdict.valid is not False:
+        return verdict
+    smallest = violation_of(*_smallest(acts, cases, evidence["breaks"], level), acts.history)
+    further_cases = (one for one in verdict.violations if structs.replace(one, in_reason=True) != smallest)
+    return structs.replace(verdict, reason=evidence["ladder"], violations=first_in_reason((smallest, *further_cases)))
 
 
 def _why_unknown(findings: Findings, asked: str, level: str) -> str:
@@ -121,21 +126,26 @@ def ladder(
     satisfied = f"the history satisfies {_listed(kept)}" if kept else ""
     if not lost:
         return {"keeps": kept, "breaks": lost, "ladder": satisfied}
-    shown_levels = certain([level]).intersection(lost) or lost
-    breaking = [
-        (kind, one) for kind, some in cases.items() if not broken_by([kind]).isdisjoint(shown_levels) for one in some
-    ]
-    kind, shown = min(breaking, key=lambda pair: len(pair[1]["operations"]) or len(acts.history))
+    kind, shown = _smallest(acts, cases, lost, level)
     words = f"{satisfied}, but violates" if kept else "the history violates even"
     shown_as = window(acts, shown["operations"], steps)
     return {
         "keeps": kept,
         "breaks": lost,
         "ladder": f"{words} {_listed(lost)}; {kind}: {shown['what']}",
-        "broken_by": {"anomaly": kind, **shown},
+        "broken_by": {"anomaly": kind, **as_evidence(shown)},
         "window": shown_as,
         "picture": text_picture(shown_as),
     }
+
+
+def _smallest(acts: Acts, cases: Mapping[str, Sequence[Case]], lost: Sequence[str], level: str) -> tuple[str, Case]:
+    """(kind, case) of the fewest transactions that break a `lost` level, if possible one that `level` implies."""
+    shown_levels = certain([level]).intersection(lost) or lost
+    breaking = [
+        (kind, one) for kind, some in cases.items() if not broken_by([kind]).isdisjoint(shown_levels) for one in some
+    ]
+    return min(breaking, key=lambda pair: len(pair[1]["operations"]) or len(acts.history))
 
 
 def _listed(levels: Sequence[str]) -> str:

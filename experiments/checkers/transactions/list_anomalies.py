@@ -41,7 +41,7 @@ def duplicates(lists: Lists) -> Iterator[Case]:
     for code, one in list(one_a_key.values())[:MOST]:
         node, (_, key, value) = int(reads.node[one]), acts.step(reads.row[one])
         shown = show(acts.store.values.decode_one(code))
-        yield case(f"txn {node} read {show(value)} in {show(key)}, with {shown} twice", node)
+        yield case(f"txn {node} read {show(value)} in {show(key)}, with {shown} twice", node, keys=[key])
 
 
 def incompatible_orders(lists: Lists) -> Iterator[Case]:
@@ -52,7 +52,9 @@ def incompatible_orders(lists: Lists) -> Iterator[Case]:
     for read, other in zip(wrong, _one_a_key(lists, whole), strict=True):
         one, two = int(reads.node[read]), int(reads.node[other])
         (_, key, value), (_, _, more) = acts.step(reads.row[read]), acts.step(reads.row[other])
-        yield case(f"txn {one} read {show(value)} in {show(key)}, but txn {two} read {show(more)}", one, two)
+        yield case(
+            f"txn {one} read {show(value)} in {show(key)}, but txn {two} read {show(more)}", one, two, keys=[key]
+        )
 
 
 def cyclic_versions(lists: Lists) -> Iterator[Case]:
@@ -66,7 +68,7 @@ def cyclic_versions(lists: Lists) -> Iterator[Case]:
         (_, key, one), (_, _, other) = (acts.step(appends.row[row]) for row in rows[place : place + 2])
         node = int(appends.node[rows[place]])
         what = f"txn {node} appended {show(one)} and then {show(other)} to {show(key)}"
-        yield case(f"{what}, but reads show them in the opposite order", node)
+        yield case(f"{what}, but reads show them in the opposite order", node, keys=[key])
 
 
 def _sizes(lists: Lists) -> Ints:
@@ -99,7 +101,12 @@ def aborted_reads(lists: Lists) -> Iterator[Case]:
         if row is not None:
             _, key, value = acts.step(row)
             writer = int(acts.node[row])
-            yield case(f"txn {node} read {show(value)} in {show(key)} from txn {writer}, which failed", writer, node)
+            yield case(
+                f"txn {node} read {show(value)} in {show(key)} from txn {writer}, which failed",
+                writer,
+                node,
+                keys=[key],
+            )
 
 
 def intermediate_reads(lists: Lists) -> Iterator[Case]:
@@ -117,7 +124,7 @@ def intermediate_reads(lists: Lists) -> Iterator[Case]:
         writer, node = int(versions.writer[version]), int(reads.node[one])
         _, key, value = acts.step(reads.row[one])
         what = f"txn {node} read {show(value[-1])} in {show(key)} from txn {writer}, which then appended more"
-        yield case(what, writer, node)
+        yield case(what, writer, node, keys=[key])
 
 
 def unwritten_reads(lists: Lists, initial: Any = INFERRED) -> Iterator[Case]:
@@ -136,7 +143,7 @@ def unwritten_reads(lists: Lists, initial: Any = INFERRED) -> Iterator[Case]:
         read = int(np.flatnonzero((reads.key == code) & reads.fits & (reads.length >= length))[0])
         node = int(reads.node[read])
         _, key, value = acts.step(reads.row[read])
-        yield case(f"txn {node} read {show(value[length - 1])} in {show(key)}, which nobody appended", node)
+        yield case(f"txn {node} read {show(value[length - 1])} in {show(key)}, which nobody appended", node, keys=[key])
 
 
 def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
@@ -150,7 +157,9 @@ def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
         due = tuple((initial if given is None else given.get(str(key))) or ())
         sizes[reads.key[read]] = len(due)
         if (value or ())[: len(due)] != due:
-            yield case(f"txn {node} read {show(value or ())} in {show(key)}, which began as {show(due)}", node)
+            yield case(
+                f"txn {node} read {show(value or ())} in {show(key)}, which began as {show(due)}", node, keys=[key]
+            )
 
 
 def inferred_elements(lists: Lists) -> NDArray[np.bool_]:
@@ -192,6 +201,7 @@ def dirty_updates(lists: Lists) -> Iterator[Case]:
             yield case(
                 f"txn {node} appended {show(value)} to {show(key)} after {show(element)}, which a failed txn wrote",
                 node,
+                keys=[key],
             )
 
 
@@ -217,4 +227,4 @@ def lost_updates(lists: Lists) -> Iterator[Case]:
         one, other = int(reads.node[order[begin]]), int(reads.node[order[begin + 1]])
         _, key, value = acts.step(reads.row[order[begin]])
         what = f"txn {one} and txn {other} both read {show(value or ())} in {show(key)}"
-        yield case(f"{what} and then appended to it", one, other)
+        yield case(f"{what} and then appended to it", one, other, keys=[key])

@@ -265,7 +265,7 @@ def _changes(history: Sequence[Operation]) -> Iterator[tuple[str, Case]]:
                 changed += [] if before is None else [(key, before, now)]
             for at, before, now in changed:
                 what = f"txn {place} saw {show(before.value)} in {show(at)}, and later {show(now.value)}"
-                found.setdefault(_kind(before, now), case(what, place))
+                found.setdefault(_kind(before, now), case(what, place, keys=[at]))
         yield from found.items()
 
 

@@ -16,7 +16,7 @@ def intermediate_reads(registers: Registers) -> Iterator[Case]:
         if (read.key, read.value, read.writer) in registers.overwritten:
             _, key, value = registers.acts.step(read.row)
             what = f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which overwrote it"
-            yield case(what, read.node, read.writer)
+            yield case(what, read.node, read.writer, keys=[key])
 
 
 def _updates(registers: Registers) -> Iterator[tuple[Read, Any]]:
@@ -49,7 +49,7 @@ def lost_updates(registers: Registers, *, by_ranges: bool = False) -> Iterator[C
             one, other = nodes[:2]
             _, key, value = registers.acts.step(reads[0].row)
             what = f"txn {one} and txn {other} both read {show(value)} in {show(key)} and then wrote to it"
-            yield case(what, one, other)
+            yield case(what, one, other, keys=[key])
 
 
 def cyclic_versions(registers: Registers) -> Iterator[Case]:
@@ -65,4 +65,4 @@ def cyclic_versions(registers: Registers) -> Iterator[Case]:
     for reads in cycles.values():
         nodes, key = sorted(read.node for read in reads), registers.acts.step(reads[0].row)[1]
         writers = " and ".join(f"txn {node}" for node in nodes[:4])
-        yield case(f"{writers} each wrote to {show(key)} over what another of them wrote", *nodes)
+        yield case(f"{writers} each wrote to {show(key)} over what another of them wrote", *nodes, keys=[key])

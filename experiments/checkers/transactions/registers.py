@@ -281,7 +281,7 @@ class _Reading:
     def _add(self, kind: str, one: _Step, what: str, *others: int) -> None:
         _, key, value = self.acts.step(one.row)
         message = f"txn {one.node} read {show(value)} in {show(key)}{'' if what.startswith('from') else ','} {what}"
-        self.wrong[kind].append(case(message, one.node, *others))
+        self.wrong[kind].append(case(message, one.node, *others, keys=[key]))
 
     def _shown(self, code: Any) -> str:
         return show(None if code is None else self.acts.store.values.decode_one(code))

@@ -195,7 +195,7 @@ class _Search:
 
     def _case(self, missed: Sequence[Missed], cycle: Sequence[int] = ()) -> Case:
         """The reads that contradict one another or the known order of a cycle, in a sentence."""
-        parts, nodes = [], list(cycle)
+        parts, keys, nodes = [], [], list(cycle)
         for read, writer in missed:
             _, key, value = self.observed.acts.step(self.observed.writes[read.key][writer])
             chain = path(self.saw, read.node, writer)
@@ -203,8 +203,9 @@ class _Search:
             what = f"txn {read.node} saw txn {writer}{through}, but missed its {show(value)} in {show(key)}"
             parts.append(what if read.writer == AT_FIRST else f"{what} and read txn {read.writer}'s version")
             nodes += [*chain, read.writer]
+            keys.append(key)
         what = ", and ".join(parts) + ("; no order of these writes allows that" if cycle else "")
-        return case(what, *(node for node in nodes if node != AT_FIRST))
+        return case(what, *(node for node in nodes if node != AT_FIRST), keys=keys)
 
 
 class _Past:

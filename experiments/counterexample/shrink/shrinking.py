@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.shrink.best import Best
 from splitbrain.experiments.counterexample.shrink.passes import COARSE, PASSES
 from splitbrain.experiments.counterexample.shrink.paths import Document, plain, text
@@ -52,6 +53,7 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
     faults_after: int
     fixed: bool  # True: no pass makes it smaller; False: the budget ran out first
     held_against_right_code: bool  # the correct code was run too, and passes
+    violations: tuple[Violation, ...] = ()  # what the reason is about
 
 
 def shrink(
@@ -116,6 +118,7 @@ def shrink(
         violation=violation,
         like=like,
         reason=last.reasons[violation],
+        violations=last.violations.get(violation, ()),
         digest=last.digest or "",
         runs=shows.runs,
         wall_s=time.perf_counter() - began_s,

@@ -4,13 +4,14 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from splitbrain.experiments.checkers.internal.raft_safety import PROPERTIES
+from splitbrain.experiments.checkers.old_verdicts import properties_in
 from splitbrain.experiments.counterexample.shrink.paths import Document, at, text, without
 from splitbrain.experiments.run.trial import CRASHED, SeveralRuns, Trial
 from splitbrain.experiments.spec import InvalidFile
 
 RAFT_SAFETY = "raft-safety"
 LIKE: dict[str, tuple[str, ...]] = {RAFT_SAFETY: PROPERTIES}
-"""Checker of several properties -> the names of these properties in its reasons."""
+"""Checker of several properties -> these properties."""
 
 
 GROWS_AT_MOST = 3
@@ -36,11 +37,11 @@ def properties(trial: Trial, violation: str) -> tuple[str, ...]:
 
     Returns () for a checker of a single property.
     """
-    reason = trial.reasons.get(violation, "")
+    broken = [case.property for case in trial.violations.get(violation, ())]
+    broken = broken or properties_in(trial.reasons.get(violation, ""))
     if violation == CRASHED:
-        return (reason.partition(":")[0],)
-    parts = [part.partition(":")[0] for part in reason.split("; ")]
-    return tuple(name for name in LIKE.get(violation, ()) if name in parts)
+        return (broken[0],)
+    return tuple(name for name in LIKE.get(violation, ()) if name in broken)
 
 
 def place_of_mutant(document: Document) -> tuple[str, ...] | None:

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from splitbrain.experiments.checkers.anomalies import named
-from splitbrain.experiments.counterexample.mentions import mentions
+from splitbrain.experiments.checkers.old_verdicts import mentions
 from splitbrain.experiments.counterexample.story import story_of
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
@@ -47,9 +47,10 @@ def document_of(text: str):
 
 def story(text: str, reason: str | None = None) -> str:
     document = document_of(text)
+    violations = ()
     if reason is None:
-        (reason,) = try_document(document, with_digest=False).reasons.values()
-    return "\n".join(line.written() for line in story_of(plan_of(document), reason))
+        (violations,) = try_document(document, with_digest=False).violations.values()
+    return "\n".join(line.written() for line in story_of(plan_of(document), reason or "", violations=violations))
 
 
 def test_a_message_is_followed_from_its_client_to_its_effect():

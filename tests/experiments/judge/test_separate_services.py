@@ -7,6 +7,8 @@ import pytest
 from click.testing import CliRunner
 
 import splitbrain
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.cli.check import check as check_command
 from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.report.contradictions import Contradiction, _leaders, _services, contradictions
@@ -81,11 +83,19 @@ def test_the_report_draws_the_operations_that_the_verdict_names(check: str, tmp_
         assert all(bar.text.partition(")")[0] in picture.words for bar in picture.named)
 
 
-@pytest.mark.parametrize(("check", "evidence"), [("election-safety", {"service": "b"}), ("election-safety of b", {})])
-def test_the_report_draws_only_the_accused_services_leaders(check: str, evidence: Any, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("check", "fields"),
+    [
+        ("election-safety", {"violations": (Violation(services=("b",)),)}),
+        ("election-safety", {"evidence": {"service": "b"}}),
+        ("election-safety of b", {}),
+    ],
+)
+def test_the_report_draws_only_the_accused_services_leaders(check: str, fields: Any, tmp_path: Path) -> None:
     run_of(two_rafts(), tmp_path)
+    verdict = Verdict(valid=False, checked=1, **fields)
     with opened(find_run(tmp_path, "@last")) as source:
-        assert [bar.owner[0] for bar in _leaders(source, 1, _services(source, check, evidence))] == ["b"]
+        assert [bar.owner[0] for bar in _leaders(source, 1, _services(source, check, verdict))] == ["b"]
 
 
 def test_two_stores_of_carts_lose_no_items_by_their_equal_keys(tmp_path: Path) -> None:

@@ -6,6 +6,7 @@ from collections import Counter
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 from support.raft.safety_in_full import raft_safety_in_full
 
 from splitbrain.actors.election import RoleChanged
@@ -31,12 +32,12 @@ def small_blocks():
 
 
 def judged(events: list[Observed], *, recent: int) -> Verdict:
-    """The verdict, which is the same with and without what is compiled."""
+    """The verdict, which is the same with and without what is compiled; without violations, as the oracle's."""
     found = raft_safety.raft_safety(events, THREE, recent=recent)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(raft_safety, "quick_follow", None)
         assert raft_safety.raft_safety(events, THREE, recent=recent) == found
-    return found
+    return replace(found, violations=())
 
 
 nodes = st.sampled_from(NODES)

@@ -1,0 +1,94 @@
+"""What a verdict is about, as data. Stories, pages and the shrinker read this, and not the checker's sentences."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Self, TypeAlias
+
+import msgspec
+from msgspec.structs import force_setattr
+
+from splitbrain.actors.history import Operation
+
+MOST_ITEMS = 32  # in each field of a violation
+
+Indexed: TypeAlias = Sequence[Operation] | Mapping[int, Operation]
+"""Operations by index: a whole history, or only some of its operations."""
+
+
+class OperationRef(msgspec.Struct, frozen=True):
+    """One operation of a history. `process` and `invoke_ns` identify it in the whole run."""
+
+    index: int  # among the operations that the checker judged, which may be those of one service or workload
+    process: int
+    invoke_ns: int
+
+    @classmethod
+    def of(cls, index: int, operation: Operation) -> Self:
+        """The reference to an operation that has this index."""
+        return cls(int(index), operation.process, operation.invoke_ns)
+
+
+class Violation(msgspec.Struct, frozen=True, kw_only=True):
+    """One case in which a property does not hold. Fields that don't apply are empty; each keeps its last 32 items.
+
+    Raises: TypeError if a field has a value of another type, which would make the run's summary unreadable.
+    """
+
+    property: str = ""  # the broken property or the kind of anomaly: "election safety", "G1c"
+    text: str = ""  # this case in a sentence, for people
+    operations: tuple[OperationRef, ...] = ()  # those that contradict each other; the last one shows the violation
+    window: tuple[OperationRef, ...] = ()  # others that any order of these would have to include
+    keys: tuple[str, ...] = ()  # or a log's partitions
+    values: tuple[Any, ...] = ()  # the values, elements or messages that are lost, duplicated or unexpected
+    nodes: tuple[str, ...] = ()  # by name: "n1"
+    terms: tuple[int, ...] = ()
+    log_indexes: tuple[int, ...] = ()  # of a replicated log, from 1
+    commands: tuple[tuple[int, int], ...] = ()  # in the entries there: (process, its n-th operation from 1)
+    time_ns: int | None = None  # when it showed, since the start of the run; of a stall, when that began
+    services: tuple[str, ...] = ()  # those that were judged, if the run's services were judged separately
+    group: int | None = None  # in a system with many groups
+    in_reason: bool = True  # False: a further case, which the verdict's reason does not describe
+
+    def __post_init__(self) -> None:
+        for name, kind in _FIELDS.items():
+            try:
+                value = msgspec.convert(getattr(self, name), kind)
+            except msgspec.ValidationError as error:
+                remedy = "; Violation.of(history, INDEX, ...) takes indexes" if name == "operations" else ""
+                raise TypeError(f"Violation: {name} is {getattr(self, name)!r}: {error}{remedy}") from None
+            force_setattr(self, name, value[-MOST_ITEMS:] if isinstance(value, tuple) else value)
+
+    @classmethod
+    def of(cls, history: Indexed, *indexes: int, **fields: Any) -> Self:
+        """A violation by the operations at these indexes of a history; the last one shows it.
+
+        `keys` are those of the operations and `time_ns` is the end of the last one, unless `fields` has them.
+        """
+        operations = {index: history[index] for index in indexes}
+        defaults: dict[str, Any] = {"keys": tuple(dict.fromkeys(one.key for one in operations.values() if one.key))}
+        if indexes:
+            last = operations[indexes[-1]] = operations.pop(indexes[-1])
+            defaults["time_ns"] = last.return_ns or last.ended_ns or last.invoke_ns
+        references = tuple(OperationRef.of(index, operation) for index, operation in operations.items())
+        return cls(operations=references, **defaults | fields)
+
+
+_FIELDS = dict(Violation.__annotations__)
+
+
+def located(references: Iterable[OperationRef], history: Iterable[tuple[int, Operation]]) -> dict[OperationRef, int]:
+    """Each reference's index among these (index, operation); it is left out if they lack its operation.
+
+    A process may invoke several operations at one instant, if all but the last fail at once. Then the one with the
+    reference's own index is taken, or else the last.
+    """
+    candidates: dict[tuple[int, int], list[int]] = {}
+    references = list(references)
+    wanted = {(reference.process, reference.invoke_ns) for reference in references}
+    for index, operation in history if wanted else ():
+        if (invocation := (operation.process, operation.invoke_ns)) in wanted:
+            candidates.setdefault(invocation, []).append(index)
+    return {
+        reference: reference.index if reference.index in indexes else indexes[-1]
+        for reference in references
+        if (indexes := candidates.get((reference.process, reference.invoke_ns)))
+    }
