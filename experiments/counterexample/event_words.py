@@ -207,7 +207,9 @@ class EventDescriber:
 
 def election_weight(term: int, named: Focus) -> int:
     """The priority of a term's candidates and votes."""
-    return FIRST if term in named.terms else LAST
+    if named.elections is None:
+        return LAST
+    return FIRST if term in named.elections else LAST if named.elections else SECOND
 
 
 def _count(entries: int) -> str:

@@ -1,7 +1,7 @@
 """What a story gives priority: the operations, keys, log entries and elections of a verdict's violations."""
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.internal.raft_safety import LOG_MATCHING
@@ -16,8 +16,10 @@ class Focus(NamedTuple):
     commands: frozenset[tuple[int, int]]  # (process, serial)
     keys: frozenset[str]
     indices: frozenset[int]  # of log entries
-    terms: frozenset[int]  # whose leaders are marked, and whose candidates and votes are shown
+    terms: frozenset[int]  # whose leaders are marked
+    elections: frozenset[int] | None  # terms whose votes are shown; empty: all, if there is room; None: none
     message: int | None  # the first one, of a workload that sends messages
+    values: tuple[Any, ...]  # those that a long list is searched for
 
     def names(self, operation: Operation, serial: int, place: int | None = None) -> bool:
         """Whether a violation refers to this operation.
@@ -38,12 +40,16 @@ def focus_on(violations: Sequence[Violation], recording: Recording) -> Focus:
         term for violation in violations if violation.property != LOG_MATCHING for term in violation.terms
     )
     sends = any(operation.function == "send" for operation in recording.history)
-    values = (value for violation in violations for value in violation.values if sends)
+    values = tuple(dict.fromkeys(value for violation in violations for value in violation.values))
+    # Of a broken invariant or a stall only the nodes are known, so any election may explain it.
+    is_of_nodes = any(violation.nodes and not violation.log_indexes for violation in violations)
     return Focus(
         operations=frozenset(located(references, enumerate(recording.history)).values()),
         commands=frozenset(command for violation in violations for command in violation.commands),
         keys=frozenset(key for violation in violations for key in violation.keys),
         indices=frozenset(index for violation in violations for index in violation.log_indexes),
         terms=terms,
-        message=next((value for value in values if isinstance(value, int)), None),
+        elections=terms if terms or is_of_nodes else None,
+        message=next((value for value in values if sends and isinstance(value, int)), None),
+        values=values,
     )

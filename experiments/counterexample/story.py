@@ -36,6 +36,8 @@ FEW, MOST = 8, 24  # lines
 READS = ("read", "get")
 ANSWERED_BY = "answered by"
 STEPS = {"r": "read", "w": "write"}
+TIMES = {1: "once", 2: "twice"}
+LONG_LIST = 12  # items
 
 NOTATION = {
     r"^>": "The checker's message refers to the lines that are marked with >.",
@@ -263,7 +265,7 @@ def _operation(asked: Asked, recording: Recording, teller: EventDescriber, named
         why = meaning.meaning if meaning else "no answer"
         return f"{call} is sent, outcome unknown: {why} ({number})"
     server = f", {ANSWERED_BY} {teller.standing(asked.answer.sender)}" if asked.answer else ""
-    return f"{call} {_outcome(one, named.message)} ({number}, sent at {one.invoke_ns / 1e6:.1f} ms){server}"
+    return f"{call} {_outcome(one, named)} ({number}, sent at {one.invoke_ns / 1e6:.1f} ms){server}"
 
 
 def _call(one: Operation) -> str:
@@ -292,18 +294,26 @@ def _step(step: object, *, has_result: bool) -> str:
     return what if value is None and not has_result else f"{what} = {_value(value)}"
 
 
-def _outcome(one: Operation, message: int | None) -> str:
+def _outcome(one: Operation, named: Focus) -> str:
     """An operation's outcome. Of a read of all messages only the one that the reason names is shown."""
-    if message is not None and one.function in READS and isinstance(one.result, tuple):
-        times = {0: "without message {}", 1: "with message {} once", 2: "with message {} twice"}
-        shown = times.get(count := one.result.count(message), f"with message {{}} {count} times")
-        return f"returns {counted(len(one.result), 'message')}, {shown.format(message)}"
+    if named.message is not None and one.function in READS and isinstance(one.result, tuple):
+        return f"returns {counted(len(one.result), 'message')}, {_times_in(one.result, named.message, 'message ')}"
     if one.outcome == "fail":
         return f"fails ({one.error})"
-    return f"returns {_value(one.result)}" if one.function in READS else "succeeds"
+    return f"returns {_value(one.result, named.values)}" if one.function in READS else "succeeds"
 
 
-def _value(value: object) -> str:
+def _times_in(items: tuple[object, ...], item: object, noun: str = "") -> str:
+    count = items.count(item)
+    return f"with {noun}{item} {TIMES.get(count, f'{count} times')}" if count else f"without {noun}{item}"
+
+
+def _value(value: object, wanted: Sequence[object] = ()) -> str:
+    """A value in words. Of a long list only its length is shown, and how often it has the wanted items."""
     if value is None or value == ():
         return "nothing"
-    return f"[{', '.join(map(_value, value))}]" if isinstance(value, tuple) else str(value)
+    if not isinstance(value, tuple):
+        return str(value)
+    if wanted and len(value) > LONG_LIST:
+        return f"[{len(value)} values, {' and '.join(_times_in(value, item) for item in wanted)}]"
+    return f"[{', '.join(_value(item, wanted) for item in value)}]"
