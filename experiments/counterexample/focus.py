@@ -40,7 +40,8 @@ def focus_on(violations: Sequence[Violation], recording: Recording) -> Focus:
         term for violation in violations if violation.property != LOG_MATCHING for term in violation.terms
     )
     sends = any(operation.function == "send" for operation in recording.history)
-    values = tuple(dict.fromkeys(value for violation in violations for value in violation.values))
+    named = [value for violation in violations for value in violation.values]
+    values = tuple(value for index, value in enumerate(named) if value not in named[:index])  # may be unhashable
     # Of a broken invariant or a stall only the nodes are known, so any election may explain it.
     is_of_nodes = any(violation.nodes and not violation.log_indexes for violation in violations)
     return Focus(

@@ -272,7 +272,7 @@ def stable_leader(
     unseated = (one for one in held if one.end_ns < calm.end_ns and (one.node, one.end_ns) in changes)
     last_term = max(elected, default=-1)
     replaced = [belief for belief in unseated if belief.node not in calm.ailing and belief.term < last_term]
-    reason, violations = "", []
+    reason, violations = "", list[Violation]()
     if replaced:
         belief = replaced[0]
         term = min(term for term in elected if term > belief.term)

@@ -56,6 +56,8 @@ def test_a_call_that_fails_to_the_end_is_named(checker):
     assert found.valid is False
     assert f"{function} 'k' at back has failed for 58.0 s without any fault" in found.reason
     assert "too soon" not in found.reason
+    (violation,) = found.violations
+    assert (violation.text, bool(violation.operations), found.suspected) == (found.reason, True, None)
 
 
 @pytest.mark.parametrize("checker", UNFINISHED)
