@@ -2,6 +2,7 @@
 
 import enum
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import chain
 from typing import Any
 
 import msgspec
@@ -63,14 +64,39 @@ def frozen(values: Sequence[Any]) -> Sequence[Any]:
 
 def with_python_booleans(table: list[Any]) -> list[Any]:
     """The values with Python's booleans, which a user's model expects; unchanged if a 0 or 1 occurs among them."""
-    return table if any(map(_has_zero_or_one, table)) else [_thawed(value) for value in table]
+    return table if any(map(_has_zero_or_one, table)) else [thawed(value) for value in table]
+
+
+def align_booleans(initial: Any, tables: Sequence[Sequence[Any] | None]) -> Any:
+    """Give an initial value and a file's values one kind of booleans, so that true equals true and never 1.
+
+    Args:
+        tables: those of the file's columns of values; they are changed in place. None is a column of integers.
+
+    Returns: the initial value.
+    """
+    lists = [table for table in tables if isinstance(table, list)]
+    if len(lists) == len(tables) and not any(map(_has_zero_or_one, chain([initial], *lists))):
+        return thawed(initial)
+    for table in lists:
+        table[:] = map(_with_truths, table)
+    return _with_truths(initial)
+
+
+def _with_truths(value: Any) -> Any:
+    if type(value) is tuple:
+        return tuple(map(_with_truths, value))
+    return Truth(value) if isinstance(value, bool) else value
 
 
 def _has_zero_or_one(value: Any) -> bool:
-    return any(map(_has_zero_or_one, value)) if isinstance(value, tuple) else value in (0, 1)
-
-
-def _thawed(value: Any) -> Any:
     if isinstance(value, tuple):
-        return tuple(map(_thawed, value))
+        return any(map(_has_zero_or_one, value))
+    return value in (0, 1) and not isinstance(value, bool)
+
+
+def thawed(value: Any) -> Any:
+    """The value with Python's booleans in place of `Truth`s."""
+    if isinstance(value, tuple):
+        return tuple(map(thawed, value))
     return value.value if isinstance(value, Truth) else value

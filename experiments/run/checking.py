@@ -17,6 +17,7 @@ from splitbrain.experiments.checkers.foreign import Options
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.formats import FORMATS, HistoryError, read_history
+from splitbrain.experiments.formats.values import align_booleans, thawed
 from splitbrain.experiments.judge.judge import Judged, named_checkers
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
@@ -140,12 +141,16 @@ def read_file(file: Path | BinaryIO, name: str, reading: Reading, options: Optio
         raise BadRequest(f"{name} can't be read: {error.strerror or error}") from error
     except MemoryError as error:
         raise BadRequest(f"{name} needs more memory than there is") from error
+    if options.initial is not foreign.UNSAID:
+        tables = (read.history.value.table, read.history.result.table)
+        options = options._replace(initial=align_booleans(options.initial, tables))
     return Read(read.history, options, Skipped(read.skipped, read.skipped_count), read.notes, read.lines)
 
 
 def read_recording(recording: Recording, options: Options) -> Read:
     """The history of a run. Unlike a file, it has a clock bound and node names."""
-    options = options._replace(clock_bound_ns=recording.clock_bound_ns, name=recording.topology.name)
+    initial = thawed(options.initial)
+    options = options._replace(initial=initial, clock_bound_ns=recording.clock_bound_ns, name=recording.topology.name)
     notes = (ONE_SYSTEM,) if by_connected_services(recording) else ()
     return Read(columns_of(recording.history), options, Skipped([], 0), notes)
 

@@ -16,7 +16,7 @@ from splitbrain.experiments.checkers.linearizable import linearizable
 from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, Model, UnusableModel
 from splitbrain.experiments.checkers.linearizable.models.own import model_of
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.formats.values import Truth, freeze
+from splitbrain.experiments.formats.values import thawed
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.checking import Read, bad_operation, judge_by_name, notes_on
 
@@ -40,7 +40,6 @@ def judge_by(model: Any, subject: Subject) -> tuple[str, Verdict, list[str]]:
     if isinstance(model, str):
         if model in CHECKERS and model not in foreign.NAMES:
             raise BadRequest(f"{model} needs more than a history; list it under `check` in the experiment")
-        read = read if subject.operations is not None else _with_initial_as_in_file(read)
         verdict = judge_by_name(read, model, subject.name)
         return model, verdict, notes_on(read, verdict, model)
     name = model.name if isinstance(model, Checker) else getattr(model, "__name__", type(model).__name__)
@@ -57,30 +56,12 @@ def judge_by(model: Any, subject: Subject) -> tuple[str, Verdict, list[str]]:
     return name, verdict, list(read.notes)
 
 
-def _with_initial_as_in_file(read: Read) -> Read:
-    """The booleans of a file are Python's, unless it has a 0 or 1 too; then they are `Truth`s, and so must these be."""
-    values = (*(read.history.value.table or ()), *(read.history.result.table or ()))
-    if not _has_boolean(read.options.initial) or _has_boolean(values):
-        return read
-    return read._replace(options=read.options._replace(initial=freeze(read.options.initial)))
-
-
-def _has_boolean(value: Any) -> bool:
-    return any(map(_has_boolean, value)) if isinstance(value, tuple) else isinstance(value, bool)
-
-
 def _operations(subject: Subject) -> list[Operation]:
     """The operations for the user's code, which compares with Python's True and False."""
-
-    def plain(value: Any) -> Any:
-        if isinstance(value, Truth):
-            return value.value
-        return tuple(map(plain, value)) if isinstance(value, tuple) else value
-
     if subject.operations is not None:
         return list(subject.operations)
     return [
-        msgspec.structs.replace(operation, value=plain(operation.value), result=plain(operation.result))
+        msgspec.structs.replace(operation, value=thawed(operation.value), result=thawed(operation.result))
         for operation in subject.read.history
     ]
 
@@ -93,7 +74,7 @@ def _linearizable(model: type | Model, name: str, subject: Subject) -> Verdict:
         rules = model if isinstance(model, Model) else model_of(model, name)
         return linearizable(
             history,
-            model=rules if options.initial is UNSAID else rules.starting_from(options.initial),
+            model=rules if options.initial is UNSAID else rules.starting_from(thawed(options.initial)),
             timeout_s=options.timeout_s,
             clock_bound_ns=options.clock_bound_ns,
             name=options.name,
@@ -117,7 +98,7 @@ def _by_checker(checker: Checker, subject: Subject) -> Verdict:
 
 
 def _by_function(function: Callable[..., object], name: str, subject: Subject) -> Verdict:
-    initial, operations = subject.read.options.initial, _operations(subject)
+    initial, operations = thawed(subject.read.options.initial), _operations(subject)
     given = {} if initial is UNSAID else {"initial": initial}
     return _verdict(function(operations, **given), name, len(subject.read.history))
 

@@ -12,6 +12,7 @@ import pytest
 from click.testing import CliRunner
 from support.command import SMALL, splitbrain, write
 
+from splitbrain import check as check_from_python
 from splitbrain.experiments.cli.check import check, models
 from splitbrain.experiments.run import checking
 
@@ -295,3 +296,17 @@ def test_a_bank_that_has_lost_all_accounts_is_invalid(tmp_path: Path, nothing: s
     assert answer(tmp_path, full + empty, "--model", "bank")["valid"] is False
     assert answer(tmp_path, empty, "--model", "bank", "--initial", "10")["valid"] is False
     assert answer(tmp_path, empty, "--model", "bank")["valid"] == "unknown"
+
+
+VALUES = ("true", "false", "0", "1", "2", "[true]", "[1]", "[true, 1]")
+
+
+@pytest.mark.parametrize("other", ["null", "true", "1"])
+@pytest.mark.parametrize("initial", VALUES)
+def test_an_initial_value_equals_a_read_only_if_their_json_is_equal(tmp_path, initial, other):
+    later = {"client": 1, "f": "write", "value": json.loads(other), "call": 20, "return": 25}
+    for seen in VALUES:
+        history = [{"client": 2, "f": "read", "value": json.loads(seen), "call": 10, "return": 15}, later]
+        text = "\n".join(map(json.dumps, history))
+        assert answer(tmp_path, text, "--model", "register", "--initial", initial)["valid"] is (seen == initial)
+        assert check_from_python(history, "register", initial=json.loads(initial)).valid is (seen == initial)
