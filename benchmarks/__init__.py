@@ -1,7 +1,7 @@
 """The benchmarks of `splitbrain bench NAME`. To add one, write its file here and add its line to BENCHES.
 
-Each has a function `figures(progress) -> dict` that maps names, with their units, to numbers. Ratios are measured side
-by side in one run. Read `commands.py` first, a short example; `load.py` has the loads that benchmarks share.
+Each has a function `figures(progress) -> dict` that returns its results by name; a name includes its unit. Both sides
+of a ratio are measured in the same run. Read `commands.py` first, a short example; `load.py` has the shared loads.
 """
 
 BENCHES = {
@@ -25,10 +25,10 @@ BENCHES = {
 }
 
 SCALES = {"sim": "splitbrain.benchmarks.sim_scale:scale"}
-"""What `splitbrain bench NAME --scale` measures: how cost grows with size."""
+"""The benchmarks of `splitbrain bench NAME --scale`, which measure how cost grows with size."""
 
 WITH_PEERS = {"raft": "pysyncobj", "ray": "pysyncobj"}
-"""Benches that can measure another implementation beside ours, and its module."""
+"""Benchmarks that can also measure another implementation, and the module that this needs."""
 
 WITH_BUDGET = ("hunt",)
-"""Benches whose duration can be set."""
+"""Benchmarks whose duration can be set."""

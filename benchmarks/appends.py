@@ -1,4 +1,4 @@
-"""Histories of transactions on lists, as Jepsen's test draws them, from a strictly serializable store."""
+"""Generates histories like those of Jepsen's list-append test, from a strictly serializable store."""
 
 import heapq
 import json
@@ -6,9 +6,9 @@ import random
 from collections.abc import Iterator
 
 CLIENTS = 20
-KEYS = 10  # in use at a time
-APPENDS = 32  # to a key, until another one takes its place
-LONGEST = 4  # micro-operations of a transaction
+KEYS = 10  # keys in use at a time
+APPENDS = 32  # appends to a key before a new key replaces it
+LONGEST = 4  # the most micro-operations in a transaction
 
 
 def lines(count: int, seed: int = 1) -> Iterator[str]:
@@ -16,7 +16,7 @@ def lines(count: int, seed: int = 1) -> Iterator[str]:
     rng = random.Random(seed)
     free = [(rng.randrange(1000), client) for client in range(CLIENTS)]
     heapq.heapify(free)
-    waiting: list[tuple[int, int, int, int]] = []  # moment, call, return, client
+    waiting: list[tuple[int, int, int, int]] = []  # (time of effect, call, return, client)
     lists: dict[int, list[int]] = {key: [] for key in range(KEYS)}
     keys = list(range(KEYS))
     for number in range(count + CLIENTS):
@@ -33,11 +33,11 @@ def lines(count: int, seed: int = 1) -> Iterator[str]:
 
 
 def _transaction(rng: random.Random, keys: list[int], lists: dict[int, list[int]]) -> list[list[object]]:
-    """What a transaction does and sees."""
+    """Draw a transaction, apply it to `lists`, and return its micro-operations with their results."""
     steps: list[list[object]] = []
     for _ in range(rng.randint(1, LONGEST)):
-        place = rng.randrange(KEYS)
-        key = keys[place]
+        slot = rng.randrange(KEYS)
+        key = keys[slot]
         if rng.random() < 0.5:
             steps.append(["r", key, list(lists[key])])
             continue
@@ -45,6 +45,6 @@ def _transaction(rng: random.Random, keys: list[int], lists: dict[int, list[int]
         steps.append(["append", key, len(lists[key])])
         if len(lists[key]) == APPENDS:
             del lists[key]
-            keys[place] = max(keys) + 1
-            lists[keys[place]] = []
+            keys[slot] = max(keys) + 1
+            lists[keys[slot]] = []
     return steps

@@ -1,7 +1,7 @@
 """The baseline for the Ray fabric: two processes that pass tokens back and forth over bare pyzmq sockets.
 
-The same PUSH and PULL sockets over the same transport, with CURVE, and the same msgspec messages, one a frame, blocking
-receives; no loop, no timers, no link model, no journal.
+It uses the fabric's PUSH and PULL sockets, transport, CURVE encryption and msgspec encoding, with one message per frame
+and blocking receives. It has no event loop, timers, link model or journal.
 """
 
 import multiprocessing
@@ -29,7 +29,7 @@ def messages_s(tokens: int, seconds: float) -> float:
     encode, decode = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder(Token).decode
     for _ in range(tokens):
         outbox.send(encode(Token(0)))
-    outbox.send(inbox.recv())  # both ends are up
+    outbox.send(inbox.recv())  # wait until both ends are up
     passed, began_s = 0, time.perf_counter()
     while (elapsed_s := time.perf_counter() - began_s) < seconds:
         for _ in range(100):

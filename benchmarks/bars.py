@@ -1,4 +1,4 @@
-"""Figures as bars, for what a bench prints while it works."""
+"""Text bars for the progress output of benchmarks."""
 
 WIDEST = 60
 

@@ -34,14 +34,14 @@ from splitbrain.cluster.sync import sync_data
 
 PLAYED_NS = 2 * SECOND
 PLAYS = 2
-MANY = 256  # balls in a volley, or commands in a ball, to measure the cost of a single one
+MANY = 256  # messages per batch, or commands per message; the cost of one is derived from that of many
 ROUNDS = 5
 CORE_MESSAGES = 10_000
 SYNCS = 200
 
 
 def measure(progress: Callable[[str], None], disk: Path) -> Capacity:
-    """Measure this machine. `disk`: a folder on the disk whose syncs count. Raises FabricError."""
+    """Measure this machine's costs. Syncs are timed in the folder `disk`. Raises FabricError."""
     progress("handlers, syncs")
     handle, fsync_ns = handler_cost(), sync_ns(disk)
     with ray_cluster(None):
@@ -54,28 +54,29 @@ def measure(progress: Callable[[str], None], disk: Path) -> Capacity:
     )
 
 
-# what a host's loop costs
+# the costs of a host's loop
 
 
 def host_costs(progress: Callable[[str], None]) -> MachineModel:
-    """A host's costs apart from its handlers, from volleys that differ in one setting each.
+    """A host's costs apart from its handlers, from ping-pong runs that differ in one setting each.
 
-    A volley costs one turn, one received frame and one sent frame. These three can't be measured separately from
-    outside, so they are assumed to be equal.
+    One volley (see `volleys.py`) costs one turn of the loop, one received frame and one sent frame. These three can't
+    be
+    measured separately from outside, so they are assumed to be equal.
     """
-    plain, keeping = PlayerSettings(), PlayerSettings(keeps=True)
+    plain, saving = PlayerSettings(), PlayerSettings(keeps=True)
     serving, writing = PlayerSettings(serves=True), PlayerSettings(serves=True, keeps=True)
     progress("a volley alone")
-    alone, answer = volleys(serving, plain)
+    alone, partner = volleys(serving, plain)
     progress("turns, frames, messages")
-    lone, _, many, taking = volleys(serving, plain, PlayerSettings(serves=True, balls=MANY), plain)
+    lone, _, many, receiving = volleys(serving, plain, PlayerSettings(serves=True, balls=MANY), plain)
     progress("bytes, journals")
-    empty, _, laden, unloading, written, _ = volleys(
-        serving, plain, PlayerSettings(serves=True, cargo=MANY), plain, writing, keeping
+    empty, _, large_sender, large_receiver, written, _ = volleys(
+        serving, plain, PlayerSettings(serves=True, cargo=MANY), plain, writing, saving
     )
     progress("syncs on busy hosts")
-    synced, _ = volleys(writing, keeping, real=True)
-    send_ns, receive_ns = (max(0.0, (side.cpu_ns - lone.cpu_ns) / (MANY - 1)) for side in (many, taking))
+    synced, _ = volleys(writing, saving, real=True)
+    send_ns, receive_ns = (max(0.0, (side.cpu_ns - lone.cpu_ns) / (MANY - 1)) for side in (many, receiving))
     third_ns = max(0.0, lone.cpu_ns - send_ns - receive_ns) / 3
     cargo = size_bytes(Ball(True, cargo_of(MANY))) - size_bytes(Ball(True, ()))
     return MachineModel(
@@ -83,14 +84,14 @@ def host_costs(progress: Callable[[str], None]) -> MachineModel:
         turn_ns=round(third_ns + max(0.0, written.cpu_ns - empty.cpu_ns)),
         frame_ns=round(third_ns),
         sync_ns=round(max(0.0, synced.cpu_ns - written.cpu_ns)),
-        wake_ns=round(max(0.0, PLAYED_NS / (alone.turns + answer.turns) - alone.cpu_ns)),
-        send=Cost(round(send_ns), max(0.0, (laden.cpu_ns - empty.cpu_ns) / cargo)),
-        receive=Cost(round(receive_ns), max(0.0, (unloading.cpu_ns - empty.cpu_ns) / cargo)),
+        wake_ns=round(max(0.0, PLAYED_NS / (alone.turns + partner.turns) - alone.cpu_ns)),
+        send=Cost(round(send_ns), max(0.0, (large_sender.cpu_ns - empty.cpu_ns) / cargo)),
+        receive=Cost(round(receive_ns), max(0.0, (large_receiver.cpu_ns - empty.cpu_ns) / cargo)),
     )
 
 
 class Played(NamedTuple):
-    """What a player's host did."""
+    """The number of turns of a player's host, and their cost."""
 
     turns: float
     cpu_ns: float  # processor time per turn, minus the cost of an idle host
@@ -100,10 +101,10 @@ def volleys(*players: PlayerSettings, real: bool = False) -> list[Played]:
     """Run pairs of players several times and keep the lowest cost, since other work on the machine only adds to it.
 
     Args:
-        real: their disks sync.
+        real: whether their disks really sync.
     """
     rounds = [_played(players, real=real) for _ in range(PLAYS)]
-    return [min(side, key=lambda one: one.cpu_ns) for side in zip(*rounds, strict=True)]
+    return [min(side, key=lambda played: played.cpu_ns) for side in zip(*rounds, strict=True)]
 
 
 def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[Played]:
@@ -129,7 +130,7 @@ def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[Played]:
     return [Played(count, max(0, cost - costs[-1]) / count) for count, cost in zip(turns, costs[:-1], strict=True)]
 
 
-# what handlers cost
+# the costs of handlers
 
 
 def handler_cost() -> Cost:
@@ -137,24 +138,24 @@ def handler_cost() -> Cost:
 
     The cost per byte is the slope of handler time over message size. The rest, with timers, is the cost per message.
     """
-    loop, seen = KeepingLoop(raft.setup(raft.WINDOW)), list[tuple[Message, int]]()
+    loop, samples = KeepingLoop(raft.setup(raft.WINDOW)), list[tuple[Message, int]]()
     loop.run(CORE_MESSAGES)
     each_ns = median(_spent_ns(lambda: loop.run(CORE_MESSAGES)) / CORE_MESSAGES for _ in range(ROUNDS))
     for actor in loop.actors:
-        actor.handlers = {kind: _timed(handler, seen) for kind, handler in actor.handlers.items()}  # type: ignore[misc]
+        actor.handlers = {kind: _timed(handler, samples) for kind, handler in actor.handlers.items()}  # type: ignore[misc]
     loop.run(CORE_MESSAGES)
-    sizes, took_ns = [size_bytes(message) for message, _ in seen], [took for _, took in seen]
+    sizes, took_ns = [size_bytes(message) for message, _ in samples], [took for _, took in samples]
     byte_ns = max(0.0, linear_regression(sizes, took_ns).slope)
     return Cost(round(max(0.0, each_ns - byte_ns * mean(sizes))), byte_ns)
 
 
-def _timed(handler: Callable[..., Any], seen: list[tuple[Message, int]]) -> Callable[..., None]:
-    """A handler that notes what it handled, and its processor time."""
+def _timed(handler: Callable[..., Any], samples: list[tuple[Message, int]]) -> Callable[..., None]:
+    """Wrap a handler to append each message and its processor time to `samples`."""
 
     def timed(actor: Actor, sender: NodeId, message: Message) -> None:
         began_ns = time.thread_time_ns()
         handler(actor, sender, message)
-        seen.append((message, time.thread_time_ns() - began_ns))
+        samples.append((message, time.thread_time_ns() - began_ns))
 
     return timed
 
@@ -176,7 +177,7 @@ class KeepingLoop(HeapLoop):
 
 
 def sync_ns(folder: Path) -> int:
-    """The median time of an fdatasync after a small record, over zeros that are durable as a host's log is.
+    """The median time of an fdatasync after a small write into a file that is preallocated, as a host's log is.
 
     This is wall time, because waiting for a disk uses no processor time.
     """
@@ -201,10 +202,10 @@ def _spent_ns(work: Callable[[], object]) -> int:
 
 def as_figures(capacity: Capacity) -> dict[str, float]:
     """The measured times by name, in ns."""
-    found: dict[str, float] = {"fsync": capacity.fsync_ns}
+    times: dict[str, float] = {"fsync": capacity.fsync_ns}
     for name, value in msgspec.structs.asdict(capacity.costs).items():
         if isinstance(value, Cost):
-            found |= {name: value.each_ns, f"{name} a byte": value.byte_ns}
+            times |= {name: value.each_ns, f"{name} a byte": value.byte_ns}
         elif name.endswith("_ns"):
-            found[name.removesuffix("_ns")] = value
-    return found
+            times[name.removesuffix("_ns")] = value
+    return times

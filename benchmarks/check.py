@@ -1,7 +1,7 @@
-"""How long checkers take, how much memory, and how both grow with the history.
+"""`splitbrain bench check`: the time and memory of checkers, and how both grow with the history.
 
-The histories are those of real atomic registers, or of a strictly serializable store of lists: each operation takes
-effect at a drawn moment of its interval. Each file is read and judged in a process of its own, whose peak memory the
+The histories are those of atomic registers, or of a strictly serializable store of lists: each operation takes effect
+at a random moment of its interval. Each file is read and checked in a process of its own, whose peak memory the
 operating system reports.
 """
 
@@ -28,7 +28,7 @@ TIMEOUT_S = 120.0
 
 
 class Case(NamedTuple):
-    """A history that is generated and judged."""
+    """The parameters of a generated history."""
 
     model: str
     operations: int
@@ -38,7 +38,7 @@ class Case(NamedTuple):
 
 
 class Took(NamedTuple):
-    """What it took to read and to judge it."""
+    """The verdict on a history, and the cost of reading and checking it."""
 
     valid: Any
     read_s: float
@@ -49,13 +49,13 @@ class Took(NamedTuple):
 
 REGISTER = [Case("register", size, keys, CLIENTS, 0.0) for keys in (64, 8) for size in (62_500, 250_000, 1_000_000)]
 CAS = [Case("cas-register", size, 64, 10, 0.01) for size in (25_000, 50_000, 100_000)]
-CAS_CROWDED = Case("cas-register", 100_000, 64, 640, 0.01)  # 10 clients a key
+CAS_CROWDED = Case("cas-register", 100_000, 64, 640, 0.01)  # 10 clients per key
 LIST_APPEND = [Case("list-append", size, appends.KEYS, appends.CLIENTS, 0.0) for size in (250_000, 1_000_000)]
 VALUES = 5  # values of the compare-and-set registers; few, so that they repeat
 
 
 def figures(progress: Progress) -> dict[str, float]:
-    """The times of reading and judging, the peak memory, and the exponents of growth: 1 is linear."""
+    """Read and check times, peak memory, and the exponents of growth (1 is linear)."""
     took: dict[Case, Took] = {}
     with tempfile.TemporaryDirectory() as folder:
         for case in (*REGISTER, *CAS, CAS_CROWDED, *LIST_APPEND):
@@ -98,20 +98,20 @@ def exponent(ratio: float, size_ratio: float) -> float:
 
 
 def in_a_process(path: Path, model: str) -> Took:
-    """Read and judge a file in a fresh process."""
+    """Read and check a file in a fresh process."""
     context = multiprocessing.get_context("spawn")
     ours, theirs = context.Pipe()
     process = context.Process(target=_judge, args=(path, model, theirs))
     process.start()
     theirs.close()
     try:
-        found: Took = ours.recv()
+        result: Took = ours.recv()
     finally:
         process.join()
-    return found
+    return result
 
 
-def _judge(path: Path, model: str, answer: Connection) -> None:
+def _judge(path: Path, model: str, pipe: Connection) -> None:
     from splitbrain.experiments.checkers.foreign import Options, judge
     from splitbrain.experiments.formats import read_history
 
@@ -120,7 +120,7 @@ def _judge(path: Path, model: str, answer: Connection) -> None:
     read = time.perf_counter()
     verdict = judge(history, model, Options(timeout_s=TIMEOUT_S))
     judged = time.perf_counter()
-    answer.send(Took(verdict.valid, read - began, judged - read, peak_mb(), verdict.method.partition(" ")[0]))
+    pipe.send(Took(verdict.valid, read - began, judged - read, peak_mb(), verdict.method.partition(" ")[0]))
 
 
 def peak_mb() -> float:
@@ -128,20 +128,20 @@ def peak_mb() -> float:
     status = Path("/proc/self/status")
     if status.is_file():
         return int(re.search(r"VmHWM:\s+(\d+) kB", status.read_text())[1]) / 1024  # type: ignore[index]
-    most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return most / (1024 * 1024 if sys.platform == "darwin" else 1024)  # macOS counts bytes
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    return peak / (1024 * 1024 if sys.platform == "darwin" else 1024)  # macOS counts bytes
 
 
 def lines(case: Case, seed: int = 1) -> Iterator[str]:
     """The history as JSON Lines, in order of call."""
     rng = random.Random(seed)
-    acts = sorted(_acts(case, rng))
+    intervals = sorted(_intervals(case, rng))
     state: dict[int, Any] = {}
     by_call = []
-    for _, call, end, client, key, number, lost in acts:
+    for _, call, end, client, key, number, lost in intervals:
         function = rng.choice(("read", "write") if case.model == "register" else ("read", "write", "cas"))
-        found = state.get(key)
-        value, outcome = _asked(function, found, number, case, rng)
+        current = state.get(key)
+        value, outcome = _draw_operation(function, current, number, case, rng)
         if function != "read" and outcome == "ok" and not (lost and rng.random() < 0.5):
             state[key] = value[1] if function == "cas" else value
         fields = f'"client": {client}, "key": "k{key}", "f": "{function}", "value": {json.dumps(value)}, "call": {call}'
@@ -151,18 +151,21 @@ def lines(case: Case, seed: int = 1) -> Iterator[str]:
     return (line for _, line in by_call)
 
 
-def _asked(function: str, found: Any, number: int, case: Case, rng: random.Random) -> tuple[Any, str]:
-    """The value and the outcome of an operation on a register that holds `found`."""
+def _draw_operation(function: str, current: Any, number: int, case: Case, rng: random.Random) -> tuple[Any, str]:
+    """The value and the outcome of an operation on a register that holds `current`."""
     if function == "read":
-        return found, "ok"
+        return current, "ok"
     if function == "cas":
         expected = rng.randrange(VALUES)
-        return [expected, rng.randrange(VALUES)], "ok" if found == expected else "fail"
+        return [expected, rng.randrange(VALUES)], "ok" if current == expected else "fail"
     return (number if case.model == "register" else rng.randrange(VALUES)), "ok"
 
 
-def _acts(case: Case, rng: random.Random) -> Iterator[tuple[int, int, int, int, int, int, bool]]:
-    """(moment, call, return, client, key, number, lost) of each operation. An unanswered client gets a new id."""
+def _intervals(case: Case, rng: random.Random) -> Iterator[tuple[int, int, int, int, int, int, bool]]:
+    """Yield (time of effect, call, return, client, key, number, lost) per operation.
+
+    A client whose reply is lost continues under a new id.
+    """
     free = [(rng.randrange(1000), client) for client in range(case.clients)]
     heapq.heapify(free)
     fresh = case.clients

@@ -1,4 +1,4 @@
-"""The time of quick commands such as `list` and `explain`, each in a new process, as a user starts it."""
+"""`splitbrain bench commands`: the time of short commands such as `list` and `explain`, each in a new process."""
 
 import tempfile
 from collections.abc import Callable
@@ -19,12 +19,12 @@ COMMANDS = {
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
     """Each command's wall time and CPU time. CPU time is more reliable on a busy machine."""
-    found: dict[str, float] = {}
+    results: dict[str, float] = {}
     with tempfile.TemporaryDirectory() as folder:
         store = Path(folder) / "runs"
         fill(store, 1)
         for name, command in COMMANDS.items():
             took = least_times(command, store)
-            found |= {f"{name}_s": took.clock_s, f"{name}_cpu_s": took.cpu_s}
+            results |= {f"{name}_s": took.clock_s, f"{name}_cpu_s": took.cpu_s}
             progress(f"{name:<12} {took.clock_s:.2f} s, {took.cpu_s:.2f} s of CPU")
-    return found
+    return results

@@ -1,4 +1,4 @@
-"""Measures how exactly the Ray fabric keeps a message's delay, compared with a timer without messages."""
+"""Measures how precisely the Ray fabric delays a message, compared with a plain timer."""
 
 from collections.abc import Callable
 from typing import ClassVar
@@ -11,18 +11,18 @@ from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.fabric import ActorSpec, Setup
 from splitbrain.cluster.topology import Topology
 
-HELD_NS = 20 * MS  # what each message is delayed by, beside the profile's trip
+HELD_NS = 20 * MS  # the delay injected into each message, on top of the profile's latency
 TICK_NS = MS
 
 
 class Stamped(Message, frozen=True):
-    """A message that knows when it was sent."""
+    """A message with the time at which it was sent."""
 
     sent_ns: int
 
 
 class Late(Event, frozen=True):
-    """A message, or a timer, was handled this long after it was sent, or set."""
+    """The time from sending a message, or setting a timer, until its handler ran."""
 
     after_ns: int
 
@@ -72,7 +72,7 @@ class Listener(Actor):
 
 
 class Holding(load.Nobody):
-    """Delays all messages; what the profile draws beside that is within 0.02 ms."""
+    """Delays all messages by HELD_NS; the profile's own latency varies by under 0.02 ms."""
 
     def begin(self, control: Control, record: Callable[[Event], None]) -> None:
         everybody = tuple(control.topology.servers)

@@ -31,7 +31,7 @@ SIMULATED_NS = SECOND // 10
 
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
-    """Operations a second of real time on each fabric, and the bytes that one costs."""
+    """Operations per second of real time on each fabric, and the bytes sent per operation."""
     from splitbrain.cluster.live.cluster_start import ray_cluster
 
     simulated = []

@@ -1,7 +1,7 @@
-"""`splitbrain bench events`: a stream of ten million events: appended, loaded, and shown by a new read model.
+"""`splitbrain bench events`: appends ten million events to a stream, loads them, and builds a read model of them.
 
-An event store and one service that does all of this, in one simulation; so the disk is the simulator's model of one.
-What it takes of memory is counted for both, with the disk. For another number of events:
+One simulation holds an event store and the service that does this work, so the disk is the simulator's model. The
+memory per event counts both services and the disk. For another number of events:
 
     python -m splitbrain.benchmarks.events 100000
 """
@@ -30,7 +30,7 @@ STEP_NS = 10 * MS  # simulated time between two checks of the progress
 
 
 class Reader(Service):
-    """Appends events, asks for the last state and for the one of half way, then makes a read model of all of them."""
+    """Appends events, loads the last state and the state halfway, then builds a read model of all events."""
 
     events_to_append = EVENTS
     logs = {"sums": Rows}
@@ -43,7 +43,7 @@ class Reader(Service):
         self.spawn(self.work())
 
     async def work(self) -> None:
-        """Do one thing after another."""
+        """Run the three parts in order: append, load, rebuild."""
         half = State(0, 0, 0)
         for version in range(0, self.events_to_append, BATCH):
             state = await self.append(version)
@@ -78,13 +78,13 @@ def add(row: Row, event: Event) -> Mapping[str, Value]:
 
 
 def figures(progress: Callable[[str], None], events: int = EVENTS) -> dict[str, float]:
-    """CPU seconds of each part, and the memory that an event takes."""
+    """CPU seconds of each part, and the memory per event."""
     Reader.events_to_append = events
     actors = ActorSpec(EventStore, EventStoreSettings(page=BATCH)), ActorSpec(Reader, ServiceSettings())
     topology = Topology(("lan",) * 2, 2, services={"events": (0,), "reader": (1,)})
     journal, before = Journal(None, host="bench", origin_ns=0), resident_bytes()
     loop = started(load.setup("events", actors, servers=2, topology=topology), journal, load.Nobody())
-    reader, found = loop.nodes[1].actor, dict[str, float]()
+    reader, results = loop.nodes[1].actor, dict[str, float]()
     assert isinstance(reader, Reader)
     for part in ("append", "load", "rebuild"):
         began_s = time.process_time()
@@ -92,11 +92,11 @@ def figures(progress: Callable[[str], None], events: int = EVENTS) -> dict[str, 
             loop.run_until(loop.now_ns + STEP_NS, lambda _: None)
             journal.flush()
             journal.entries.clear()  # the history is not needed
-        found[f"{part}_cpu_s"] = time.process_time() - began_s
-        progress(f"{part:<8} {found[f'{part}_cpu_s']:8.2f} s of CPU time")
+        results[f"{part}_cpu_s"] = time.process_time() - began_s
+        progress(f"{part:<8} {results[f'{part}_cpu_s']:8.2f} s of CPU time")
         if part == "append":
-            found["bytes_an_event"] = (resident_bytes() - before) / events
-    return found
+            results["bytes_an_event"] = (resident_bytes() - before) / events
+    return results
 
 
 if __name__ == "__main__":

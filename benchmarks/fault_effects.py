@@ -1,7 +1,7 @@
-"""The expected effect of each fault on a prober, and how to measure it in the record.
+"""The expected effect of each fault on a `Prober`, and how to measure it in a run's journal.
 
-A measure is a number for a span of time. A fault works if the number is as expected while it lasts; it has healed if
-the number afterwards is again what it was before.
+A measure maps a span of time to a number. A fault works if the number is as expected while the fault lasts; it has
+healed if the number afterwards returns to its earlier value.
 """
 
 from collections.abc import Callable, Iterable
@@ -19,7 +19,7 @@ MS, SECOND = 1e6, 1e9
 
 
 class Span(NamedTuple):
-    """A part of a run, and the node that a fault hits in it."""
+    """A time span of a run, and the node that a fault targets in it."""
 
     entries: list[Any]  # of the whole run, in order of time
     node: NodeId
@@ -28,7 +28,7 @@ class Span(NamedTuple):
     spare: NodeId = WITNESS  # a node that is not a member at first
 
     def of(self, kind: Any, node: NodeId | None = None) -> list[Any]:
-        """The entries of a kind in this span: of the node that is hit, or another."""
+        """The entries of a kind in this span, of the target node unless another is given."""
         wanted = self.node if node is None else node
         return [
             entry
@@ -55,13 +55,13 @@ class Case(NamedTuple):
     settings: dict[str, Any]  # `nodes` is filled in
     what: str
     measure: Measure
-    asked: float  # of the measure while the fault lasts ...
-    off: float  # ... and by how much it may be off
-    added: bool = False  # asked is by how much the measure grows
-    at_least: bool = False  # asked is a lower bound
-    once: bool = False  # the measure is of what is found when the fault ends, and has no "afterwards"
-    outside: bool = False  # the node is no member at first
-    counts: bool = False  # the measure counts what happens from the very injection on
+    asked: float  # the expected value while the fault lasts
+    off: float  # the tolerance around `asked`
+    added: bool = False  # `asked` is the expected increase, not the value
+    at_least: bool = False  # `asked` is a lower bound
+    once: bool = False  # the measure is taken once, at the restart, so there is no value after the heal
+    outside: bool = False  # the node is not a member at first
+    counts: bool = False  # measure from the injection on, without waiting for it to settle
 
 
 # links
@@ -73,19 +73,19 @@ def arrivals(span: Span, source: NodeId, target: NodeId) -> list[Any]:
 
 def _lost(span: Span, source: NodeId, target: NodeId) -> float:
     """The share of one node's messages in this span that the other never received."""
-    said = {entry.item.number for entry in span.of(Said, source)}
-    ever = Span(span.entries, span.node, span.begin_ns, span.end_ns + 10**18)
-    came = {entry.item.number for entry in arrivals(ever, source, target)}
-    return len(said - came) / max(1, len(said))
+    sent = {entry.item.number for entry in span.of(Said, source)}
+    until_end = Span(span.entries, span.node, span.begin_ns, span.end_ns + 10**18)
+    received = {entry.item.number for entry in arrivals(until_end, source, target)}
+    return len(sent - received) / max(1, len(sent))
 
 
 def lost(span: Span) -> float:
-    """On the way from the node to the witness."""
+    """The loss rate from the node to the witness."""
     return _lost(span, span.node, WITNESS)
 
 
 def lost_to(span: Span) -> float:
-    """On the way from the witness to the node."""
+    """The loss rate from the witness to the node."""
     return _lost(span, WITNESS, span.node)
 
 
@@ -96,7 +96,7 @@ def silent(span: Span) -> float:
 
 
 def deaf_one_way(span: Span) -> float:
-    """By how much more is lost on the way from the node than on the way to it."""
+    """The loss rate from the node minus the loss rate to it."""
     return lost(span) - lost_to(span)
 
 
@@ -106,7 +106,7 @@ def doubled(span: Span) -> float:
 
 
 def trips_ms(span: Span) -> list[float]:
-    """From the node to the witness; both clocks are right."""
+    """The one-way delays from the node to the witness; neither clock is skewed."""
     return [(entry.time_ns - entry.item.said_ns) / MS for entry in arrivals(span, span.node, WITNESS)]
 
 
@@ -115,13 +115,13 @@ def trip_ms(span: Span) -> float:
 
 
 def spread_ms(span: Span) -> float:
-    """Between the slowest and the fastest tenth of the trips."""
+    """The 90th minus the 10th percentile of the one-way delays."""
     trips = sorted(trips_ms(span))
     return trips[len(trips) * 9 // 10] - trips[len(trips) // 10] if trips else 0.0
 
 
 def overtaken(span: Span) -> float:
-    """The share of messages that came after a later one."""
+    """The share of messages that arrived after a later one."""
     numbers = [entry.item.number for entry in arrivals(span, span.node, WITNESS)]
     latest, late = 0, 0
     for number in numbers:
@@ -140,33 +140,33 @@ def refused(span: Span) -> float:
 
 
 def replaced(span: Span) -> float:
-    """By how much longer the witness receives nothing from the node than from its spare."""
+    """The node's silent share of the span minus that of its spare."""
     return silent(span) - silent(span._replace(node=span.spare))
 
 
 def old_version(span: Span) -> float:
-    """The share of the node's messages at the witness that are of version 1."""
-    came = arrivals(span, span.node, WITNESS)
-    return float(sum(entry.item.version == 1 for entry in came) / max(1, len(came)))
+    """The share of the node's messages to the witness that are of version 1."""
+    received = arrivals(span, span.node, WITNESS)
+    return float(sum(entry.item.version == 1 for entry in received) / max(1, len(received)))
 
 
 # nodes
 
 
 def memory_taken(span: Span) -> float:
-    """The share of its memory that the node lacks."""
-    said = span.of(Said)
-    return float(sum(1 - entry.item.memory_left for entry in said) / max(1, len(said)))
+    """The mean share of the node's memory that is unavailable to it."""
+    reports = span.of(Said)
+    return float(sum(1 - entry.item.memory_left for entry in reports) / max(1, len(reports)))
 
 
 def marked(span: Span) -> float:
-    """The share of the time in which the node has the setting that it was given."""
-    said = span.of(Said)
-    return float(sum(entry.item.mark for entry in said) / max(1, len(said)))
+    """The share of the node's reports in which its setting `mark` is 1."""
+    reports = span.of(Said)
+    return float(sum(entry.item.mark for entry in reports) / max(1, len(reports)))
 
 
 def handled_s(span: Span) -> float:
-    """Messages that the node handled a second."""
+    """Messages that the node handled per second."""
     return len(span.of(Heard)) / span.seconds
 
 
@@ -175,8 +175,8 @@ def starts(span: Span) -> float:
 
 
 def skipped(span: Span) -> float:
-    said = span.of(Said)
-    return float(sum(entry.item.skipped for entry in said) / max(1, len(said)))
+    reports = span.of(Said)
+    return float(sum(entry.item.skipped for entry in reports) / max(1, len(reports)))
 
 
 # clocks
@@ -184,12 +184,12 @@ def skipped(span: Span) -> float:
 
 def _readings(span: Span) -> list[tuple[int, int, int]]:
     """(true time, wall clock, monotonic clock), each since the start."""
-    said = span.of(Said)
-    return [(e.time_ns, e.item.wall_ns - WALL_CLOCK_AT_START_NS, e.item.monotonic_ns) for e in said]
+    reports = span.of(Said)
+    return [(e.time_ns, e.item.wall_ns - WALL_CLOCK_AT_START_NS, e.item.monotonic_ns) for e in reports]
 
 
 def wall_off_ms(span: Span) -> float:
-    """Where the wall clock stands against true time, in the second half of the span."""
+    """The median offset of the wall clock from true time, in the second half of the span."""
     readings = _readings(span)
     return median([(wall - true) / MS for true, wall, _ in readings[len(readings) // 2 :]] or [0.0])
 
@@ -201,7 +201,7 @@ def wall_off_share(span: Span) -> float:
 
 
 def wall_rate(span: Span) -> float:
-    """Seconds of the wall clock a second."""
+    """Seconds of the wall clock per true second."""
     readings = _readings(span)
     if len(readings) < 2:
         return 0.0
@@ -233,30 +233,30 @@ def disk_failures(span: Span) -> float:
 
 
 def _restarted(span: Span) -> tuple[int, Loaded | None]:
-    """The last number that the node reported as durable before its last start, and what it found then."""
-    whole = Span(span.entries, span.node, 0, 1 << 62)
-    loads = whole.of(Loaded)
+    """The last number that the node reported as durable before its last start, and what it loaded then."""
+    whole_run = Span(span.entries, span.node, 0, 1 << 62)
+    loads = whole_run.of(Loaded)
     if len(loads) < 2:
         return 0, None
-    saved = [e.item.number for e in whole.of(Saved) if e.time_ns < loads[-1].time_ns]
+    saved = [e.item.number for e in whole_run.of(Saved) if e.time_ns < loads[-1].time_ns]
     return max(saved, default=0), loads[-1].item
 
 
 def forgotten(span: Span) -> float:
     """The share of the durable numbers that is gone after the restart."""
-    saved, found = _restarted(span)
-    return 0.0 if found is None or not saved else float(1 - min(found.number, saved) / saved)
+    saved, loaded = _restarted(span)
+    return 0.0 if loaded is None or not saved else float(1 - min(loaded.number, saved) / saved)
 
 
 def items_lost(span: Span) -> float:
-    """How many of a log's items are gone after the restart though the fact beside them is there."""
-    _, found = _restarted(span)
-    return 0.0 if found is None else 2 * found.number - found.items
+    """How many log items are missing after the restart, judged by the number that was saved with them."""
+    _, loaded = _restarted(span)
+    return 0.0 if loaded is None else 2 * loaded.number - loaded.items
 
 
 def misplaced(span: Span) -> float:
-    _, found = _restarted(span)
-    return 0.0 if found is None else found.misplaced
+    _, loaded = _restarted(span)
+    return 0.0 if loaded is None else loaded.misplaced
 
 
 # load
@@ -320,7 +320,7 @@ ALONE: tuple[Case, ...] = (
     Case("remove_node", {}, "share silent", silent, 1.0, 0.02),
     Case("replace_node", {"by": []}, "share silent, less the spare's", replaced, 1.0, 0.04),
 )
-"""Faults that leave the node's process alone."""
+"""Faults that leave the node's process running."""
 
 PROCESS: tuple[Case, ...] = (
     Case("crash", {}, "share silent", silent, 1.0, 0.02),
@@ -337,7 +337,7 @@ PROCESS: tuple[Case, ...] = (
     Case("torn_write", {}, "log items torn off", items_lost, 1.0, 0.0, once=True),
     Case("failed_fsync", {}, "failures", disk_failures, 1.0, 0.0, counts=True),
 )
-"""Faults that end it."""
+"""Faults that stop the node's process."""
 
 LOAD: tuple[Case, ...] = (
     Case("surge", {"factor": 3.0}, "operations/s", operations_s, 120.0, 30.0),
@@ -346,7 +346,7 @@ LOAD: tuple[Case, ...] = (
     Case("retry_storm", {"time_ns": 50_000_000}, "resent an operation", resent_an_operation, 1.5, 0.0, at_least=True),
     Case("reconnect", {}, "resent an operation", resent_an_operation, 0.01, 0.0, at_least=True, counts=True),
 )
-"""Faults of clients."""
+"""Faults that change the clients' load."""
 
 CASES: tuple[Case, ...] = (*ALONE, *PROCESS, *LOAD)
 

@@ -1,4 +1,4 @@
-"""`splitbrain bench faults`: every fault on both fabrics, what it was asked to do, and what it was measured to do.
+"""`splitbrain bench faults`: every fault on both fabrics, with its expected and its measured effect.
 
 Faults on disjoint nodes share a run. A fault "bites" if its measure has the expected value while it lasts, and "heals"
 if the measure then returns to its earlier value. A fault without a measurable effect does not count.
@@ -25,18 +25,18 @@ from splitbrain.experiments.workloads.register import Register
 
 HERE, THERE = "us-east-1", "eu-west-1"
 INJECT_NS, LAST_NS = 2 * SECOND, 3 * SECOND
-ENDING_NS = 100 * MS  # measuring ends this long before a heal, which takes a fabric a while
-APART_NS, PROCESS_LAST_NS = SECOND, 6 * SECOND  # on Ray: a process takes a second or more to start ...
-BUSY_NS = SECOND  # ... and longer by this for each other that starts meanwhile,
-MOST_BUSY = 4.0  # and at most this many times as long on a busy machine
-SETTLE_NS = 400 * MS  # after an injection or a heal, before measuring begins
-LATE_MS = 30  # faults of 80 ms and messages every 20 ms can't be measured on a machine that is later than this
+ENDING_NS = 100 * MS  # measuring stops this long before a heal, since a heal is not instantaneous
+APART_NS, PROCESS_LAST_NS = SECOND, 6 * SECOND  # on Ray a process takes a second or more to start
+BUSY_NS = SECOND  # added for each other process that starts meanwhile
+MOST_BUSY = 4.0  # the largest factor by which these times are stretched on a busy machine
+SETTLE_NS = 400 * MS  # the wait after an injection before measuring begins
+LATE_MS = 30  # with more lag than this, faults of 80 ms and messages every 20 ms can't be measured
 LOAD_EVERY_NS = 6 * SECOND
 LOAD_CLIENTS = 60
 
 
 class Outcome(NamedTuple):
-    """One fault on one fabric."""
+    """The measured effect of one fault on one fabric."""
 
     case: Case
     before: float
@@ -50,12 +50,12 @@ class Outcome(NamedTuple):
     def line(self, fabric: str) -> str:
         """A row of the table."""
         case = self.case
-        asked = f"{'at least ' if case.at_least else '+' if case.added else ''}{case.asked:g}"
+        expected = f"{'at least ' if case.at_least else '+' if case.added else ''}{case.asked:g}"
         verdict = (
             "bites, heals" if self.bites and self.heals else "DOES NOT BITE" if not self.bites else "DOES NOT HEAL"
         )
         numbers = f"{self.before:10.4g} {self.during:10.4g} {self.after:10.4g}"
-        return f"{case.fault:18} {fabric:4} {asked:>14} {numbers}  {case.what:42} {verdict}"
+        return f"{case.fault:18} {fabric:4} {expected:>14} {numbers}  {case.what:42} {verdict}"
 
 
 HEAD = f"{'fault':18} {'on':4} {'asked':>14} {'before':>10} {'measured':>10} {'after':>10}"
@@ -66,11 +66,11 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
     from splitbrain.cluster.live.cluster_start import ray_cluster
 
     progress(HEAD)
-    found: dict[str, float] = {"faults": len(FAULTS), "measured": len(CASES)}
-    found["biting_sim"] = _count_working("sim", progress)
+    results: dict[str, float] = {"faults": len(FAULTS), "measured": len(CASES)}
+    results["biting_sim"] = _count_working("sim", progress)
     with ray_cluster(None):
-        found["biting_ray"] = _count_working("ray", progress)
-    return found
+        results["biting_ray"] = _count_working("ray", progress)
+    return results
 
 
 def _count_working(fabric: str, progress: Callable[[str], None]) -> int:
@@ -92,7 +92,7 @@ def _once_more(outcome: Outcome, fabric: str, progress: Callable[[str], None]) -
 
 
 def outcomes_of(cases: Sequence[Case], fabric: str, *, seed: int = 1) -> list[Outcome]:
-    """Run these faults, which are all of one group, in one run of a fabric."""
+    """Run faults of one group (ALONE, PROCESS or LOAD) together in one run of a fabric."""
     setup, steps = load_run(cases, seed) if cases[0] in LOAD else node_run(cases, fabric, seed)
     controller = Controller(steps, seed=seed, duration_ns=setup.duration_ns)
     with tempfile.TemporaryDirectory(prefix="splitbrain-faults-") as folder:
@@ -102,15 +102,15 @@ def outcomes_of(cases: Sequence[Case], fabric: str, *, seed: int = 1) -> list[Ou
 
 
 def entries_of(setup: Setup, folder: Path) -> list[Entry]:
-    """All that a run has journalled, in order of time."""
+    """All journal entries of a run, in order of time."""
     events = tuple(dict.fromkeys(event for spec in setup.actors for event in spec.kind.events))
     journals = sorted((folder / "journal").glob("*.msgpack"))
     return sorted((e for path in journals for e in read_journal(path, events)), key=lambda entry: entry.time_ns)
 
 
 def node_run(cases: Sequence[Case], fabric: str, seed: int) -> tuple[Setup, tuple[Step, ...]]:
-    """A prober for each fault, all hit at the same time; one fault's region is its node's alone."""
-    from splitbrain.cluster.live.load_factor import patient  # here: the simulator needs nothing of Ray
+    """The setup and schedule with one prober per fault. The target of a region fault is in a region of its own."""
+    from splitbrain.cluster.live.load_factor import patient  # imported late: the simulator does not need Ray
 
     alone = cases[0] in ALONE
     apart_ns, last_ns = 0, LAST_NS
@@ -118,7 +118,7 @@ def node_run(cases: Sequence[Case], fabric: str, seed: int) -> tuple[Setup, tupl
         busy = min(MOST_BUSY, patient(1.0))
         apart_ns, last_ns = int(APART_NS * busy), int((PROCESS_LAST_NS + BUSY_NS * max(0, len(cases) - 3)) * busy)
     last_heal_ns = INJECT_NS + apart_ns * len(cases) + last_ns
-    regions = (HERE, *(THERE if "region" in case.settings else HERE for case in cases), HERE)  # the last stands by
+    regions = (HERE, *(THERE if "region" in case.settings else HERE for case in cases), HERE)  # the last is the spare
     outside = (False, *(case.outside for case in cases), True)
     setup = Setup(
         name="faults",
@@ -132,15 +132,15 @@ def node_run(cases: Sequence[Case], fabric: str, seed: int) -> tuple[Setup, tupl
         drain_ns=0,
         density=14 if alone else 1,
     )
-    times = (INJECT_NS + apart_ns * place for place in range(len(cases)))
+    times = (INJECT_NS + apart_ns * index for index in range(len(cases)))
     return setup, tuple(
-        step_of(case, f"n{place + 2}", at_ns, last_ns, spare=f"n{len(regions)}")
-        for place, (case, at_ns) in enumerate(zip(cases, times, strict=True))
+        step_of(case, f"n{index + 2}", at_ns, last_ns, spare=f"n{len(regions)}")
+        for index, (case, at_ns) in enumerate(zip(cases, times, strict=True))
     )
 
 
 def step_of(case: Case, node: str, at_ns: int, last_ns: int = LAST_NS, *, spare: str = "") -> Step:
-    """The fault on its node."""
+    """The schedule step that injects a case's fault into `node`."""
     kind = FAULTS[case.fault]
     named = {name: value for name, value in case.settings.items() if value != []}
     for field in msgspec.structs.fields(kind):
@@ -153,7 +153,7 @@ def step_of(case: Case, node: str, at_ns: int, last_ns: int = LAST_NS, *, spare:
 
 
 def load_run(cases: Sequence[Case], seed: int) -> tuple[Setup, tuple[Step, ...]]:
-    """Clients of one prober, hit by one fault after another."""
+    """The setup and schedule in which load faults hit the clients of one prober, one after another."""
     duration_ns = LOAD_EVERY_NS * len(cases) + 2 * SECOND
     workload = Register(clients=LOAD_CLIENTS, keys=8, rate=40.0, timeout_ns=2 * SECOND)
     clients = ClientSettings(
@@ -176,11 +176,11 @@ def load_run(cases: Sequence[Case], seed: int) -> tuple[Setup, tuple[Step, ...]]
         duration_ns=duration_ns,
         drain_ns=SECOND,
     )
-    return setup, tuple(step_of(case, "", INJECT_NS + place * LOAD_EVERY_NS) for place, case in enumerate(cases))
+    return setup, tuple(step_of(case, "", INJECT_NS + index * LOAD_EVERY_NS) for index, case in enumerate(cases))
 
 
 def outcome_of(case: Case, entries: list[Entry], duration_ns: int) -> Outcome:
-    """What a fault did, before, while and after it lasted."""
+    """Measure a fault's effect before, during and after it."""
     at_ns, injected = _injection(entries, case)
     end_ns = next(e.time_ns for e in entries if isinstance(e.item, FaultHealed) and e.item.number == injected.number)
     kind = FAULTS[case.fault]
@@ -189,18 +189,18 @@ def outcome_of(case: Case, entries: list[Entry], duration_ns: int) -> Outcome:
     node = WITNESS if case in LOAD else injected.nodes[0]
     spare = injected.nodes[-1]
     begin_ns = injected.planned_ns if case.counts else at_ns + SETTLE_NS
-    over_ns = end_ns + LOAD_EVERY_NS - LAST_NS - SECOND if case in LOAD else duration_ns
+    last_ns = end_ns + LOAD_EVERY_NS - LAST_NS - SECOND if case in LOAD else duration_ns
 
     def value(begin_ns: int, end_ns: int) -> float:
         return case.measure(Span(entries, node, begin_ns, end_ns, spare))
 
     before = 0.0 if case.once else value(injected.planned_ns - SECOND, injected.planned_ns)
     during = value(begin_ns, end_ns - ENDING_NS)
-    after = before if case.once else value(over_ns - 1500 * MS, over_ns)
+    after = before if case.once else value(last_ns - 1500 * MS, last_ns)
     grown = during - before if case.added else during
-    as_asked = grown >= case.asked if case.at_least else abs(grown - case.asked) <= case.off
+    as_expected = grown >= case.asked if case.at_least else abs(grown - case.asked) <= case.off
     heals = case.once or abs(after - before) < abs(during - before) / 2
-    bites = as_asked and during != before
+    bites = as_expected and during != before
     stopped = any(isinstance(entry.item, NodeStopped) and entry.node in injected.nodes for entry in entries)
     return Outcome(case, before, during, after, bites=bites, heals=heals, stopped=stopped, lag_ms=_lag_ms(entries))
 
@@ -211,6 +211,6 @@ def _lag_ms(entries: list[Entry]) -> float:
 
 
 def _injection(entries: list[Entry], case: Case) -> tuple[int, FaultInjected]:
-    """When a case's fault was injected, and the record of it."""
+    """The time and the event of a case's injection."""
     injections = ((e.time_ns, e.item) for e in entries if isinstance(e.item, FaultInjected))
     return next((time_ns, item) for time_ns, item in injections if item.fault == case.fault)

@@ -1,4 +1,4 @@
-"""`splitbrain bench groups`: what many Raft groups over the same servers cost and bring, beside a single one.
+"""`splitbrain bench groups`: the cost and gain of many Raft groups on the same servers, compared with a single one.
 
 On Ray all hosts share this machine, so more leaders give more commits only while some cores are idle; see `cores_...`
 and `cpu_us_commit_...`. With a machine for each server, `splitbrain run multi-raft` shows the gain.
@@ -25,7 +25,7 @@ WARM_UP_S, RUN_S = 2, 4
 
 
 class Spread(load.Window):
-    """Writes many keys, and asks one server after another."""
+    """A client that writes many keys, and sends to the servers round-robin."""
 
     def write(self) -> None:
         self.serial += 1
@@ -39,17 +39,17 @@ class Spread(load.Window):
         self.node.send(serial % SERVERS, Request(command))
 
     def on_redirect(self, _: NodeId, redirect: Redirect) -> None:
-        """Ask again: no leader was known."""
+        """Resend the write: the server knew no leader."""
         self.ask(redirect.serial)
 
     handlers: ClassVar = {Reply: load.Window.on_reply, Redirect: on_redirect}
 
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
-    """CPU time of 1,000 idle groups to that of a busy one, and commits a second on Ray of 10 groups to those of one."""
+    """The CPU time of 1,000 idle groups relative to a busy one, and the commit rate on Ray of 10 groups to one."""
     from splitbrain.cluster.live.cluster_start import ray_cluster
 
-    found = idle_groups(progress)
+    results = idle_groups(progress)
     progress("starting Ray")
     pairs = []
     with ray_cluster(None):
@@ -58,13 +58,13 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
             pairs.append((commits(1), commits(10)))
     for groups, side in zip((1, 10), zip(*pairs, strict=True), strict=True):
         rate_s, cores = (median(values) for values in zip(*side, strict=True))
-        found |= {f"commits_s_{groups}": rate_s, f"cores_{groups}": cores}
-        found[f"cpu_us_commit_{groups}"] = cores * 1e6 / rate_s
-    return found | {"ten_groups_ratio": median(ten[0] / one[0] for one, ten in pairs)}
+        results |= {f"commits_s_{groups}": rate_s, f"cores_{groups}": cores}
+        results[f"cpu_us_commit_{groups}"] = cores * 1e6 / rate_s
+    return results | {"ten_groups_ratio": median(ten[0] / one[0] for one, ten in pairs)}
 
 
 def idle_groups(progress: Callable[[str], None]) -> dict[str, float]:
-    """What 10 s of the simulator cost: 1,000 groups with an operation a second, and one with 1,000 a second."""
+    """The CPU time of 10 simulated seconds: 1,000 groups at 1 operation/s in all, and one group at 1,000/s."""
     pairs = []
     for turn in range(TURNS):
         progress(f"1,000 idle groups and a busy one {turn + 1}/{TURNS}")
@@ -91,7 +91,7 @@ def simulated_cpu_s(groups: int, rate: str) -> float:
 
 
 def commits(groups: int) -> tuple[float, float]:
-    """Answers a second on Ray, and how many cores its hosts used."""
+    """Replies per second on Ray with this many groups, and how many cores the hosts used."""
     from splitbrain.benchmarks.on_ray import answers_s_and_cores
 
     settings = MultiRaftSettings(groups=groups, replicas=SERVERS, batch=1024)

@@ -20,7 +20,7 @@ TRIP_NS = 150_000
 
 
 class BareNode:
-    """The node API over nothing but a heap."""
+    """A minimal node API: messages and timers go on a heap, saves and events are discarded."""
 
     def __init__(self, loop: "HeapLoop", node_id: NodeId, peers: Sequence[NodeId], regions: Sequence[str]) -> None:
         self.loop, self.id, self.peers, self.regions = loop, node_id, peers, regions
@@ -28,7 +28,7 @@ class BareNode:
         self.incarnation = self.version = 0
         self.memory_left = 1.0
         self.deadlines: dict[str, int] = {}
-        self.scheduled: dict[str, int] = {}  # the wake-up on the heap that counts, by timer
+        self.scheduled: dict[str, int] = {}  # per timer, the time of its valid wake-up on the heap
 
     def now_ns(self) -> int:
         return self.loop.now_ns
@@ -93,7 +93,7 @@ class BareNode:
 
 
 class UnevenNode(BareNode):
-    """Its messages take the loop's next trip each, first in, first out."""
+    """A node whose messages take the loop's next latency each, in FIFO order per link."""
 
     loop: "UnevenLoop"
 
@@ -112,7 +112,7 @@ class UnevenNode(BareNode):
 
 
 class HeapLoop:
-    """Runs a setup's actors."""
+    """Runs a setup's actors on `BareNode`s."""
 
     node_kind: type[BareNode] = BareNode
 
@@ -129,22 +129,22 @@ class HeapLoop:
             actor.start()
 
     def run(self, messages: int) -> int:
-        """Deliver about this many messages; returns how many they were."""
+        """Deliver about this many messages; returns the exact number."""
         heap, pop, nodes, actors = self.heap, heapq.heappop, self.nodes, self.actors
         delivered = 0
         while delivered < messages:
-            self.now_ns, _, to, sender, what = pop(heap)
+            self.now_ns, _, to, sender, payload = pop(heap)
             actor = actors[to]
             if sender >= 0:
                 delivered += 1
-                actor.handlers[type(what)](actor, sender, what)
-            elif nodes[to].fires(what):
-                actor.timers[what](actor)
+                actor.handlers[type(payload)](actor, sender, payload)
+            elif nodes[to].fires(payload):
+                actor.timers[payload](actor)
         return delivered
 
 
 class UnevenLoop(HeapLoop):
-    """Its trips are those of the setup's profile inside a region, in a drawn order."""
+    """Takes its latencies from the profile's table for one region, shuffled."""
 
     node_kind = UnevenNode
 

@@ -1,12 +1,12 @@
-"""`splitbrain bench hunt`: how many runs and seconds it takes to find each wrong protocol of the zoo.
+"""`splitbrain bench hunt`: how many runs and seconds it takes to find each mutant of the zoo.
 
 One general experiment per system serves all its mutants; none has a file, a schedule or a seed of its own. The time is
 split evenly over the mutants, and one that is not found within its share counts as not found. Leftover time goes to
-shrinking the found runs. A mutant is found by a run that breaks the property which it is known to break, and that the
+shrinking the failing runs. A mutant is found by a run that breaks the property which it is known to break, and that the
 correct code passes.
 
-With `--runs` each mutant has that many runs and no limit of time, so that the counts are the same on any machine.
-Nothing is made smaller then.
+With `--runs` each mutant has that many runs and no time limit, so that the counts are the same on any machine. Nothing
+is shrunk then.
 """
 
 import math
@@ -33,8 +33,8 @@ T = TypeVar("T")
 BUDGET_S = 540.0
 MOST_RUNS = 1_000_000
 SHRINK_RUNS = 2_000
-FEWEST_SHRINK_RUNS = 10  # with fewer it is not worth beginning
-LEAST_RUN_S = 0.005  # to read a document and run it, however short it is
+FEWEST_SHRINK_RUNS = 10  # with a smaller budget, shrinking is skipped
+LEAST_RUN_S = 0.005  # the least time to read a document and run it
 FIRST_SEED = 0
 
 
@@ -44,7 +44,7 @@ class Caught(NamedTuple):
     runs: int
     search_s: float
     is_found: bool
-    faults_after: int | None = None  # None: there was no time to make it smaller
+    faults_after: int | None = None  # None: there was no time to shrink the run
 
 
 class MutantTask(NamedTuple):
@@ -61,11 +61,11 @@ class MutantTask(NamedTuple):
 def figures(
     progress: Callable[[str], None], *, budget_s: float = BUDGET_S, first: int = FIRST_SEED, runs: int | None = None
 ) -> dict[str, float]:
-    """Hunt every mutant for an equal share of the time; what is left of it goes to making smaller what was found.
+    """Hunt every mutant for an equal share of the time, then shrink the failing runs in the time that is left.
 
     Args:
         first: the first seed that each mutant's hunt tries.
-        runs: the most for each mutant, in place of a share of the time.
+        runs: a limit on the runs per mutant, instead of a share of the time.
     """
     mutants = [(system, name) for system in HUNTED for name in huntable(system)]
     jobs = cores()
@@ -77,32 +77,32 @@ def figures(
     hunts = [MutantTask(system, name, share_s, first, runs=runs or MOST_RUNS) for system, name in mutants]
     hunted: dict[int, Progress] = {}
     took_s: dict[int, float] = {}
-    for place, (found, search_s) in _each(_searched, iter(hunts), jobs):
-        hunted[place], took_s[place] = found, search_s
-        progress(_line(*mutants[place], _caught(found, search_s)))
+    for index, (found, search_s) in _each(_hunt_mutant, iter(hunts), jobs):
+        hunted[index], took_s[index] = found, search_s
+        progress(_line(*mutants[index], _caught(found, search_s)))
 
-    shrinking = [place for place in sorted(hunted) if hunted[place].found and not runs]
+    shrinking = [index for index in sorted(hunted) if hunted[index].found and not runs]
 
     def to_shrink() -> Iterator[MutantTask]:
         """Give each task an even share of the remaining time, so that a quick one leaves more for the later ones."""
-        for number, place in enumerate(shrinking):
+        for number, index in enumerate(shrinking):
             left_s = max(0.0, deadline_s - time.monotonic()) * jobs / (len(shrinking) - number)
-            yield hunts[place]._replace(share_s=left_s, found=hunted[place])
+            yield hunts[index]._replace(share_s=left_s, found=hunted[index])
 
-    caught = {place: _caught(hunted[place], took_s[place]) for place in hunted}
-    for number, faults in _each(_shrunk, to_shrink(), jobs):
-        place = shrinking[number]
-        caught[place] = caught[place]._replace(faults_after=faults)
-        progress(_line(*mutants[place], caught[place]))
-    return summed([caught[place] for place in range(len(mutants))])
+    caught = {index: _caught(hunted[index], took_s[index]) for index in hunted}
+    for number, faults in _each(_shrink_run, to_shrink(), jobs):
+        index = shrinking[number]
+        caught[index] = caught[index]._replace(faults_after=faults)
+        progress(_line(*mutants[index], caught[index]))
+    return summed([caught[index] for index in range(len(mutants))])
 
 
 def _each(function: Callable[[MutantTask], T], tasks: Iterator[MutantTask], jobs: int) -> Iterator[tuple[int, T]]:
     """Run one mutant per core: starting a pool for each mutant would use up its share of the time."""
-    for place, outcome in in_pools(function, tasks, jobs):
+    for index, outcome in in_pools(function, tasks, jobs):
         if isinstance(outcome, Exception):
             raise outcome
-        yield place, outcome
+        yield index, outcome
 
 
 @cache
@@ -110,8 +110,8 @@ def _swarm(system: str) -> Swarm:
     return swarm_of(CATALOG / HUNTED[system])
 
 
-def _searched(task: MutantTask) -> tuple[Progress, float]:
-    """Hunt one mutant until it is found or its share is over; also how long that took."""
+def _hunt_mutant(task: MutantTask) -> tuple[Progress, float]:
+    """Hunt one mutant until it is found or its time is up. Returns the progress and the seconds taken."""
     began_s = time.monotonic()
     target, progress = target_in(_swarm(task.system), task.mutant), Progress(first=task.first)
     effort = Effort(runs=task.runs, until_found=True, budget_s=task.share_s, jobs=1)
@@ -124,8 +124,8 @@ def _caught(progress: Progress, search_s: float) -> Caught:
     return Caught(runs, search_s, bool(progress.found))
 
 
-def _shrunk(task: MutantTask) -> int | None:
-    """The faults that are left of the first found run; None if there is no time to begin."""
+def _shrink_run(task: MutantTask) -> int | None:
+    """Shrink the first failing run. Returns the number of faults left; None if there is too little time."""
     assert task.found is not None
     target, attempt = target_in(_swarm(task.system), task.mutant), task.found.found[0]
     budget = min(SHRINK_RUNS, int(task.share_s / max(attempt.wall_s, LEAST_RUN_S)))
@@ -136,16 +136,16 @@ def _shrunk(task: MutantTask) -> int | None:
 
 
 def summed(caught: list[Caught]) -> dict[str, float]:
-    """The figures over all mutants. One that is not found counts as infinitely many runs."""
-    to_find = [float(one.runs) if one.is_found else math.inf for one in caught]
-    after = [one.faults_after for one in caught if one.faults_after is not None]
+    """Aggregate the results of all mutants. A mutant that is not found counts as infinitely many runs."""
+    to_find = [float(result.runs) if result.is_found else math.inf for result in caught]
+    after = [result.faults_after for result in caught if result.faults_after is not None]
     return {
         "mutants": len(caught),
-        "found": sum(one.is_found for one in caught),
+        "found": sum(result.is_found for result in caught),
         "runs_to_find_median": median(to_find),
         "runs_to_find_worst": max(to_find),
         "faults_after_shrink_median": median(after) if after else math.nan,
-        "runs_s": sum(one.runs for one in caught) / sum(one.search_s for one in caught),
+        "runs_s": sum(result.runs for result in caught) / sum(result.search_s for result in caught),
     }
 
 

@@ -1,4 +1,4 @@
-"""The loads that the benches share: a ring that passes tokens on, and a Raft under a window of client commands."""
+"""The loads that benchmarks share: a token ring, a gossip, and a Raft with a fixed number of writes in flight."""
 
 from typing import ClassVar
 
@@ -17,7 +17,7 @@ REPORT_EVERY = 64
 
 
 class Token(Message, frozen=True):
-    """Goes round for ever."""
+    """A message that circles the ring for ever."""
 
     laps: int
 
@@ -55,16 +55,16 @@ class WindowSettings(Settings, frozen=True):
 
 
 class Answered(Event, frozen=True):
-    """The client's number of answers so far, and how long the last one took."""
+    """How many replies the client has received so far, and the latency of the last one."""
 
     answers: int
     took_ns: int
 
 
 class Window(Actor):
-    """A client that keeps a window of writes open at the leader, and knows nothing else.
+    """A minimal client that keeps a fixed number of writes in flight to node 0, the leader.
 
-    It emits `Answered` for every 64th answer, and for each answer if the window is 1.
+    It emits `Answered` for every 64th reply, or for each reply if the window is 1.
     """
 
     settings_type = WindowSettings
@@ -91,9 +91,9 @@ class Window(Actor):
 
     def on_reply(self, _: NodeId, reply: Reply) -> None:
         self.answers += 1
-        asked_ns = self.asked_ns.pop(reply.serial, None)
-        if asked_ns is not None:
-            self.node.emit(Answered(self.answers, self.node.monotonic_ns() - asked_ns))
+        sent_ns = self.asked_ns.pop(reply.serial, None)
+        if sent_ns is not None:
+            self.node.emit(Answered(self.answers, self.node.monotonic_ns() - sent_ns))
         self.write()
 
     handlers: ClassVar = {Reply: on_reply}
@@ -102,7 +102,7 @@ class Window(Actor):
 
 
 class FirstLeads(Raft):
-    """A Raft whose first node runs for leader at once, so that a bench knows the leader."""
+    """A Raft whose first node runs for leader at once, so that a benchmark knows the leader."""
 
     def drawn_timeout_ns(self) -> int:
         first = self.node.id == 0 and self.term == 0
@@ -110,7 +110,7 @@ class FirstLeads(Raft):
 
 
 class Nobody(Director):
-    """A director that breaks nothing."""
+    """A director that injects no faults."""
 
     watches: tuple[type[Event], ...] = ()
 
@@ -137,11 +137,11 @@ def ring(nodes: int, tokens: int = 1) -> Setup:
 
 
 def raft(nodes: int, window: int, **changes: object) -> Setup:
-    """A Raft of some nodes under one client's window of writes."""
+    """A Raft cluster with one client that keeps `window` writes in flight."""
     servers = (ActorSpec(FirstLeads, RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND))),) * nodes
     return setup("raft", (*servers, ActorSpec(Window, WindowSettings(window=window))), servers=nodes, **changes)
 
 
 def gossip(nodes: int) -> Setup:
-    """A rumour among some nodes."""
+    """A gossip cluster that spreads one rumour."""
     return setup("gossip", (ActorSpec(Gossip, GossipSettings()),) * nodes, servers=nodes)

@@ -1,6 +1,6 @@
-"""`splitbrain bench log`: a million messages through a replicated log in one simulation, judged; and what Ray carries.
+"""`splitbrain bench log`: the time to simulate and check a million messages in a log, and its throughput on Ray.
 
-A source writes batches to three brokers, each committed by all of them, and a consumer reads all that there is.
+A source writes batches to three brokers, each batch is committed by all of them, and a consumer reads every record.
 """
 
 import time
@@ -28,7 +28,7 @@ class Source(Service):
             self.spawn(self.write(number))
 
     async def write(self, number: int) -> None:
-        """Write to one partition until there are enough."""
+        """Write to one partition until MESSAGES are written in all."""
         keys = ("",) * BATCH
         while self.written < MESSAGES:
             first = self.written
@@ -37,12 +37,12 @@ class Source(Service):
             await self.route.ask("append", number, (-1, NOBODY, 0, 0, "plain", keys, values))
 
     def on_count(self, _: str) -> int:
-        """How many it has written."""
+        """The number of messages written so far."""
         return self.written
 
 
 class Reader(Service):
-    """Reads them all."""
+    """Consumes all partitions."""
 
     def start(self) -> None:
         self.consumer = Consumer(self, "log", "readers")
@@ -50,17 +50,17 @@ class Reader(Service):
         self.spawn(self.read())
 
     async def read(self) -> None:
-        """Read on and on."""
+        """Poll for ever, counting the records."""
         while True:
             self.seen += len(await self.consumer.poll())
 
     def on_count(self, _: str) -> int:
-        """How many it has read."""
+        """The number of messages read so far."""
         return self.seen
 
 
 def document(duration: str, check: list[str]) -> dict[str, Any]:
-    """The experiment, whose clients ask the reader how far it is."""
+    """The experiment; its one client polls the reader's count."""
     return {
         "name": "bench-log",
         "services": {
@@ -76,16 +76,16 @@ def document(duration: str, check: list[str]) -> dict[str, Any]:
 
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
-    """Seconds for a million messages, written, read and judged, and messages a second on Ray."""
+    """Seconds to write, read and check a million messages, and messages per second on Ray."""
     from splitbrain.cluster.live.cluster_start import ray_cluster
 
     progress(f"{MESSAGES:,} messages on the simulator")
-    found = simulated()
+    results = simulated()
     progress("starting Ray")
     with ray_cluster(None):
         progress(f"{RAY_S} s on Ray")
-        found["ray_events_s"] = ray_events_s()
-    return found
+        results["ray_events_s"] = ray_events_s()
+    return results
 
 
 def simulated() -> dict[str, float]:
@@ -96,15 +96,17 @@ def simulated() -> dict[str, float]:
     began_s, began_cpu_s = time.perf_counter(), time.process_time()
     plan = plan_of(document("30s", ["messages of log"]))
     ran = run_in_memory(plan, controller_of(plan), with_digest=False)
-    wrong = violations(plan, ran.recording)
-    read = max((one.result for one in ran.recording.history if isinstance(one.result, int)), default=0)
-    if wrong or ran.failed or read < MESSAGES:
-        raise RuntimeError(f"{read:,} of {MESSAGES:,} messages were read; {wrong or ran.failed}")
+    violated = violations(plan, ran.recording)
+    read = max(
+        (operation.result for operation in ran.recording.history if isinstance(operation.result, int)), default=0
+    )
+    if violated or ran.failed or read < MESSAGES:
+        raise RuntimeError(f"{read:,} of {MESSAGES:,} messages were read; {violated or ran.failed}")
     return {"log_1m_s": time.perf_counter() - began_s, "log_1m_cpu_s": time.process_time() - began_cpu_s}
 
 
 def ray_events_s() -> float:
-    """Messages a second that a reader on Ray has got, from its second answer to its last."""
+    """Messages per second that the reader consumes on Ray, between its first and last non-zero count below MESSAGES."""
     import tempfile
     from pathlib import Path
 
@@ -116,9 +118,7 @@ def ray_events_s() -> float:
         ended = execute(plan, Path(folder), group="bench", watch=lambda _: None)
     if ended.recording is None:
         raise RuntimeError(f"the run on Ray failed: {ended.summary.failed}")
-    answers = [
-        (one.return_ns or 0, one.result) for one in ended.recording.history if one.outcome == "ok" and one.result
-    ]
+    answers = [(op.return_ns or 0, op.result) for op in ended.recording.history if op.outcome == "ok" and op.result]
     counts = [(at_ns, count) for at_ns, count in answers if isinstance(count, int) and count < MESSAGES]
     (first_ns, first), (last_ns, last) = counts[0], counts[-1]
     return (last - first) * 1e9 / (last_ns - first_ns)

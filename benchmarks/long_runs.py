@@ -1,6 +1,6 @@
-"""What memory a long run takes: simulated, sealed, measured, judged, judged again and reported, each in a process.
+"""The peak memory of a long run under the commands `run`, `check`, `report` and `compare`, each in its own process.
 
-`splitbrain bench sim --scale` does so for minutes of virtual time. An hour is 3.6 million operations:
+`splitbrain bench sim --scale` measures minutes of virtual time. An hour is 3.6 million operations:
 
     python -m splitbrain.benchmarks.long_runs 60 300 900 3600
 """
@@ -18,7 +18,7 @@ from typing import NamedTuple
 from splitbrain.benchmarks.bars import bar
 
 LENGTHS_S = (60, 180)
-BLOCK_MB = 10  # of a bar
+BLOCK_MB = 10  # per block of a bar
 SAMPLE_S = 0.05
 
 EXPERIMENT = """
@@ -42,7 +42,7 @@ main()
 
 
 class Cost(NamedTuple):
-    """What a command took."""
+    """The peak memory and the wall time of a command."""
 
     peak_mb: float  # the most memory that its processes held together
     wall_s: float
@@ -51,7 +51,7 @@ class Cost(NamedTuple):
 def cost_of(*arguments: str) -> Cost:
     """Run a command of splitbrain in a process of its own. Raises RuntimeError if it fails.
 
-    The system keeps the peak of one process. That of several is sampled, so a short one may be missed.
+    The kernel records the peak of one process. The total of several is sampled, so a short peak may be missed.
     """
     began_s, together_kb = time.perf_counter(), 0
     args = [sys.executable, "-c", COMMAND, *arguments]
@@ -68,17 +68,17 @@ def cost_of(*arguments: str) -> Cost:
 
 
 def _with_children_kb(pid: int, size: str = "Rss") -> int:
-    """The resident memory of a process, and its descendants' shares of theirs; 0 for one that has just ended."""
+    """The RSS of a process plus the PSS of its descendants; 0 for a process that has just ended."""
     try:
         children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-        own = re.findall(rf"^{size}:\s+(\d+) kB$", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)
+        sizes = re.findall(rf"^{size}:\s+(\d+) kB$", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)
     except OSError:
         return 0
-    return sum(map(int, own)) + sum(_with_children_kb(int(child), "Pss") for child in children)
+    return sum(map(int, sizes)) + sum(_with_children_kb(int(child), "Pss") for child in children)
 
 
 def costs(length_s: int, folder: Path) -> dict[str, Cost]:
-    """What a run of this length costs, from the file to the page."""
+    """The cost of each command for a run of this length."""
     file, store = folder / "long.yaml", folder / "runs"
     file.write_text(EXPERIMENT + f"duration: {length_s}s\n")
     at = ("--store", str(store))
@@ -91,19 +91,19 @@ def costs(length_s: int, folder: Path) -> dict[str, Cost]:
 
 
 def figures(progress: Callable[[str], None], lengths_s: Sequence[int] = LENGTHS_S) -> dict[str, float]:
-    """The peak of each command by the length of the run, and by how much an hour more would raise that of `run`."""
-    found: dict[str, float] = {}
+    """Each command's peak memory by the length of the run, and how much that of `run` grows per hour."""
+    results: dict[str, float] = {}
     for length_s in lengths_s:
         with tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as name:
             for command, cost in costs(length_s, Path(name)).items():
-                found[f"{command}_peak_mb_{length_s}_s"] = cost.peak_mb
+                results[f"{command}_peak_mb_{length_s}_s"] = cost.peak_mb
                 drawn = bar(cost.peak_mb / BLOCK_MB)
                 progress(f"{length_s:>6,} s  {command:<8} {cost.peak_mb:6.0f} MB {cost.wall_s:7.0f} s  {drawn}")
     if len(lengths_s) > 1:
         first, last = lengths_s[0], lengths_s[-1]
-        growth_mb = found[f"run_peak_mb_{last}_s"] - found[f"run_peak_mb_{first}_s"]
-        found["run_mb_an_hour_more"] = growth_mb * 3600 / (last - first)
-    return found
+        growth_mb = results[f"run_peak_mb_{last}_s"] - results[f"run_peak_mb_{first}_s"]
+        results["run_mb_an_hour_more"] = growth_mb * 3600 / (last - first)
+    return results
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Runs on Ray that benches share: what their journals hold, and how many answers a client got."""
+"""Helpers that run a setup on Ray, and read its journals, reply rate and CPU use."""
 
 import tempfile
 from pathlib import Path
@@ -12,13 +12,13 @@ from splitbrain.cluster.journal_reader import read_journal
 
 
 def cores_used(journal: list[Entry]) -> float:
-    """Processor seconds a second of a host; each of its reports counts the time since the last one."""
+    """The cores that a host kept busy on average. Each `Traffic` entry has the CPU time since the previous one."""
     used = [(entry.time_ns, entry.item.cpu_ns) for entry in journal if isinstance(entry.item, Traffic)]
     return sum(cpu_ns for _, cpu_ns in used[1:]) / (used[-1][0] - used[0][0]) if len(used) > 1 else 0.0
 
 
 def answers_and_cores(setup: Setup, warm_up_s: int) -> tuple[list[tuple[int, load.Answered]], float]:
-    """What a run's `Window` reported after the warm-up, with the times, and how many cores the hosts kept busy."""
+    """The timed reports of a run's `Window` client after the warm-up, and how many cores the hosts kept busy."""
     _, journals = run_and_keep(setup, load.Nobody())
     later = [[entry for entry in journal if entry.time_ns >= warm_up_s * SECOND] for journal in journals]
     reports = [(e.time_ns, e.item) for journal in later for e in journal if isinstance(e.item, load.Answered)]
@@ -26,20 +26,20 @@ def answers_and_cores(setup: Setup, warm_up_s: int) -> tuple[list[tuple[int, loa
 
 
 def answers_s_and_cores(setup: Setup, warm_up_s: int) -> tuple[float, float]:
-    """Answers a second that a run's `Window` got after the warm-up, and how many cores its hosts kept busy."""
+    """Replies per second to a run's `Window` client after the warm-up, and how many cores the hosts kept busy."""
     reports, cores = answers_and_cores(setup, warm_up_s)
     (began_ns, first), (ended_ns, last) = reports[0], reports[-1]
     return (last.answers - first.answers) * SECOND / (ended_ns - began_ns), cores
 
 
 def run_and_read(setup: Setup, director: Director) -> tuple[FabricResult, list[Entry]]:
-    """Run a setup; gives what all journals hold, in the order of time."""
+    """Run a setup. Returns the result and the entries of all journals, merged by time."""
     result, journals = run_and_keep(setup, director)
     return result, sorted((entry for journal in journals for entry in journal), key=lambda entry: entry.time_ns)
 
 
 def run_and_keep(setup: Setup, director: Director) -> tuple[FabricResult, list[list[Entry]]]:
-    """Run a setup; gives what each journal holds."""
+    """Run a setup. Returns the result and the entries of each journal."""
     from splitbrain.cluster.live.fabric import run
 
     events = tuple(dict.fromkeys(event for spec in setup.actors for event in spec.kind.events))

@@ -1,7 +1,7 @@
-"""A load for `splitbrain bench services`: far more requests than the clients can send, and no server replies.
+"""A load for `splitbrain bench services`: far more arrivals than the clients can serve, and no server replies.
 
-`asking` has the clients of every experiment. `bare_asking` has a node that sends the same by callbacks: it keeps no
-record, knows no leader and avoids no silent server.
+`client_setup` uses the `Client` of every experiment. `bare_setup` uses a node that sends the same requests from plain
+callbacks: it records no history, tracks no leader and does not avoid silent servers.
 """
 
 from collections import deque
@@ -25,10 +25,10 @@ WORKLOAD = Register(clients=200, rate=2400.0, keys=64, timeout_ns=SECOND, retry=
 
 
 class Silent(Actor):
-    """Takes requests, and does nothing."""
+    """A server that never replies."""
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """Forget it."""
+        """Drop the request."""
 
     handlers: ClassVar = {Request: on_request}
 
@@ -41,8 +41,8 @@ class BareAsker(Actor):
         self.arrivals, self.calls = node.random("arrivals"), node.random("calls")
         self.idle = deque(range(WORKLOAD.clients))
         self.backlog: deque[int] = deque()
-        self.retries: deque[tuple[int, Command, int]] = deque()  # (when, what, how often it was sent)
-        self.deadlines: deque[tuple[int, int]] = deque()  # (when, process)
+        self.retries: deque[tuple[int, Command, int]] = deque()  # (due time, command, attempts so far)
+        self.deadlines: deque[tuple[int, int]] = deque()  # (due time, process)
         self.serial = 0
 
     def start(self) -> None:
@@ -101,7 +101,7 @@ class BareAsker(Actor):
 
 
 def asking() -> Setup:
-    """Clients as experiments have them, and silent servers."""
+    """Silent servers under the `Client` that experiments use."""
     settings = ClientSettings(
         name="overload",
         workload=WORKLOAD,
@@ -115,7 +115,7 @@ def asking() -> Setup:
 
 
 def bare_asking() -> Setup:
-    """The same load by callbacks."""
+    """The same load from plain callbacks."""
     return _with(ActorSpec(BareAsker, Settings()))
 
 

@@ -1,8 +1,8 @@
-"""`splitbrain bench parity`: the same files on the simulator and on Ray, side by side.
+"""`splitbrain bench parity`: the same experiments on the simulator and on Ray, side by side.
 
-Where trips and disks decide (the latency-bound files), the medians over pairs of runs are compared; where the processor
-decides, the simulator takes this machine's costs from a calibration in the same run. Both must also agree on verdicts,
-on the schedule as it was injected, and on what servers end with when all is quiet again.
+For the latency-bound experiments, the medians over pairs of runs are compared. For the CPU-bound ones, the simulator
+uses this machine's costs from a calibration in the same run. The fabrics must also agree on the verdicts, on the
+schedule as it was injected, and on the servers' final states.
 """
 
 import os
@@ -33,10 +33,10 @@ from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 
 PAIRS = 5
-CPU_WINDOWS = (64, 512)  # commands in flight: a machine's processors are half busy, or wholly
+CPU_WINDOWS = (64, 512)  # commands in flight: enough to keep a machine's cores half busy, and fully busy
 CPU_RUNS = 3
 CPU_RUN_S, CPU_WARM_UP_S = 4, 3
-CPU_SIMULATED_NS = (SECOND + SECOND // 5, SECOND // 5)  # the client begins after a second
+CPU_SIMULATED_NS = (SECOND + SECOND // 5, SECOND // 5)  # (warm-up, measured); the client starts after 1 s
 COMMANDS = 200
 
 NOT_MODELLED = (
@@ -67,11 +67,11 @@ FILES: dict[str, dict[str, Any]] = {
         "check": [],
     },
 }
-"""Latency-bound: what they wait for takes tens of milliseconds. More than 5,000 operations each."""
+"""The latency-bound experiments: their waits take tens of milliseconds. Each has more than 5,000 operations."""
 
 
 class Seen(NamedTuple):
-    """What is compared of one run."""
+    """The values of one run that are compared between the fabrics."""
 
     p50_ms: float
     p99_ms: float
@@ -82,38 +82,38 @@ class Seen(NamedTuple):
 
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
-    """Both columns of every file, and by how much the simulator is off: the worst over the files."""
-    found: dict[str, float] = {}
+    """Both fabrics' results for every experiment, and the simulator's worst relative error."""
+    results: dict[str, float] = {}
     with tempfile.TemporaryDirectory() as folder, ray_cluster(None):
-        off = [_latency_bound(name, Path(folder), progress, found) for name in FILES]
+        errors = [_latency_bound(name, Path(folder), progress, results) for name in FILES]
         progress("calibrating")
         capacity = calibration.measure(lambda _: None, Path(folder))
-        found.update(cpu_bound(capacity, progress))
+        results.update(cpu_bound(capacity, progress))
         progress("what servers end with")
-        found["final_states_agree"] = float(final_states(Path(folder) / "quiet"))
-    found["p50_error"] = max(p50 for p50, _ in off)
-    found["p99_error"] = max(p99 for _, p99 in off)
-    return found
+        results["final_states_agree"] = float(final_states(Path(folder) / "quiet"))
+    results["p50_error"] = max(p50 for p50, _ in errors)
+    results["p99_error"] = max(p99 for _, p99 in errors)
+    return results
 
 
 def _latency_bound(
-    name: str, folder: Path, progress: Callable[[str], None], found: dict[str, float]
+    name: str, folder: Path, progress: Callable[[str], None], results: dict[str, float]
 ) -> tuple[float, float]:
-    """Run pairs of one file; adds both columns. Gives the errors of p50 and p99."""
+    """Run one experiment in pairs, and add both fabrics' values to `results`. Returns the errors of p50 and p99."""
     pairs = []
     for number in range(PAIRS):
-        pairs.append(tuple(_seen(name, fabric, folder, seed=number + 1) for fabric in ("sim", "ray")))
+        pairs.append(tuple(_run_once(name, fabric, folder, seed=number + 1) for fabric in ("sim", "ray")))
         progress(f"{name} {number + 1}/{PAIRS}: {_pair_text(*pairs[-1])}")
     errors = []
     for quantile in ("p50_ms", "p99_ms"):
-        sim, ray = (median(getattr(one, quantile) for one in side) for side in zip(*pairs, strict=True))
-        found[f"{name}_{quantile}_sim"], found[f"{name}_{quantile}_ray"] = sim, ray
+        sim, ray = (median(getattr(result, quantile) for result in side) for side in zip(*pairs, strict=True))
+        results[f"{name}_{quantile}_sim"], results[f"{name}_{quantile}_ray"] = sim, ray
         errors.append(abs(sim / ray - 1))
-        found[f"{name}_{quantile.removesuffix('_ms')}_error"] = errors[-1]
-    found[f"{name}_runs_too_small"] = sum(ray.too_small for _, ray in pairs)
-    found[f"{name}_operations"] = min(one.operations for pair in pairs for one in pair)
-    found[f"{name}_verdicts_agree"] = float(all(sim.verdicts == ray.verdicts for sim, ray in pairs))
-    found[f"{name}_schedules_agree"] = float(all(sim.schedule == ray.schedule for sim, ray in pairs))
+        results[f"{name}_{quantile.removesuffix('_ms')}_error"] = errors[-1]
+    results[f"{name}_runs_too_small"] = sum(ray.too_small for _, ray in pairs)
+    results[f"{name}_operations"] = min(result.operations for pair in pairs for result in pair)
+    results[f"{name}_verdicts_agree"] = float(all(sim.verdicts == ray.verdicts for sim, ray in pairs))
+    results[f"{name}_schedules_agree"] = float(all(sim.schedule == ray.schedule for sim, ray in pairs))
     return errors[0], errors[1]
 
 
@@ -124,7 +124,7 @@ def _pair_text(sim: Seen, ray: Seen) -> str:
     )
 
 
-def _seen(name: str, fabric: str, store: Path, *, seed: int) -> Seen:
+def _run_once(name: str, fabric: str, store: Path, *, seed: int) -> Seen:
     experiment = {"name": name, "duration": "10s", "warm_up": "2s", **FILES[name]}
     plan = plans_of_mapping(experiment, Changes(fabric=fabric, seed=seed)).plans[0]
     ended: Finished = execute(plan, store, group="parity", watch=lambda _: None)
@@ -141,14 +141,14 @@ def _seen(name: str, fabric: str, store: Path, *, seed: int) -> Seen:
     )
 
 
-# where the processor decides
+# CPU-bound runs
 
 
 class Commits(NamedTuple):
-    """What a Raft got done under a window of commands."""
+    """The throughput and CPU use of a Raft with a fixed number of commands in flight."""
 
     commits_s: float
-    cores: float  # that its hosts kept busy
+    cores: float  # the cores that its hosts kept busy
 
     @property
     def cpu_us(self) -> float:
@@ -157,12 +157,12 @@ class Commits(NamedTuple):
 
 
 def cpu_bound(capacity: Capacity, progress: Callable[[str], None]) -> dict[str, float]:
-    """Commits a second of a Raft without trips or disks to wait for, and by how much the simulator is off at worst.
+    """The commit rate of a Raft without network or disk latency, and the simulator's worst relative error.
 
     Also reports the processor time per commit and the number of busy cores. Other work on the machine slows Ray's hosts
     but not the simulated ones, and affects the cost less than the rate.
     """
-    found, off = dict[str, float](), list[tuple[float, float]]()
+    results, errors = dict[str, float](), list[tuple[float, float]]()
     for window in CPU_WINDOWS:
         sim, runs = sim_commits(capacity, window), list[Commits]()
         for number in range(CPU_RUNS):
@@ -173,12 +173,16 @@ def cpu_bound(capacity: Capacity, progress: Callable[[str], None]) -> dict[str, 
             )
         ray = Commits(*(median(side) for side in zip(*runs, strict=True)))
         for fabric, commits in (("sim", sim), ("ray", ray)):
-            found[f"cpu_bound_{window}_commits_s_{fabric}"] = commits.commits_s
-            found[f"cpu_bound_{window}_cores_{fabric}"] = commits.cores
-            found[f"cpu_bound_{window}_us_a_commit_{fabric}"] = commits.cpu_us
-        off.append((abs(sim.commits_s / ray.commits_s - 1), abs(sim.cpu_us / ray.cpu_us - 1)))
+            results[f"cpu_bound_{window}_commits_s_{fabric}"] = commits.commits_s
+            results[f"cpu_bound_{window}_cores_{fabric}"] = commits.cores
+            results[f"cpu_bound_{window}_us_a_commit_{fabric}"] = commits.cpu_us
+        errors.append((abs(sim.commits_s / ray.commits_s - 1), abs(sim.cpu_us / ray.cpu_us - 1)))
     progress(f"the simulated machine does not know of {NOT_MODELLED}")
-    return {**found, "cpu_bound_error": max(rate for rate, _ in off), "cpu_bound_cost_error": max(us for _, us in off)}
+    return {
+        **results,
+        "cpu_bound_error": max(rate for rate, _ in errors),
+        "cpu_bound_cost_error": max(us for _, us in errors),
+    }
 
 
 def _busy(window: int, **changes: object) -> Setup:
@@ -189,7 +193,7 @@ def _busy(window: int, **changes: object) -> Setup:
 
 
 def sim_commits(capacity: Capacity, window: int) -> Commits:
-    """On the simulator, with the machine's costs and cores."""
+    """Measure commits on the simulator, with the machine's costs and cores."""
     loop = FastLoop(_busy(window, machine=capacity.costs), Journal(None, host="parity", origin_ns=0), load.Nobody())
     for node in range(4):
         loop.start(node)
@@ -204,32 +208,32 @@ def sim_commits(capacity: Capacity, window: int) -> Commits:
 
 
 def ray_commits(window: int) -> Commits:
-    """On Ray, by the client's count of answers and the hosts' of their processor time."""
+    """Measure commits on Ray, from the client's reply count and the hosts' processor time."""
     from splitbrain.benchmarks.on_ray import answers_s_and_cores
 
     setup = _busy(window, duration_ns=(CPU_WARM_UP_S + CPU_RUN_S) * SECOND)
     return Commits(*answers_s_and_cores(setup, CPU_WARM_UP_S))
 
 
-# when all is quiet again
+# final states
 
 
 class Sequence(load.Window):
-    """A client that has so many writes carried out, one after another, and then is quiet."""
+    """A client that sends COMMANDS writes, one after another, and then stops."""
 
     def write(self) -> None:
         if self.serial < COMMANDS:
             super().write()
 
     def on_reply(self, sender: NodeId, reply: Reply) -> None:
-        """See `Window.on_reply`; only an answer moves it on."""
+        """Send the next write only after a reply."""
         super().on_reply(sender, reply)
 
     handlers: ClassVar = {Reply: on_reply}
 
 
 def final_states(folder: Path) -> bool:
-    """Whether every server's machine ends with the same on both fabrics; on Ray by the flight recorder."""
+    """Whether all servers' state machines end up equal on both fabrics. Ray's are rebuilt from the flight recorder."""
     servers = (ActorSpec(LedAtOnce, RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND))),) * 3
     client = ActorSpec(Sequence, load.WindowSettings(window=1))
     setup = load.setup(

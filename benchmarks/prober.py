@@ -1,7 +1,7 @@
-"""A system that shows the effects of faults: its nodes send, receive and save numbers, read their clocks, answer
-clients, join and leave, and come in two versions.
+"""A system that makes the effects of faults measurable.
 
-Each handler emits one event, so that a node's events also count its handler runs.
+Its nodes send, receive and save sequence numbers, read their clocks, reply to clients, join and leave, and come in two
+versions. Each handler for these numbers emits one event, so that a node's events also count its handler runs.
 """
 
 from typing import ClassVar
@@ -12,7 +12,7 @@ from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.settings import MS, Settings
 
-WITNESS: NodeId = 0  # no fault hits it, and it exchanges messages with all others
+WITNESS: NodeId = 0  # never the target of a fault; exchanges messages with all other nodes
 PADDING = "-" * 200  # makes messages large enough for a limit on bandwidth to matter
 SAY_EVERY_NS = 20 * MS
 ANSWER_AFTER_NS = 200 * MS
@@ -24,7 +24,7 @@ class Say(Message, frozen=True):
     number: int
     said_ns: int
     padding: str = PADDING
-    version: int = 1  # of its sender; version 1 did not send it
+    version: int = 1  # the sender's version; version 1 does not send this field
 
 
 class Heard(Event, frozen=True):
@@ -37,7 +37,7 @@ class Heard(Event, frozen=True):
 
 
 class Said(Event, frozen=True):
-    """The emitting node sent this number, or skipped it because a point of its code failed, and looked at itself."""
+    """The emitting node sent this number, or skipped it at a fail point; with its clocks, memory and `mark`."""
 
     number: int
     skipped: bool
@@ -48,14 +48,14 @@ class Said(Event, frozen=True):
 
 
 class Saved(Event, frozen=True):
-    """This number is durable; the node asked for the save at this time of its monotonic clock."""
+    """This number is durable; `asked_ns` is the node's monotonic time of the save call."""
 
     number: int
     asked_ns: int
 
 
 class Loaded(Event, frozen=True):
-    """What the disk held at a start: the last number, how long the log was, how many of its items were misplaced."""
+    """The disk content at a start: the last number, the log's length, and how many items were misplaced."""
 
     number: int
     items: int
@@ -65,12 +65,12 @@ class Loaded(Event, frozen=True):
 class ProberSettings(Settings, frozen=True):
     """Whether a node starts as a member, and a number that its configuration can change."""
 
-    outside: bool = False  # it is no member, and sends nothing, until an operator lets it join
+    outside: bool = False  # not a member, and sends nothing, until an operator adds it
     mark: int = 0
 
 
 class Prober(Actor):
-    """One node. The witness talks to all, every other member to the witness. There are two versions of it."""
+    """One node of the system. The witness sends to all others, and every other member sends to the witness."""
 
     settings_type = ProberSettings
     versions: ClassVar = 2
@@ -83,7 +83,7 @@ class Prober(Actor):
         self.member = not settings.outside
         self.mark = settings.mark
         self.said = self.saved = 0
-        self.waiting: list[tuple[int, NodeId, Command]] = []  # (time of the answer, client, command)
+        self.waiting: list[tuple[int, NodeId, Command]] = []  # (time of the reply, client, command)
 
     def start(self) -> None:
         """Read the disk, then begin to send and to save."""
@@ -91,7 +91,7 @@ class Prober(Actor):
         items = disk.logs.get("numbers", [])
         self.saved = disk.facts.get("number", 0)
         self.member = disk.facts.get("member", self.member)
-        misplaced = sum(item != place for place, item in enumerate(items, start=1))
+        misplaced = sum(item != position for position, item in enumerate(items, start=1))
         self.node.emit(Loaded(self.saved, len(items), misplaced))
         self.node.cut("numbers", 0)
         self.node.append("numbers", range(1, 2 * self.saved + 1))
@@ -109,7 +109,7 @@ class Prober(Actor):
         self.node.emit(Said(self.said, skipped, self.node.now_ns(), now_ns, self.node.memory_left, self.mark))
 
     def word(self, now_ns: int) -> Say:
-        """This version's message: the first version has no field for it."""
+        """The next message, in this version's format: version 1 has no `version` field."""
         return Say(self.said, now_ns) if self.version == 1 else Say(self.said, now_ns, version=self.version)
 
     def on_change_members(self, _: NodeId, change: ChangeMembers) -> None:
@@ -119,7 +119,7 @@ class Prober(Actor):
             self.node.save(member=self.member)
 
     def on_save(self) -> None:
-        """The next number onto the disk: as a fact, and as two more items of a log."""
+        """Save the next number as a fact, and append two items to a log in the same record."""
         self.node.set_timer("save", SAY_EVERY_NS)
         self.saved += 1
         self.node.save(number=self.saved)
@@ -130,7 +130,7 @@ class Prober(Actor):
         self.node.emit(Heard(sender, message.number, message.said_ns, message.version))
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """Answer after a while, so that operations are open for a time."""
+        """Reply after a delay, so that operations stay pending for a while."""
         if not self.waiting:
             self.node.set_timer("answer", ANSWER_AFTER_NS)
         self.waiting.append((self.node.monotonic_ns() + ANSWER_AFTER_NS, client, request.command))

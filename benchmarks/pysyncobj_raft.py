@@ -1,7 +1,8 @@
-"""PySyncObj beside our Raft: three processes on this machine, writes to a dictionary, driven from within the leader.
+"""PySyncObj as a baseline for our Raft: three local processes, with writes to a dictionary from within the leader.
 
-A client inside the leader's process is how PySyncObj is meant to be used, and saves it the client's two hops that ours
-makes. Settings: its defaults, or what made it fastest here, with its journal in a file, which it does not sync.
+A client inside the leader's process is how PySyncObj is meant to be used, and saves it the two hops that our client
+makes. It runs with its defaults or with the settings that made it fastest here, and with its journal in a file, which
+it does not sync.
 """
 
 import multiprocessing
@@ -16,7 +17,7 @@ from typing import Any
 NODES = 3
 WARM_UP_S = 1.0
 BEST: dict[str, Any] = {
-    "autoTickPeriod": 0.0005,  # 0.05 by default: a lone commit waits for ticks
+    "autoTickPeriod": 0.0005,  # 0.05 by default: a single commit waits for ticks
     "appendEntriesPeriod": 0.02,
     "appendEntriesUseBatch": False,  # "improve single request speed", its documentation says
 }
@@ -24,12 +25,12 @@ BEST_PIPELINED: dict[str, Any] = {**BEST, "appendEntriesUseBatch": True, "append
 
 
 def commit_p50_ms(settings: dict[str, Any], *, seconds: float) -> float:
-    """The median time of a lone write, from the call to its callback."""
+    """The median latency of a single write at a time, from the call to its callback."""
     return _measure(settings, seconds=seconds, window=1)[1]
 
 
 def commits_s(settings: dict[str, Any], *, seconds: float, window: int) -> float:
-    """Commits a second with so many writes in flight."""
+    """Commits per second with `window` writes in flight."""
     return _measure(settings, seconds=seconds, window=window)[0]
 
 
@@ -39,10 +40,10 @@ def _measure(settings: dict[str, Any], *, seconds: float, window: int) -> tuple[
     ours, theirs = spawn.Pipe()
     with tempfile.TemporaryDirectory() as folder:
         peers = []
-        for number, own in enumerate(addresses):
+        for number, own_address in enumerate(addresses):
             journal = {"journalFile": str(Path(folder) / str(number))}
-            others = [address for address in addresses if address != own]
-            arguments = (own, others, {**settings, **journal}, theirs, (seconds, window))
+            others = [address for address in addresses if address != own_address]
+            arguments = (own_address, others, {**settings, **journal}, theirs, (seconds, window))
             peers.append(spawn.Process(target=_node, args=arguments, daemon=True))
         for peer in peers:
             peer.start()
@@ -61,35 +62,35 @@ def _free_ports(count: int) -> list[int]:
     return ports
 
 
-def _node(own: str, others: list[str], settings: dict[str, Any], there: Connection, load: tuple[float, int]) -> None:
-    """One process: whichever is elected first drives the load and reports."""
+def _node(own: str, others: list[str], settings: dict[str, Any], pipe: Connection, load: tuple[float, int]) -> None:
+    """Run one node; the one that is elected drives the load and reports the result."""
     from pysyncobj import SyncObj, SyncObjConf
     from pysyncobj.batteries import ReplDict
 
-    words = ReplDict()
-    node = SyncObj(own, others, conf=SyncObjConf(**settings), consumers=[words])
+    dictionary = ReplDict()
+    node = SyncObj(own, others, conf=SyncObjConf(**settings), consumers=[dictionary])
     while not node._isLeader():
         time.sleep(0.05)
-    there.send(_drive(words, *load))
+    pipe.send(_drive(dictionary, *load))
 
 
-def _drive(words: Any, seconds: float, window: int) -> tuple[float, float]:
-    """Keep writes in flight; gives (commits a second, median milliseconds of one)."""
+def _drive(dictionary: Any, seconds: float, window: int) -> tuple[float, float]:
+    """Keep `window` writes in flight. Returns (commits per second, median latency in ms)."""
     times_ms: list[float] = []
     begin_s = time.perf_counter() + WARM_UP_S
     end_s = begin_s + seconds
 
     def write(number: int) -> None:
-        asked_s = time.perf_counter()
+        sent_s = time.perf_counter()
 
         def done(_: Any, error: Any) -> None:
             now_s = time.perf_counter()
-            if begin_s <= asked_s and now_s < end_s and not error:
-                times_ms.append((now_s - asked_s) * 1000)
+            if begin_s <= sent_s and now_s < end_s and not error:
+                times_ms.append((now_s - sent_s) * 1000)
             if now_s < end_s:
                 write(number + 1)
 
-        words.set(number % 1024, number, callback=done)
+        dictionary.set(number % 1024, number, callback=done)
 
     for number in range(window):
         write(number)

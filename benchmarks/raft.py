@@ -1,8 +1,8 @@
-"""`splitbrain bench raft`: commits a second of the pure core, in the simulator and on Ray, and what each part costs.
+"""`splitbrain bench raft`: commits per second of the bare core, in the simulator and on Ray, and each feature's cost.
 
-Three servers, one client that keeps a window of writes open. The core runs over nothing but a heap; the simulator has
-everything on; on Ray every commit is on a majority's disks (fdatasync) before it is answered. What a part costs is its
-share of the plain core's commits, the median of runs in turn.
+There are three servers, and one client that keeps a window of writes in flight. The core runs on a bare heap; the
+simulator has everything on; on Ray every commit is on a majority's disks (fdatasync) before its reply. A feature's cost
+is the commit rate with it as a share of the plain core's, the median of alternating runs.
 """
 
 import time
@@ -37,11 +37,11 @@ PARTS: dict[str, dict[str, Any]] = {
     "sessions_expire": {"session_entries": 10_000},
     "snapshots": {"snapshot_every": 10_000},
 }
-"""What is measured beside the plain core, each alone."""
+"""The features that are compared with the plain core, one at a time."""
 
 
 class LedAtOnce(load.FirstLeads):
-    """Its first election does not wait for promises that a server may have made before it started."""
+    """A Raft whose first election does not wait out the lease that a restarted server must honour."""
 
     def start(self) -> None:
         super().start()
@@ -49,33 +49,33 @@ class LedAtOnce(load.FirstLeads):
 
 
 def figures(progress: Callable[[str], None], *, peers: bool = False) -> dict[str, float]:
-    """Commits a second on each level, and the share that is left of the core's with each part on.
+    """Commits per second at each level, and the share of the core's rate that is left with each feature on.
 
     Args:
         peers: measure PySyncObj in the same run; it comes with the `bench` extra.
     """
     from splitbrain.cluster.live.cluster_start import ray_cluster
 
-    found: dict[str, float] = {}
+    results: dict[str, float] = {}
     progress("the core alone")
-    found["core_commits_s"] = median(core_commits_s() for _ in range(PAIRS))
+    results["core_commits_s"] = median(core_commits_s() for _ in range(PAIRS))
     progress("in the simulator")
-    found["sim_commits_s"] = median(sim_commits_s() for _ in range(PAIRS))
+    results["sim_commits_s"] = median(sim_commits_s() for _ in range(PAIRS))
     for name, settings in PARTS.items():
         progress(f"the core with {name}")
         pairs = [(core_commits_s(**settings), core_commits_s()) for _ in range(PAIRS)]
-        found[f"core_share_with_{name}"] = median(with_it / plain for with_it, plain in pairs)
+        results[f"core_share_with_{name}"] = median(with_it / plain for with_it, plain in pairs)
     progress("on Ray")
     with ray_cluster(None):
-        found["ray_commits_s"] = ray_commits_s()
+        results["ray_commits_s"] = ray_commits_s()
     if peers:
         from splitbrain.benchmarks import pysyncobj_raft
 
         progress("PySyncObj")
-        found["pysyncobj_commits_s_no_fsync"] = pysyncobj_raft.commits_s(
+        results["pysyncobj_commits_s_no_fsync"] = pysyncobj_raft.commits_s(
             pysyncobj_raft.BEST_PIPELINED, seconds=RAY_RUN_S, window=RAY_WINDOW
         )
-    return found
+    return results
 
 
 def setup(window: int, **settings: Any) -> Setup:
@@ -87,7 +87,7 @@ def setup(window: int, **settings: Any) -> Setup:
 
 
 def core_commits_s(**settings: Any) -> float:
-    """Commits a second of CPU with nothing but a heap around the cores."""
+    """Commits per CPU second on a bare `HeapLoop`."""
     loop = HeapLoop(setup(WINDOW, **settings))
     client: Any = loop.actors[-1]
     loop.run(2_000)
@@ -98,7 +98,7 @@ def core_commits_s(**settings: Any) -> float:
 
 
 def sim_commits_s() -> float:
-    """Commits a second of CPU in the simulator, with latency model, digest and journal."""
+    """Commits per CPU second in the simulator, with latency model, digest and journal."""
     loop = FastLoop(setup(WINDOW), Journal(None, host="bench", origin_ns=0), load.Nobody())
     for node in range(4):
         loop.start(node)
@@ -111,10 +111,10 @@ def sim_commits_s() -> float:
 
 
 def ray_commits_s() -> float:
-    """Commits a second of wall time on Ray, as the client hears of them after a warm-up."""
+    """Commits per second of wall time on Ray, counted by the client after a warm-up."""
     from splitbrain.benchmarks.on_ray import answers_s_and_cores
 
     duration_ns = (WARM_UP_S + RAY_RUN_S) * SECOND
-    at_work = setup(RAY_WINDOW, parallel_write=True)
-    at_work = msgspec.structs.replace(at_work, duration_ns=duration_ns, inside_region_rtt_ns=0)
-    return answers_s_and_cores(at_work, WARM_UP_S)[0]
+    ray_setup = setup(RAY_WINDOW, parallel_write=True)
+    ray_setup = msgspec.structs.replace(ray_setup, duration_ns=duration_ns, inside_region_rtt_ns=0)
+    return answers_s_and_cores(ray_setup, WARM_UP_S)[0]

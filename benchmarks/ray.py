@@ -1,7 +1,7 @@
 """`splitbrain bench ray`: the Ray fabric's speed on 3 nodes without injected latency, beside a bare pyzmq pair.
 
-Commits are those of the whole way: client, leader, majority and back, with fdatasync on every node unless the name ends
-in `_no_fsync`. Delay errors are of messages that a link holds for 20 ms, at 1,000 and 5,000 messages a second.
+Commits are measured end to end: client, leader, majority and back, with fdatasync on every node unless the name ends in
+`_no_fsync`. Delay errors are those of messages that a link delays by 20 ms, at 1,000 and 5,000 messages per second.
 """
 
 from collections.abc import Callable
@@ -24,49 +24,49 @@ MANY_NODES = 1000
 
 
 def figures(progress: Callable[[str], None], *, peers: bool = False) -> dict[str, float]:
-    """Commit latency and throughput, delay precision, start-up, and messages as a share of a bare pair of sockets.
+    """Commit latency and throughput, delay precision, start-up, and message rate relative to bare sockets.
 
     Args:
         peers: measure PySyncObj in the same run; it comes with the `bench` extra.
     """
     from splitbrain.cluster.live.cluster_start import ray_cluster
 
-    found: dict[str, float] = {}
+    results: dict[str, float] = {}
     progress("starting Ray")
     with ray_cluster(None):
         progress("a lone commit")
-        found["commit_p50_ms"] = commit_p50_ms(real_fsync=True)
-        found["commit_p50_ms_no_fsync"] = commit_p50_ms(real_fsync=False)
+        results["commit_p50_ms"] = commit_p50_ms(real_fsync=True)
+        results["commit_p50_ms_no_fsync"] = commit_p50_ms(real_fsync=False)
         for window in (64, 512):
             progress(f"{window} commits in flight")
-            found.update(commits(window, real_fsync=True))
-        found.update(commits(512, real_fsync=False))
+            results.update(commits(window, real_fsync=True))
+        results.update(commits(512, real_fsync=False))
         if peers:
-            found.update(_beside_pysyncobj(progress, found))
+            results.update(_beside_pysyncobj(progress, results))
         progress("messages that are held until their time")
-        found.update(delay_errors_ms())
+        results.update(delay_errors_ms())
         pairs = []
         for number in range(PAIRS):
             progress(f"messages beside a bare pair {number + 1}/{PAIRS}")
             pairs.append((ring_messages_s(), bare_zmq.messages_s(RING_TOKENS, RUN_S)))
         progress(f"{MANY_NODES:,} nodes")
-        found.update(many_nodes())
-    found["messages_s"] = median(ours for ours, _ in pairs)
-    found["bare_zmq_messages_s"] = median(bare for _, bare in pairs)
-    found["messages_ratio_to_bare_zmq"] = median(ours / bare for ours, bare in pairs)
-    return found
+        results.update(many_nodes())
+    results["messages_s"] = median(ours for ours, _ in pairs)
+    results["bare_zmq_messages_s"] = median(bare for _, bare in pairs)
+    results["messages_ratio_to_bare_zmq"] = median(ours / bare for ours, bare in pairs)
+    return results
 
 
 def commit_p50_ms(*, real_fsync: bool) -> float:
-    """The median time of a lone write, from the client's sending to the answer's handling."""
+    """The median latency of a single write at a time, from the client's send to its handling of the reply."""
     reports, _ = answers_and_cores(_writes(1, real_fsync=real_fsync), WARM_UP_S)
     return median(answered.took_ns for _, answered in reports) / 1e6
 
 
 def commits(window: int, *, real_fsync: bool) -> dict[str, float]:
-    """Answers a second to a client that keeps so many writes open, and what the four hosts' processors do for one.
+    """Replies per second with `window` writes in flight, the cores in use, and the CPU time per commit.
 
-    All hosts share this machine: the cores in use, of all that it has, show how much more it could do at best.
+    All four hosts share this machine, so the share of its cores in use bounds how much more it could do.
     """
     rate_s, cores = answers_s_and_cores(_writes(window, real_fsync=real_fsync), WARM_UP_S)
     name = f"{window}" if real_fsync else f"{window}_no_fsync"
@@ -74,7 +74,7 @@ def commits(window: int, *, real_fsync: bool) -> dict[str, float]:
 
 
 def _writes(window: int, *, real_fsync: bool) -> Setup:
-    """Three servers, and a client that keeps so many writes open."""
+    """Three servers, and a client that keeps `window` writes in flight."""
     settings = RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND), batch=1024, parallel_write=True)
     client = ActorSpec(load.Window, load.WindowSettings(window=window))
     return load.setup(
@@ -88,42 +88,42 @@ def _writes(window: int, *, real_fsync: bool) -> Setup:
 
 
 def _beside_pysyncobj(progress: Callable[[str], None], ours: dict[str, float]) -> dict[str, float]:
-    """Ratios to PySyncObj's best, of its defaults and the settings that made it fastest: above 1 is in our favour.
+    """PySyncObj's results with default and tuned settings, and our ratios to the better; above 1 favours us.
 
-    With the same durability on both sides: a log in a file, without fdatasync, which PySyncObj does not offer.
+    Both sides have the same durability: a log in a file, without fdatasync, which PySyncObj does not offer.
     """
     from splitbrain.benchmarks import pysyncobj_raft as peer
 
-    found = {}
+    results = {}
     for name, lone, pipelined in (("", peer.BEST, peer.BEST_PIPELINED), ("_defaults", {}, {})):
         progress(f"PySyncObj{name.replace('_', ' at its ')}")
-        found[f"pysyncobj_commit_p50_ms_no_fsync{name}"] = peer.commit_p50_ms(lone, seconds=RUN_S)
-        found[f"pysyncobj_commits_s_512_no_fsync{name}"] = peer.commits_s(pipelined, seconds=RUN_S, window=512)
-    lone_ms = min(value for name, value in found.items() if "_p50_ms" in name)
-    most_s = max(value for name, value in found.items() if "_512" in name)
-    found["commit_ratio_to_pysyncobj"] = lone_ms / ours["commit_p50_ms_no_fsync"]
-    found["pipelined_ratio_to_pysyncobj"] = ours["commits_s_512_no_fsync"] / most_s
-    return found
+        results[f"pysyncobj_commit_p50_ms_no_fsync{name}"] = peer.commit_p50_ms(lone, seconds=RUN_S)
+        results[f"pysyncobj_commits_s_512_no_fsync{name}"] = peer.commits_s(pipelined, seconds=RUN_S, window=512)
+    lone_ms = min(value for name, value in results.items() if "_p50_ms" in name)
+    best_rate = max(value for name, value in results.items() if "_512" in name)
+    results["commit_ratio_to_pysyncobj"] = lone_ms / ours["commit_p50_ms_no_fsync"]
+    results["pipelined_ratio_to_pysyncobj"] = ours["commits_s_512_no_fsync"] / best_rate
+    return results
 
 
 def delay_errors_ms() -> dict[str, float]:
-    """By how much messages and timers are handled after their time, in ms."""
+    """How late messages and timers are handled, in ms, at p50 and p99."""
     setup = delays.speakers(0, 1000, 5000, duration_ns=RUN_S * SECOND)
     trip_ns = median(load_profile("loopback").trip("loopback", "loopback").table()) + delays.HELD_NS
     _, entries = run_and_read(setup, delays.Holding())
     late = [(e.node, e.item.after_ns) for e in entries if isinstance(e.item, delays.Late) and e.time_ns > SECOND]
-    found = {}
+    results = {}
     for name, node, due_ns in (("timer", 0, delays.TICK_NS), ("delay", 2, trip_ns), ("delay_5000", 4, trip_ns)):
         errors_ns = sorted_ns(max(0, int(after_ns - due_ns)) for at, after_ns in late if at == node)
         label = name.removesuffix("_5000") + "_error"
         suffix = "_5000" if name.endswith("_5000") else ""
         for share in (50, 99):
-            found[f"{label}_p{share}_ms{suffix}"] = (percentile(errors_ns, share * 10) or 0) / 1e6
-    return found
+            results[f"{label}_p{share}_ms{suffix}"] = (percentile(errors_ns, share * 10) or 0) / 1e6
+    return results
 
 
 def many_nodes() -> dict[str, float]:
-    """How long it takes until a cluster of many nodes runs, processes and all, in 8 hosts, and their memory."""
+    """The start-up time, processes included, and the memory of MANY_NODES nodes on 8 hosts."""
     actors = (ActorSpec(load.Ring, load.RingSettings(tokens=0)),) * MANY_NODES
     setup = load.setup("bench-nodes", actors, servers=MANY_NODES, duration_ns=SECOND, density=MANY_NODES // 8)
     result, entries = run_and_read(setup, load.Nobody())
@@ -132,7 +132,7 @@ def many_nodes() -> dict[str, float]:
 
 
 def ring_messages_s() -> float:
-    """Messages that two nodes on two hosts pass to and fro a second."""
+    """Messages per second between two nodes on two hosts."""
     setup = load.setup(
         "bench-ring",
         (ActorSpec(load.Ring, load.RingSettings(tokens=RING_TOKENS // 2)),) * 2,

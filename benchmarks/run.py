@@ -1,8 +1,8 @@
-"""`splitbrain bench run`: what a user waits for, from the call of a command to its exit, start included.
+"""`splitbrain bench run`: the end-to-end time of commands, from the start of the process to its exit.
 
-A whole Raft run, with its record, its checkers, its metrics and its summary, is compared with the simulator's loop
-alone, which `bench sim` measures: slices of the loop are run before and after each run. Each command has its own
-process. Wall time is what a user waits for; CPU time is more reliable on a busy machine.
+A whole Raft run, with its recording, checkers, metrics and summary, is compared with the simulator's loop alone, which
+`bench sim` measures: slices of the loop are run before and after each run. Each command has its own process. Wall time
+is what a user waits for; CPU time is more reliable on a busy machine.
 """
 
 import math
@@ -52,7 +52,7 @@ HUNT_RUNS = 400
 
 
 class Ran(NamedTuple):
-    """A run of an experiment by the command line, and what its summary counts."""
+    """The time of one `splitbrain run`, and the counts from its summary."""
 
     took: Took
     messages: int
@@ -60,7 +60,7 @@ class Ran(NamedTuple):
 
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
-    """Messages and operations a second of a whole run, its share of the loop's speed, the start, and runs of a hunt."""
+    """A whole run's throughput and its ratio to the loop's, the start-up time, and a hunt's runs per second."""
     with tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as name:
         folder = Path(name)
         big, loop_messages_s = _beside_the_loop(folder, progress)
@@ -69,7 +69,7 @@ def figures(progress: Callable[[object], None]) -> dict[str, float]:
         progress(f"a run of one operation: {start.clock_s * 1000:.0f} ms, {start.cpu_s * 1000:.0f} ms of CPU")
         hunt = _command(folder, "hunt", str(CATALOG / "hunt-raft.yaml"), f"--runs={HUNT_RUNS}", "--jobs=1")[0]
         progress(f"a hunt of {HUNT_RUNS} runs: {hunt.clock_s:.1f} s, {hunt.cpu_s:.1f} s of CPU")
-    clock_s, cpu_s = (min(times) for times in zip(*(one.took for one in big), strict=True))
+    clock_s, cpu_s = (min(times) for times in zip(*(result.took for result in big), strict=True))
     messages = big[0].messages
     return {
         "messages_s": messages / clock_s,
@@ -84,7 +84,7 @@ def figures(progress: Callable[[object], None]) -> dict[str, float]:
 
 
 def _beside_the_loop(folder: Path, progress: Callable[[object], None]) -> tuple[list[Ran], float]:
-    """Whole runs, and the best rate of the loop alone, in slices before and after them, in messages a second."""
+    """Time whole runs between slices of the bare loop. Returns the runs and the loop's best messages per second."""
     runs: list[Ran] = []
     with Journal(folder / "loop.msgpack", host="bench", origin_ns=0) as journal:
         loop = sim_slice(load.raft(5, window=8), FastLoop, journal)
@@ -99,7 +99,7 @@ def _beside_the_loop(folder: Path, progress: Callable[[object], None]) -> tuple[
 
 
 def _rate(loop: Callable[[], int]) -> float:
-    """Messages a second of the best slice, by CPU time, as `bench sim` has it."""
+    """Messages per CPU second of the best slice, as in `bench sim`."""
     best = -math.inf
     for _ in range(SLICES):
         began_s = time.process_time()
@@ -117,7 +117,7 @@ def _run(folder: Path, text: str) -> Ran:
 
 
 def _command(folder: Path, *arguments: str) -> tuple[Took, Any]:
-    """How long a command takes, and the document that it prints. Raises CalledProcessError if it fails."""
+    """Run a command. Returns its times and the JSON that it prints. Raises CalledProcessError if it fails."""
     env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(folder / "runs")}
     began_s, used_s = time.perf_counter(), children_s()
     args = [sys.executable, "-m", "splitbrain", *arguments, "--json"]

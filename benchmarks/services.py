@@ -1,9 +1,9 @@
-"""`splitbrain bench services`: what a service costs beside an actor of bare callbacks that does the same work.
+"""`splitbrain bench services`: the overhead of a service over an actor of bare callbacks that does the same work.
 
-A client keeps a window of requests open at a relay, which asks a server behind it for each and passes the answer on.
-The relay is an `async def` of a service, or two callbacks that know nothing of time-outs, retries or records. All else
-is the same, and the server behind is bare in both. The second load is an overload: see `overload`. Measured as
-`splitbrain bench sim` does it.
+A client keeps a window of requests in flight to a relay, which forwards each to a backend and returns the reply. The
+relay is either a service's `async def`, or two callbacks without time-outs, retries or records. Everything else is the
+same, including the bare backend. The second load is the overload of `overload.py`. Both are measured as in
+`splitbrain bench sim`.
 """
 
 import tempfile
@@ -28,14 +28,14 @@ WINDOW = 32
 
 
 class Relay(Service):
-    """Asks the server behind it."""
+    """Forwards each write to the backend."""
 
     async def on_write(self, key: str, value: Any) -> Any:
         return await self.call("echo", "write", key, value)
 
 
 class BareRelay(Actor):
-    """The same by callbacks."""
+    """`Relay`, written as plain callbacks."""
 
     def __init__(self, node: Node, settings: Settings) -> None:
         super().__init__(node, settings)
@@ -56,7 +56,7 @@ class BareRelay(Actor):
 
 
 class Echo(Actor):
-    """Answers with what it was sent."""
+    """The backend: replies with the value that it was sent."""
 
     def on_request(self, client: NodeId, request: Request) -> None:
         command = request.command
@@ -66,29 +66,31 @@ class Echo(Actor):
 
 
 def relayed(relay: ActorSpec) -> Setup:
-    """A client, a relay, and the server behind it."""
+    """A client, a relay, and the backend."""
     actors = (relay, ActorSpec(Echo, Settings()), ActorSpec(load.Window, load.WindowSettings(window=WINDOW)))
     topology = Topology.of({"relay": ("lan",), "echo": ("lan",)}, [("lan", "relay")])
     return load.setup("relay", actors, servers=2, topology=topology)
 
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
-    """Messages a second of CPU time, by the code of every experiment and by bare callbacks, and their ratio."""
+    """Messages per CPU second with services and clients, with bare callbacks, and their ratios."""
     relays = {"flows": ActorSpec(Relay, ServiceSettings()), "callbacks": ActorSpec(BareRelay, Settings())}
-    found = _measured("relay", {name: relayed(relay) for name, relay in relays.items()}, progress)
-    asked = _measured("overload", {"clients": overload.asking(), "callbacks": overload.bare_asking()}, progress)
+    relay_rates = _measured("relay", {name: relayed(relay) for name, relay in relays.items()}, progress)
+    overload_rates = _measured(
+        "overload", {"clients": overload.asking(), "callbacks": overload.bare_asking()}, progress
+    )
     return {
-        "flow_messages_s": found["flows"].best(),
-        "flow_callbacks_messages_s": found["callbacks"].best(),
-        "flow_ratio": found["flows"].ratio_to(found["callbacks"]),
-        "overload_messages_s": asked["clients"].best(),
-        "overload_callbacks_messages_s": asked["callbacks"].best(),
-        "overload_ratio": asked["clients"].ratio_to(asked["callbacks"]),
+        "flow_messages_s": relay_rates["flows"].best(),
+        "flow_callbacks_messages_s": relay_rates["callbacks"].best(),
+        "flow_ratio": relay_rates["flows"].ratio_to(relay_rates["callbacks"]),
+        "overload_messages_s": overload_rates["clients"].best(),
+        "overload_callbacks_messages_s": overload_rates["callbacks"].best(),
+        "overload_ratio": overload_rates["clients"].ratio_to(overload_rates["callbacks"]),
     }
 
 
 def _measured(name: str, setups: dict[str, Setup], progress: Callable[[str], None]) -> dict[str, Rate]:
-    """How fast the simulator runs each of these, side by side."""
+    """Measure the simulator's message rate for each setup, in alternating slices."""
     with ExitStack() as files, tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as folder:
         slices = {}
         for kind, setup in setups.items():

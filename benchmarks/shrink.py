@@ -1,7 +1,7 @@
-"""How far failing runs with very many faults shrink, and how many runs that takes: over mutants of all kinds.
+"""`splitbrain bench shrink`: how far failing runs with very many faults shrink, and how many runs that takes.
 
-A failing run is made as the hunt makes its runs, but with too many faults to read: the schedules of consecutive seeds
-are joined until there are enough. The first such run that the mutant fails and the correct code passes is shrunk.
+A failing run is drawn as in a hunt, but with too many faults to read: the schedules of consecutive seeds are
+concatenated until there are enough. The first such run that the mutant fails and the correct code passes is shrunk.
 """
 
 import statistics
@@ -22,10 +22,10 @@ from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.written import duration_text
 
-FAULTS = 60  # injected, at least
-DRAWN = 100  # since some hit no server, or would take too many servers down
-BUSY = 15  # steps that a document must have to be taken
-PATIENCE_S = 60.0  # for a failing run of one mutant
+FAULTS = 60  # the fewest faults that a run must inject
+DRAWN = 100  # steps to draw; more than FAULTS, since some hit no server or would take too many down
+BUSY = 15  # the fewest steps that a drawn schedule must have to be used
+PATIENCE_S = 60.0  # the time limit for finding a failing run of one mutant
 FILES = {"raft": CATALOG / "hunt-raft.yaml"}
 GOAL_FAULTS, GOAL_RUNS = 5, 2_000
 
@@ -39,7 +39,7 @@ class Case(NamedTuple):
 
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
-    """The distribution over all mutants, one failing run each."""
+    """Shrink one failing run per mutant, and summarise the results."""
     cases, missed = [], 0
     for system, file in FILES.items():
         for mutant in MUTANTS[system]:
@@ -54,7 +54,7 @@ def figures(progress: Callable[[object], None]) -> dict[str, float]:
 
 
 def summary(cases: list[Case]) -> dict[str, float]:
-    """The figures of some cases."""
+    """The medians and worst values of the shrunk cases."""
     after = sorted(case.shrunk.faults_after for case in cases)
     runs = sorted(case.shrunk.runs for case in cases)
     if not cases:
@@ -74,29 +74,32 @@ def summary(cases: list[Case]) -> dict[str, float]:
 
 
 def in_a_line(case: Case) -> str:
-    done = case.shrunk
-    end = "fixed point" if done.fixed else "budget used up"
+    shrunk = case.shrunk
+    end = "fixed point" if shrunk.fixed else "budget used up"
     return (
-        f"{case.mutant}, seed {case.seed}: {done.violation}, {done.faults_before} faults -> {done.faults_after} in "
-        f"{done.runs} runs, {done.wall_s:.1f} s, {end}"
+        f"{case.mutant}, seed {case.seed}: {shrunk.violation}, {shrunk.faults_before} faults -> {shrunk.faults_after} "
+        f"in {shrunk.runs} runs, {shrunk.wall_s:.1f} s, {end}"
     )
 
 
 def shrunk_case(swarm: Swarm, system: str, mutant: str, first: int = 1) -> Case | None:
-    """The first failing run from a seed on, shrunk; None if none comes in time."""
+    """Shrink the first failing run from seed `first` on; None if none is found within PATIENCE_S."""
     until_s = time.monotonic() + PATIENCE_S
     for seed in count(first):
         if time.monotonic() > until_s:
             return None
-        found = condemned(swarm, system, mutant, seed)
-        if found is not None:
-            document, violation = found
+        failing = condemned(swarm, system, mutant, seed)
+        if failing is not None:
+            document, violation = failing
             return Case(mutant, seed, shrink(document, violation=violation, budget_runs=GOAL_RUNS))
     return None
 
 
 def condemned(swarm: Swarm, system: str, mutant: str, seed: int) -> tuple[dict[str, Any], str] | None:
-    """A seed's document with explicit steps, and the checker that catches the mutant in it; None if it is no use."""
+    """A seed's document with explicit steps, and the checker that catches the mutant in it.
+
+    None if the mutant passes, if the correct code fails too, or if fewer than FAULTS faults are injected.
+    """
     document = crowded(swarm, seed)
     judges = judges_of(system, mutant)
     if not judges & try_document(document, with_digest=False).violated:
@@ -111,10 +114,10 @@ def condemned(swarm: Swarm, system: str, mutant: str, seed: int) -> tuple[dict[s
 
 
 def crowded(swarm: Swarm, seed: int) -> dict[str, Any]:
-    """The document of a seed, with the faults of others in place of its own, until there are enough of them."""
+    """A seed's document, with its schedule replaced by those of other seeds, concatenated up to DRAWN steps."""
     document = draw_document(swarm, seed)
-    calm_ns = swarm.spaces[0].calm_ns
-    safety_ns = duration_ns(document["duration"]) - calm_ns
+    recovery_ns = swarm.spaces[0].calm_ns
+    safety_ns = duration_ns(document["duration"]) - recovery_ns
     steps: list[dict[str, Any]] = []
     phases = 0
     for number in count():
@@ -123,12 +126,12 @@ def crowded(swarm: Swarm, seed: int) -> dict[str, Any]:
             steps += later(drawn["chaos"], phases * safety_ns, safety_ns)
             phases += 1
         if len(steps) >= DRAWN:
-            return {**document, "chaos": steps, "duration": duration_text(phases * safety_ns + calm_ns)}
+            return {**document, "chaos": steps, "duration": duration_text(phases * safety_ns + recovery_ns)}
     raise AssertionError("there is no last seed")
 
 
 def later(steps: list[dict[str, Any]], by_ns: int, safety_ns: int) -> Iterator[dict[str, Any]]:
-    """Steps of a safety phase, shifted in time. Steps that begin with the calm or react to events are left out."""
+    """Shift the steps of a safety phase in time, leaving out triggered steps and those of the recovery phase."""
     for step in steps:
         if "at" in step and duration_ns(step["at"]) < safety_ns:
             yield {**step, "at": duration_text(duration_ns(step["at"]) + by_ns)}

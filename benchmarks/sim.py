@@ -1,9 +1,9 @@
 """`splitbrain bench sim`: the simulator's speed, beside a bare heapq loop and SimPy that run the same handlers.
 
 Everything is on: latency model, loss draws, digest, journal in a file. All loops run in turn, slice by slice, in this
-process. They are timed by CPU time, which other work on the machine disturbs least. A figure in messages a second is
-that of the best slice, and a ratio is the median of the slices' ratios. The simulator runs both with its compiled hot
-paths, if they are built, and in pure Python. The baselines are Python.
+process. They are timed by CPU time, which other work on the machine disturbs least. A message rate is that of the best
+slice, and a ratio is the median of the slices' ratios. The simulator runs both with its compiled hot paths, if they are
+built, and in pure Python. The baselines are Python.
 """
 
 import tempfile
@@ -25,14 +25,14 @@ from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
 
 SLICES = 40
-SLICE = 4_000  # messages: short, so that now and then a slice is undisturbed
-WARM_NS = 1_100_000_000  # by then the Raft's client has begun
+SLICE = 4_000  # messages per slice: few, so that some slices run undisturbed
+WARM_NS = 1_100_000_000  # by then the Raft's client has started
 
 BUSY = {"cpu": CpuModel(message_ns=20_000, byte_ns=10), "disk": DiskModel(fsync_ns=1_000_000)}
-"""Servers at which a message takes 20 us and more, and an fsync 1 ms."""
+"""Servers on which a message takes at least 20 us, and an fsync 1 ms."""
 
 Slice = Callable[[], int]
-"""Delivers about SLICE messages; returns how many they were."""
+"""Delivers about SLICE messages; returns the exact number."""
 
 
 class Rate(NamedTuple):
@@ -44,7 +44,7 @@ class Rate(NamedTuple):
         return max(self.slices)
 
     def ratio_to(self, other: "Rate") -> float:
-        return median(own / its for own, its in zip(self.slices, other.slices, strict=True))
+        return median(ours / theirs for ours, theirs in zip(self.slices, other.slices, strict=True))
 
 
 class PythonLoop(FastLoop):
@@ -64,8 +64,8 @@ class CheckedLoop(SimLoop):
 
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
-    """Messages delivered a second on one core, shares of bare loops, and what a node costs."""
-    found: dict[str, float] = {}
+    """Messages delivered per second on one core, their ratios to the bare loops, and the cost per node."""
+    results: dict[str, float] = {}
     with ExitStack() as files, tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as name:
         folder = Path(name)
 
@@ -82,7 +82,7 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
             ring["simpy"] = slice_of(SimpyLoop(load.ring(5)).run)
             ring["simpy callbacks"] = slice_of(CallbackLoop(load.ring(5)).run)
         rates = side_by_side("ring", ring, progress)
-        found |= _ring_figures(rates)
+        results |= _ring_figures(rates)
         raft = load.raft(5, window=8)
         rates = side_by_side("raft", {
             "sim": simulator(raft),
@@ -93,21 +93,21 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
             "plain": simulator(raft, SimLoop),
             "checked": simulator(raft, CheckedLoop),
         }, progress)  # fmt: skip
-        found |= _raft_figures(rates)
-    return found | sim_scale.node_figures(progress)
+        results |= _raft_figures(rates)
+    return results | sim_scale.node_figures(progress)
 
 
 def _ring_figures(rates: dict[str, Rate]) -> dict[str, float]:
-    found = {
+    results = {
         "ring_messages_s": rates["sim"].best(),
         "ring_heap_loop_messages_s": rates["bare"].best(),
         "ring_ratio_to_heap_loop": rates["sim"].ratio_to(rates["bare"]),
     }
     if "simpy" in rates:
-        found["ring_simpy_messages_s"] = rates["simpy"].best()
-        found["ring_ratio_to_simpy"] = rates["sim"].ratio_to(rates["simpy"])
-        found["ring_ratio_to_simpy_callbacks"] = rates["sim"].ratio_to(rates["simpy callbacks"])
-    return found
+        results["ring_simpy_messages_s"] = rates["simpy"].best()
+        results["ring_ratio_to_simpy"] = rates["sim"].ratio_to(rates["simpy"])
+        results["ring_ratio_to_simpy_callbacks"] = rates["sim"].ratio_to(rates["simpy callbacks"])
+    return results
 
 
 def _raft_figures(rates: dict[str, Rate]) -> dict[str, float]:
@@ -119,7 +119,7 @@ def _raft_figures(rates: dict[str, Rate]) -> dict[str, float]:
         "raft_busy_messages_s": rates["busy"].best(),
         "raft_busy_ratio_to_heap_loop": rates["busy"].ratio_to(rates["bare"]),
         "raft_busy_ratio_to_python": rates["busy"].ratio_to(rates["busy in Python"]),
-        "raft_checks_share": 1 - rates["checked"].ratio_to(rates["plain"]),  # of the time, if all steps are checked
+        "raft_checks_share": 1 - rates["checked"].ratio_to(rates["plain"]),  # share of the time spent in checks
     }
 
 
@@ -137,7 +137,7 @@ def side_by_side(name: str, slices: dict[str, Slice], progress: Callable[[str], 
 
 
 def sim_slice(setup: Setup, kind: type[SimLoop], journal: Journal) -> Slice:
-    """A simulator that has been running for a moment."""
+    """Warm up a simulator, and return the function that runs one slice of it."""
     loop = kind(setup, journal, load.Nobody())
     for node in range(len(setup.actors)):
         loop.start(node)
@@ -155,12 +155,12 @@ def sim_slice(setup: Setup, kind: type[SimLoop], journal: Journal) -> Slice:
 
 
 def heap_loop_slice(setup: Setup, kind: type[HeapLoop] = HeapLoop) -> Slice:
-    """The bare loop, which has been running for a moment."""
+    """Warm up a bare loop, and return the function that runs one slice of it."""
     loop = kind(setup)
     loop.run(SLICE)
     return slice_of(loop.run)
 
 
 def slice_of(run: Callable[[int], int]) -> Slice:
-    """A slice of a loop that delivers a number of messages."""
+    """Turn a loop's `run(messages)` into a `Slice`."""
     return lambda: run(SLICE)

@@ -23,20 +23,20 @@ NODES = 10_000
 PAGE_BYTES = 4096
 SIZES = (10, 100, 1_000, 10_000)
 PENDING = (10, 100, 1_000, 10_000, 100_000)
-MESSAGES = 100_000  # over which a cost is measured
-BLOCK_US = 0.4  # of a bar
+MESSAGES = 100_000  # messages over which a cost is measured
+BLOCK_US = 0.4  # per block of a bar
 
 
 class Spread(msgspec.Struct, frozen=True):
-    """A rumour that has reached everyone."""
+    """The cost of spreading a rumour to every node."""
 
-    cpu_s: float  # until everyone knew
+    cpu_s: float  # until every node had the rumour
     us_message: float
-    memory_bytes: int  # that the simulation added to its process
+    memory_bytes: int  # the growth of the process's memory during the simulation
 
 
 def node_figures(progress: Callable[[str], None]) -> dict[str, float]:
-    """What a node costs in a gossip of NODES, until everyone knows: memory with its links, and time."""
+    """The memory per node, links included, and the time to spread a rumour among NODES nodes."""
     progress(f"gossip among {NODES:,} nodes")
     spread = in_fresh_process(NODES)
     return {
@@ -47,19 +47,18 @@ def node_figures(progress: Callable[[str], None]) -> dict[str, float]:
 
 
 def scale(progress: Callable[[str], None]) -> dict[str, float]:
-    """How the cost of a message grows with the nodes of a gossip, and with what waits on the heap of a ring; and what
-    memory runs of minutes take."""
-    found: dict[str, float] = {}
+    """The cost per message by the number of nodes and of heap entries, and the memory of long runs."""
+    results: dict[str, float] = {}
     for nodes in SIZES:
         spread = in_fresh_process(nodes)
-        found[f"gossip_us_message_{nodes}_nodes"] = spread.us_message
-        found[f"gossip_node_kb_{nodes}_nodes"] = spread.memory_bytes / nodes / 1000
+        results[f"gossip_us_message_{nodes}_nodes"] = spread.us_message
+        results[f"gossip_node_kb_{nodes}_nodes"] = spread.memory_bytes / nodes / 1000
         progress(f"{nodes:>8,} nodes    {spread.us_message:6.2f} us a message  {bar(spread.us_message / BLOCK_US)}")
     for pending in PENDING:
         cost_us = ring_us_message(pending)
-        found[f"ring_us_message_{pending}_pending"] = cost_us
+        results[f"ring_us_message_{pending}_pending"] = cost_us
         progress(f"{pending:>8,} pending  {cost_us:6.2f} us a message  {bar(cost_us / BLOCK_US)}")
-    return found | long_runs.figures(progress)
+    return results | long_runs.figures(progress)
 
 
 class Listener(load.Nobody):
@@ -76,7 +75,7 @@ class Listener(load.Nobody):
 
 
 def in_fresh_process(nodes: int) -> Spread:
-    """Memory is measured in a process that has done nothing before."""
+    """Run `spread_rumour` in a new process, so that earlier work does not distort its memory."""
     done = subprocess.run(
         [sys.executable, "-m", "splitbrain.benchmarks.sim_scale", str(nodes)],
         check=True,
@@ -87,7 +86,7 @@ def in_fresh_process(nodes: int) -> Spread:
 
 
 def spread_rumour(nodes: int) -> Spread:
-    """Simulate a gossip from the start of all nodes until everyone knows."""
+    """Simulate a gossip from the start of all nodes until every node has the rumour."""
     setup, listener = load.gossip(nodes), Listener()
     with tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as folder:
         with Journal(Path(folder) / "journal", host="bench", origin_ns=0) as journal:
@@ -101,7 +100,7 @@ def spread_rumour(nodes: int) -> Spread:
 
 
 def ring_us_message(pending: int) -> float:
-    """What a message of a ring of 10 costs while so many are on their way."""
+    """The CPU time per message, in us, of a ring of 10 nodes with `pending` messages in flight."""
     setup = load.ring(10, tokens=pending // 10)
     loop = started(setup, Journal(None, host="bench", origin_ns=0), load.Nobody())
     loop.run_until(1_000_000, lambda _: None)
@@ -109,7 +108,7 @@ def ring_us_message(pending: int) -> float:
 
 
 def us_a_message(loop: FastLoop, step_ns: int) -> float:
-    """Processor time a message, over the next MESSAGES."""
+    """The CPU time per message, in us, over the next MESSAGES messages."""
     before, began_s = loop.delivered, time.process_time()
     while loop.delivered - before < MESSAGES:
         loop.run_until(loop.now_ns + step_ns, lambda _: None)
@@ -125,7 +124,7 @@ def started(setup: Setup, journal: Journal, director: load.Nobody) -> FastLoop:
 
 
 def resident_bytes() -> int:
-    """The memory that this process holds; where the system does not report it, the most that it has held."""
+    """The resident memory of this process, or its peak where the system does not report the current value."""
     gc.collect()
     statm = Path("/proc/self/statm")
     return int(statm.read_text().split()[1]) * PAGE_BYTES if statm.exists() else round(peak_mb() * 1024 * 1024)

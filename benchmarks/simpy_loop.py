@@ -1,4 +1,4 @@
-"""The same handlers over SimPy, in two ways: as its users model nodes, and as lean as it can be made to run."""
+"""A SimPy baseline that runs the same handlers in two ways: idiomatically, and with the least overhead."""
 
 from typing import Any
 
@@ -20,7 +20,7 @@ class SimpyNode(BareNode):
 
 
 class SimpyLoop(HeapLoop):
-    """Nodes as SimPy's documentation has them: a process each, which takes messages from a store of its own."""
+    """Idiomatic SimPy: each node is a process that takes messages from its own `Store`."""
 
     node_kind = SimpyNode
 
@@ -33,7 +33,7 @@ class SimpyLoop(HeapLoop):
             self.environment.process(self.serve(node))
 
     def arrived(self, trip: Any) -> None:
-        """A message has come to the end of its link."""
+        """Put a message that has arrived into its receiver's store."""
         self.inboxes[trip.value[0]].put(trip.value)
 
     def serve(self, node: NodeId) -> Any:
@@ -45,7 +45,7 @@ class SimpyLoop(HeapLoop):
             actor.handlers[type(message)](actor, sender, message)
 
     def run(self, messages: int) -> int:
-        """Deliver so many messages; returns how many they were."""
+        """Deliver this many messages; returns the exact number."""
         begun, step = self.delivered, self.environment.step
         while self.delivered - begun < messages:
             step()
@@ -53,10 +53,10 @@ class SimpyLoop(HeapLoop):
 
 
 class CallbackLoop(SimpyLoop):
-    """No processes and no stores: an event a message, whose callback is the handler."""
+    """The leanest SimPy: no stores, and one event per message, whose callback runs the handler."""
 
     def serve(self, node: NodeId) -> Any:
-        """Nothing to do."""
+        """End at once: the callbacks do all the work."""
         yield self.environment.timeout(0)
 
     def arrived(self, trip: Any) -> None:

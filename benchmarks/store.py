@@ -1,6 +1,6 @@
-"""How long a store of 10,000 runs takes to be listed and asked: each time a command in a process of its own.
+"""`splitbrain bench store`: the time to list and query a store of 10,000 runs, each command in its own process.
 
-The runs are made up: the folders, the plan and the summary of one real run with other ids and seeds, metrics and all.
+The runs are synthetic: copies of one real run's plan and summary, metrics included, with other ids and seeds.
 """
 
 import os
@@ -56,22 +56,22 @@ def figures(progress: Progress) -> dict[str, float]:
     with tempfile.TemporaryDirectory() as folder:
         store = Path(folder) / "runs"
         fill(store, RUNS)
-        empty, anew = (
+        empty, unindexed = (
             least_times(("list",), Path(folder) / "empty"),
             least_times(("list",), store, before=store / INDEX),
         )
-        found = {"runs": float(RUNS), "list_empty_s": empty.clock_s, "list_empty_cpu_s": empty.cpu_s}
-        found |= {"list_10k_without_index_s": anew.clock_s, "list_10k_without_index_cpu_s": anew.cpu_s}
+        results = {"runs": float(RUNS), "list_empty_s": empty.clock_s, "list_empty_cpu_s": empty.cpu_s}
+        results |= {"list_10k_without_index_s": unindexed.clock_s, "list_10k_without_index_cpu_s": unindexed.cpu_s}
         for name, command in COMMANDS.items():
             took = least_times(command, store)
-            found |= {f"{name}_s": took.clock_s, f"{name}_cpu_s": took.cpu_s}
+            results |= {f"{name}_s": took.clock_s, f"{name}_cpu_s": took.cpu_s}
             progress(f"{name:<16} {took.clock_s:.2f} s, {took.cpu_s:.2f} s of CPU")
-        found["index_mb"] = (store / INDEX).stat().st_size / 1e6
-    return found
+        results["index_mb"] = (store / INDEX).stat().st_size / 1e6
+    return results
 
 
 def fill(store: Path, runs: int) -> None:
-    """Put so many runs into a store."""
+    """Fill a store with this many synthetic runs."""
     with tempfile.TemporaryDirectory() as folder:
         (plan, *_) = unfold(spec_of(tree_of(EXPERIMENT, "<bench>"), Path("<bench>"), {}), fabric="sim")
         real = execute(plan, Path(folder), group="g", watch=lambda _: None).path
@@ -93,7 +93,7 @@ def fill(store: Path, runs: int) -> None:
 
 
 class Took(NamedTuple):
-    """A command, from its start to its end."""
+    """The wall time and CPU time of a command."""
 
     clock_s: float
     cpu_s: float

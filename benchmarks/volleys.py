@@ -1,7 +1,7 @@
-"""Messages whose turns and frames can be counted: two hosts play volleys of so many balls to and fro.
+"""A ping-pong load for calibration: two hosts send each other batches ("volleys") of messages ("balls").
 
-Each host sends its volley once it has all balls of the other's, so a volley is one frame and is handled in one
-turn. A host's CPU time divided by its volleys is thus the cost of a turn, two frames and their messages.
+Each host sends its volley once it has received all of the other's, so a volley is one frame and is handled in one turn
+of the loop. A host's CPU time per volley is thus the cost of a turn, two frames and their messages.
 """
 
 from typing import ClassVar
@@ -15,14 +15,14 @@ SERVED_AT_NS = SECOND
 
 
 class Ball(Message, frozen=True):
-    """One of a volley."""
+    """One message of a volley; `cargo` is its payload."""
 
     last: bool
     cargo: tuple[Command, ...]
 
 
 def cargo_of(commands: int) -> tuple[Command, ...]:
-    """So many commands, as a log's entries hold them."""
+    """A payload of this many commands, as a log's entries hold them."""
     return tuple(Command(number, number, "write", "k", number) for number in range(commands))
 
 
@@ -33,16 +33,16 @@ class Hit(Event, frozen=True):
 
 
 class PlayerSettings(Settings, frozen=True):
-    """How a player hits."""
+    """The size of a player's volleys, whether it saves them, and whether it sends the first."""
 
-    balls: int = 1  # at a time
-    cargo: int = 0  # commands that each ball carries
-    keeps: bool = False  # writes each volley down, to its disk and to the journal
+    balls: int = 1  # messages per volley
+    cargo: int = 0  # commands per message
+    keeps: bool = False  # writes a record to its disk and an event to the journal for each volley
     serves: bool = False
 
 
 class Player(Actor):
-    """Plays with the node beside it."""
+    """Exchanges volleys with its partner: node 0 with node 1, node 2 with node 3, and so on."""
 
     settings_type = PlayerSettings
 

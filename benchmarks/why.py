@@ -1,7 +1,7 @@
-"""How often the cause of a spike is found: hidden causes drawn by seed, runs without any, and faults in other files.
+"""`splitbrain bench why`: how often the diagnosis finds the cause of a latency spike.
 
-The names of the steps in the experiment are the right answers; for other files see `why_faults.py`. The diagnosis gets
-the run alone.
+It runs an experiment with a hidden cause drawn by seed, its variant `calm` without one, and other experiments with one
+fault (`why_faults.py`). The name of the injected step is the correct answer; the diagnosis sees only the run.
 """
 
 import tempfile
@@ -29,20 +29,22 @@ FIRST = 560_001  # the first seed
 
 
 def figures(progress: Callable[[object], None]) -> dict[str, float]:
-    """How many causes were found, for how many calm runs none was reported, and the scores of other faults."""
-    right = {"spike": 0, "calm": 0}
+    """How many causes were found, how many `calm` runs got no cause, and the scores on the other experiments."""
+    correct = {"spike": 0, "calm": 0}
     for plan in plans(FIRST, spikes=SPIKES, calm=CALM):
-        hidden, found = hidden_cause(plan), diagnosed(plan)
-        right[plan.variant or ""] += found.cause == hidden
-        progress(f"seed {plan.seed}: {hidden}, {'found' if found.cause == hidden else f'taken for {found.cause}'}")
+        hidden, diagnosis = hidden_cause(plan), diagnosed(plan)
+        correct[plan.variant or ""] += diagnosis.cause == hidden
+        progress(
+            f"seed {plan.seed}: {hidden}, {'found' if diagnosis.cause == hidden else f'taken for {diagnosis.cause}'}"
+        )
     scores = scored(HELD_OUT, range(FIRST, FIRST + FAULTS), progress)
     return {
         "spikes": SPIKES,
-        "causes_found": right["spike"],
+        "causes_found": correct["spike"],
         "calm_runs": CALM,
-        "calm_runs_without_a_cause": right["calm"],
+        "calm_runs_without_a_cause": correct["calm"],
         "faults": FAULTS,
-        **{f"faults_{one}": scores[one] for one in SCORES},
+        **{f"faults_{name}": scores[name] for name in SCORES},
     }
 
 
@@ -51,9 +53,9 @@ def scored(files: Sequence[File], seeds: Iterable[int], progress: Callable[[obje
     scores = Counter[Score]()
     for seed in seeds:
         with stored_run(plan_of(files, seed)) as stored:
-            found = why(stored)
-            scores[judged := score(stored, found)] += 1
-            progress(f"seed {seed}: {stored.plan.experiment}, {found.cause}: {judged}")
+            diagnosis = why(stored)
+            scores[judged := score(stored, diagnosis)] += 1
+            progress(f"seed {seed}: {stored.plan.experiment}, {diagnosis.cause}: {judged}")
     return scores
 
 
@@ -65,7 +67,7 @@ def plans(first: int, *, spikes: int, calm: int) -> Sequence[Plan]:
 
 
 def diagnosed(plan: Plan) -> Diagnosis:
-    """Run a plan, and ask why its p99 rose."""
+    """Run a plan, and diagnose why its p99 rose."""
     with stored_run(plan) as stored:
         return why(stored)
 

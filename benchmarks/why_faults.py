@@ -25,11 +25,11 @@ SCORES: tuple[Score, ...] = get_args(Score)
 
 
 class File(NamedTuple):
-    """A file of the catalogue. Its own faults and variants are left out, and its load is steady."""
+    """An experiment of the catalogue, to be run with a steady load and without its own faults and variants."""
 
     name: str
     warm_up_s: int
-    targets: tuple[str, ...]  # of the fault
+    targets: tuple[str, ...]  # the possible targets of the main fault
     others: str  # the target of a second fault
     overrides: Mapping[str, str] = {}
 
@@ -65,7 +65,7 @@ FAULTS = {
     "slow_cpu": ("{{nodes: {target}, time: {cpu}ms}}", ("slow-processor",)),
     "delay": ("{{nodes: {target}, time: {time}ms}}", ("network",)),
 }
-"""Fault -> its settings, and the causes that are right for it."""
+"""Fault -> the template of its settings, and the causes that count as correct for it."""
 SECOND_FAULTS = (
     "restart: {{nodes: {others}, down: 10ms}}",
     "delay: {{nodes: {others}, time: 200us}}, for: 3s",
@@ -79,7 +79,7 @@ MAIN = "main"  # the name of the first fault's step
 
 
 def plan_of(files: Sequence[File], seed: int) -> Plan:
-    """A run with one fault, short or lasting, and in half of the runs a second one. Files and faults take turns."""
+    """A run with one fault, short or lasting, and in half of the runs a second one. Seeds cycle through all pairs."""
     draws = Random(seed)
     file, fault = files[seed // len(FAULTS) % len(files)], list(FAULTS)[seed % len(FAULTS)]
     settings = FAULTS[fault][0].format(
@@ -105,7 +105,7 @@ def plan_of(files: Sequence[File], seed: int) -> Plan:
     path = CATALOG / f"{file.name}.yaml"
     tree = read_extended(path)
     assert isinstance(tree.value, dict)
-    base = Tree(tree.mark, {key: one for key, one in tree.value.items() if key not in LEFT_OUT}, tree.keys)
+    base = Tree(tree.mark, {key: value for key, value in tree.value.items() if key not in LEFT_OUT}, tree.keys)
     (plan,) = unfold(spec_of(base, path, overrides), fabric="sim")
     return msgspec.structs.replace(plan, check=(), check_options={})
 
@@ -113,7 +113,7 @@ def plan_of(files: Sequence[File], seed: int) -> Plan:
 def score(stored: StoredRun, found: Diagnosis) -> Score:
     """A cause is right if it is of the fault's kind, and names a server that the fault hit, or its service."""
     recording = outline(stored)
-    fault = next(one for one in recording.faults if one.step == MAIN)
+    fault = next(record for record in recording.faults if record.step == MAIN)
     if found.cause == "unclear":
         return "unclear"
     if found.cause == "none":
@@ -124,16 +124,16 @@ def score(stored: StoredRun, found: Diagnosis) -> Score:
     if fault.fault == "partition" and 2 * len(hit) > len(peers):
         hit = list(peers)  # to isolate a majority is to isolate the rest
     names, services = set(map(topology.name, hit)), set(map(topology.service_of, hit))
-    is_there = not hit or (bool(names & set(found.servers)) if found.servers else found.service in services)
-    return "right" if found.cause in FAULTS[fault.fault][1] and is_there else "wrong"
+    is_located = not hit or (bool(names & set(found.servers)) if found.servers else found.service in services)
+    return "right" if found.cause in FAULTS[fault.fault][1] and is_located else "wrong"
 
 
 def _had_effect(stored: StoredRun, fault: FaultRecord) -> bool:
     """Whether ten operations, and 1% of all, took three times as long as the slowest one before the fault."""
     plan, before, after = stored.plan, [0], list[int]()
-    for one in operations(stored):
-        if plan.warm_up_ns <= one.intended_ns < plan.duration_ns:
-            ended_ns = one.ended_ns or plan.duration_ns + SECOND
-            (before if ended_ns < fault.injected_ns else after).append(ended_ns - one.intended_ns)
+    for operation in operations(stored):
+        if plan.warm_up_ns <= operation.intended_ns < plan.duration_ns:
+            ended_ns = operation.ended_ns or plan.duration_ns + SECOND
+            (before if ended_ns < fault.injected_ns else after).append(ended_ns - operation.intended_ns)
     limit_ns = 3 * max(before)
     return sum(took_ns > limit_ns for took_ns in after) >= max(10, (len(before) + len(after)) / 100)
