@@ -90,14 +90,14 @@ def host_costs(progress: Callable[[str], None]) -> MachineModel:
     )
 
 
-class Played(NamedTuple):
+class TurnCost(NamedTuple):
     """The number of turns of a player's host, and their cost."""
 
     turns: float
     cpu_ns: float  # processor time per turn, minus the cost of an idle host
 
 
-def volleys(*players: PlayerSettings, real: bool = False) -> list[Played]:
+def volleys(*players: PlayerSettings, real: bool = False) -> list[TurnCost]:
     """Run pairs of players several times and keep the lowest cost, since other work on the machine only adds to it.
 
     Args:
@@ -107,7 +107,7 @@ def volleys(*players: PlayerSettings, real: bool = False) -> list[Played]:
     return [min(side, key=lambda played: played.cpu_ns) for side in zip(*rounds, strict=True)]
 
 
-def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[Played]:
+def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[TurnCost]:
     actors = tuple(ActorSpec(Player, player) for player in (*players, PlayerSettings()))
     setup = load.setup(
         "calibrate",
@@ -119,7 +119,7 @@ def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[Played]:
     )
     cpu_ns, sent = Counter[str](), Counter[str]()
     with tempfile.TemporaryDirectory() as folder:
-        run(setup, load.Nobody(), Path(folder), lambda _: None)
+        run(setup, load.NoFaults(), Path(folder), lambda _: None)
         for path in sorted((Path(folder) / "journal").glob("n*.msgpack")):
             for entry in read_journal(path, Player.events):
                 if isinstance(entry.item, Traffic):
@@ -127,7 +127,7 @@ def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[Played]:
                     sent[path.stem] += entry.item.sent
     costs = [cpu_ns[f"n{number}-0"] for number in range(1, len(actors) + 1)]
     turns = [sent[f"n{number}-0"] / player.balls for number, player in enumerate(players, 1)]
-    return [Played(count, max(0, cost - costs[-1]) / count) for count, cost in zip(turns, costs[:-1], strict=True)]
+    return [TurnCost(count, max(0, cost - costs[-1]) / count) for count, cost in zip(turns, costs[:-1], strict=True)]
 
 
 # the costs of handlers
@@ -200,7 +200,7 @@ def _spent_ns(work: Callable[[], object]) -> int:
     return time.process_time_ns() - began_ns
 
 
-def as_figures(capacity: Capacity) -> dict[str, float]:
+def times_by_name(capacity: Capacity) -> dict[str, float]:
     """The measured times by name, in ns."""
     times: dict[str, float] = {"fsync": capacity.fsync_ns}
     for name, value in msgspec.structs.asdict(capacity.costs).items():

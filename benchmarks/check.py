@@ -37,7 +37,7 @@ class Case(NamedTuple):
     unknown: float  # share of operations that are never answered
 
 
-class Took(NamedTuple):
+class CheckResult(NamedTuple):
     """The verdict on a history, and the cost of reading and checking it."""
 
     valid: Any
@@ -56,7 +56,7 @@ VALUES = 5  # values of the compare-and-set registers; few, so that they repeat
 
 def figures(progress: Progress) -> dict[str, float]:
     """Read and check times, peak memory, and the exponents of growth (1 is linear)."""
-    took: dict[Case, Took] = {}
+    took: dict[Case, CheckResult] = {}
     with tempfile.TemporaryDirectory() as folder:
         for case in (*REGISTER, *CAS, CAS_CROWDED, *LIST_APPEND):
             path = Path(folder) / "history.jsonl"
@@ -85,7 +85,7 @@ def figures(progress: Progress) -> dict[str, float]:
     }
 
 
-def described(case: Case, took: Took) -> str:
+def described(case: Case, took: CheckResult) -> str:
     """A case's result as one line of text."""
     return (
         f"{case.model:>12}  {case.operations:>9,} operations  {case.keys:>2} keys  {case.clients:>3} clients  "
@@ -97,7 +97,7 @@ def exponent(ratio: float, size_ratio: float) -> float:
     return math.log(ratio) / math.log(size_ratio)
 
 
-def in_a_process(path: Path, model: str) -> Took:
+def in_a_process(path: Path, model: str) -> CheckResult:
     """Read and check a file in a fresh process."""
     context = multiprocessing.get_context("spawn")
     ours, theirs = context.Pipe()
@@ -105,7 +105,7 @@ def in_a_process(path: Path, model: str) -> Took:
     process.start()
     theirs.close()
     try:
-        result: Took = ours.recv()
+        result: CheckResult = ours.recv()
     finally:
         process.join()
     return result
@@ -120,7 +120,7 @@ def _judge(path: Path, model: str, pipe: Connection) -> None:
     read = time.perf_counter()
     verdict = judge(history, model, Options(timeout_s=TIMEOUT_S))
     judged = time.perf_counter()
-    pipe.send(Took(verdict.valid, read - began, judged - read, peak_mb(), verdict.method.partition(" ")[0]))
+    pipe.send(CheckResult(verdict.valid, read - began, judged - read, peak_mb(), verdict.method.partition(" ")[0]))
 
 
 def peak_mb() -> float:

@@ -71,7 +71,7 @@ class Listener(Actor):
     events: ClassVar = (Late,)
 
 
-class Holding(load.Nobody):
+class Holding(load.NoFaults):
     """Delays all messages by HELD_NS; the profile's own latency varies by under 0.02 ms."""
 
     def begin(self, control: Control, record: Callable[[Event], None]) -> None:

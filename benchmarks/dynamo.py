@@ -70,7 +70,7 @@ def store(duration_ns: int, **changes: object) -> Setup:
 def sim_ops_s() -> float:
     """Operations that the simulator carries out in a second of real time."""
     journal = Journal(None, host="bench", origin_ns=0)
-    loop = FastLoop(store(SIMULATED_NS), journal, load.Nobody())
+    loop = FastLoop(store(SIMULATED_NS), journal, load.NoFaults())
     for node in range(4):
         loop.start(node)
     began_s = time.perf_counter()
@@ -87,7 +87,7 @@ def ray_ops_s_and_bytes() -> tuple[float, float]:
     setup = store(RUN_S * SECOND, inside_region_rtt_ns=0, disk=DiskModel(fsync_ns=0))
     events = tuple(dict.fromkeys(event for spec in setup.actors for event in spec.kind.events))
     with tempfile.TemporaryDirectory() as folder:
-        run(setup, load.Nobody(), Path(folder), lambda _: None)
+        run(setup, load.NoFaults(), Path(folder), lambda _: None)
         journals = sorted((Path(folder) / "journal").glob("*.msgpack"))
         entries = [entry for journal in journals for entry in read_journal(journal, events)]
     done = sum(isinstance(entry.item, Return) for entry in entries)

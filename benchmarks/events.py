@@ -83,7 +83,7 @@ def figures(progress: Callable[[str], None], events: int = EVENTS) -> dict[str, 
     actors = ActorSpec(EventStore, EventStoreSettings(page=BATCH)), ActorSpec(Reader, ServiceSettings())
     topology = Topology(("lan",) * 2, 2, services={"events": (0,), "reader": (1,)})
     journal, before = Journal(None, host="bench", origin_ns=0), resident_bytes()
-    loop = started(load.setup("events", actors, servers=2, topology=topology), journal, load.Nobody())
+    loop = started(load.setup("events", actors, servers=2, topology=topology), journal, load.NoFaults())
     reader, results = loop.nodes[1].actor, dict[str, float]()
     assert isinstance(reader, Reader)
     for part in ("append", "load", "rebuild"):

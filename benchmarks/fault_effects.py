@@ -95,7 +95,7 @@ def silent(span: Span) -> float:
     return float(sum(b - a for a, b in pairwise(times) if b - a > SECOND / 2) / (span.end_ns - span.begin_ns))
 
 
-def deaf_one_way(span: Span) -> float:
+def one_way_loss(span: Span) -> float:
     """The loss rate from the node minus the loss rate to it."""
     return lost(span) - lost_to(span)
 
@@ -301,7 +301,7 @@ ALONE: tuple[Case, ...] = (
     Case("bandwidth", {"rate": 5_000.0, "buffer": 2_000}, "messages/s", messages_s, 23.0, 4.0),
     Case("flapping", {"time_ns": 200_000_000}, "share lost", lost, 0.5, 0.12),
     Case("swizzle_clog", {"time_ns": 300_000_000}, "share lost", lost, 0.5, 0.15),
-    Case("half_open", {}, "share lost out, less in", deaf_one_way, 1.0, 0.08),
+    Case("half_open", {}, "share lost out, less in", one_way_loss, 1.0, 0.08),
     Case("region_cut", {"region": []}, "share lost", lost, 1.0, 0.02),
     Case("pause", {}, "share silent", silent, 1.0, 0.02),
     Case("slow_cpu", {"time_ns": 30_000_000}, "handled/s", handled_s, 33.0, 6.0),

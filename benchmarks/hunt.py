@@ -38,7 +38,7 @@ LEAST_RUN_S = 0.005  # the least time to read a document and run it
 FIRST_SEED = 0
 
 
-class Caught(NamedTuple):
+class HuntResult(NamedTuple):
     """The result of the hunt for one mutant."""
 
     runs: int
@@ -119,9 +119,9 @@ def _hunt_mutant(task: MutantTask) -> tuple[Progress, float]:
     return progress, time.monotonic() - began_s
 
 
-def _caught(progress: Progress, search_s: float) -> Caught:
+def _caught(progress: Progress, search_s: float) -> HuntResult:
     runs = progress.found[0].seed - progress.first + 1 if progress.found else progress.done
-    return Caught(runs, search_s, bool(progress.found))
+    return HuntResult(runs, search_s, bool(progress.found))
 
 
 def _shrink_run(task: MutantTask) -> int | None:
@@ -135,7 +135,7 @@ def _shrink_run(task: MutantTask) -> int | None:
         return keep(target, attempt, runs=task.found.done, store=Path(store), shrink_runs=budget).faults_after
 
 
-def summed(caught: list[Caught]) -> dict[str, float]:
+def summed(caught: list[HuntResult]) -> dict[str, float]:
     """Aggregate the results of all mutants. A mutant that is not found counts as infinitely many runs."""
     to_find = [float(result.runs) if result.is_found else math.inf for result in caught]
     after = [result.faults_after for result in caught if result.faults_after is not None]
@@ -149,7 +149,7 @@ def summed(caught: list[Caught]) -> dict[str, float]:
     }
 
 
-def _line(system: str, name: str, caught: Caught) -> str:
+def _line(system: str, name: str, caught: HuntResult) -> str:
     found = "" if caught.is_found else "NOT FOUND in "
     faults = "" if caught.faults_after is None else f", {caught.faults_after} faults after shrinking"
     return f"{system} {name}: {found}{caught.runs:,} runs, {caught.search_s:.1f} s{faults}"

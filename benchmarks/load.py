@@ -109,7 +109,7 @@ class FirstLeads(Raft):
         return 1000 if first else self.settings.election_timeout_ns[1]
 
 
-class Nobody(Director):
+class NoFaults(Director):
     """A director that injects no faults."""
 
     watches: tuple[type[Event], ...] = ()

@@ -19,7 +19,7 @@ def cores_used(journal: list[Entry]) -> float:
 
 def answers_and_cores(setup: Setup, warm_up_s: int) -> tuple[list[tuple[int, load.Answered]], float]:
     """The timed reports of a run's `Window` client after the warm-up, and how many cores the hosts kept busy."""
-    _, journals = run_and_keep(setup, load.Nobody())
+    _, journals = run_and_keep(setup, load.NoFaults())
     later = [[entry for entry in journal if entry.time_ns >= warm_up_s * SECOND] for journal in journals]
     reports = [(e.time_ns, e.item) for journal in later for e in journal if isinstance(e.item, load.Answered)]
     return reports, sum(map(cores_used, later))

@@ -33,7 +33,7 @@ class Silent(Actor):
     handlers: ClassVar = {Request: on_request}
 
 
-class BareAsker(Actor):
+class BareClient(Actor):
     """Clients written as callbacks. All waits are equally long, so plain queues keep the due times in order."""
 
     def __init__(self, node: Node, settings: Settings) -> None:
@@ -100,7 +100,7 @@ class BareAsker(Actor):
     }
 
 
-def asking() -> Setup:
+def client_setup() -> Setup:
     """Silent servers under the `Client` that experiments use."""
     settings = ClientSettings(
         name="overload",
@@ -114,9 +114,9 @@ def asking() -> Setup:
     return _with(ActorSpec(Client, settings))
 
 
-def bare_asking() -> Setup:
+def bare_setup() -> Setup:
     """The same load from plain callbacks."""
-    return _with(ActorSpec(BareAsker, Settings()))
+    return _with(ActorSpec(BareClient, Settings()))
 
 
 def _with(clients: ActorSpec) -> Setup:

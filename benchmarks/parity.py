@@ -70,7 +70,7 @@ FILES: dict[str, dict[str, Any]] = {
 """The latency-bound experiments: their waits take tens of milliseconds. Each has more than 5,000 operations."""
 
 
-class Seen(NamedTuple):
+class RunResult(NamedTuple):
     """The values of one run that are compared between the fabrics."""
 
     p50_ms: float
@@ -117,21 +117,21 @@ def _latency_bound(
     return errors[0], errors[1]
 
 
-def _pair_text(sim: Seen, ray: Seen) -> str:
+def _pair_text(sim: RunResult, ray: RunResult) -> str:
     load_1m = f", load {os.getloadavg()[0]:.0f}{', machine too small' if ray.too_small else ''}"
     return (
         f"p50 {sim.p50_ms:.1f} | {ray.p50_ms:.1f} ms, p99 {sim.p99_ms:.1f} | {ray.p99_ms:.1f} ms (sim | ray){load_1m}"
     )
 
 
-def _run_once(name: str, fabric: str, store: Path, *, seed: int) -> Seen:
+def _run_once(name: str, fabric: str, store: Path, *, seed: int) -> RunResult:
     experiment = {"name": name, "duration": "10s", "warm_up": "2s", **FILES[name]}
     plan = plans_of_mapping(experiment, Changes(fabric=fabric, seed=seed)).plans[0]
     ended: Finished = execute(plan, store, group="parity", watch=lambda _: None)
     if ended.recording is None or ended.summary.failed:
         raise RuntimeError(f"{name} on {fabric}: {ended.summary.failed}")
     metrics = ended.summary.metrics
-    return Seen(
+    return RunResult(
         p50_ms=metrics["latency_p50_ms"],
         p99_ms=metrics["latency_p99_ms"],
         operations=len(ended.recording.history),
@@ -194,7 +194,7 @@ def _busy(window: int, **changes: object) -> Setup:
 
 def sim_commits(capacity: Capacity, window: int) -> Commits:
     """Measure commits on the simulator, with the machine's costs and cores."""
-    loop = FastLoop(_busy(window, machine=capacity.costs), Journal(None, host="parity", origin_ns=0), load.Nobody())
+    loop = FastLoop(_busy(window, machine=capacity.costs), Journal(None, host="parity", origin_ns=0), load.NoFaults())
     for node in range(4):
         loop.start(node)
     client: Any = loop.nodes[3].actor
@@ -244,12 +244,12 @@ def final_states(folder: Path) -> bool:
         duration_ns=8 * SECOND,
         record="inputs",
     )
-    loop = FastLoop(setup, Journal(None, host="parity", origin_ns=0), load.Nobody())
+    loop = FastLoop(setup, Journal(None, host="parity", origin_ns=0), load.NoFaults())
     for node in range(4):
         loop.start(node)
     loop.run_until(setup.duration_ns, lambda _: None)
     folder.mkdir()
-    run(setup, load.Nobody(), folder, lambda _: None)
+    run(setup, load.NoFaults(), folder, lambda _: None)
     real = FlightLoop(setup)
     real.run(merged(flights_of(folder)), None)
     both = [[_machine(side.nodes[node].actor) for node in range(3)] for side in (loop, real)]

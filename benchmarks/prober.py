@@ -14,7 +14,7 @@ from splitbrain.actors.settings import MS, Settings
 
 WITNESS: NodeId = 0  # never the target of a fault; exchanges messages with all other nodes
 PADDING = "-" * 200  # makes messages large enough for a limit on bandwidth to matter
-SAY_EVERY_NS = 20 * MS
+SEND_EVERY_NS = 20 * MS
 ANSWER_AFTER_NS = 200 * MS
 
 
@@ -100,7 +100,7 @@ class Prober(Actor):
 
     def on_say(self) -> None:
         """Send the next number, to the witness or from it."""
-        self.node.set_timer("say", SAY_EVERY_NS)
+        self.node.set_timer("say", SEND_EVERY_NS)
         self.said += 1
         now_ns, skipped = self.node.monotonic_ns(), self.node.fails("prober.say")
         for peer in self.node.peers if self.node.id == WITNESS else (WITNESS,):
@@ -120,7 +120,7 @@ class Prober(Actor):
 
     def on_save(self) -> None:
         """Save the next number as a fact, and append two items to a log in the same record."""
-        self.node.set_timer("save", SAY_EVERY_NS)
+        self.node.set_timer("save", SEND_EVERY_NS)
         self.saved += 1
         self.node.save(number=self.saved)
         self.node.append("numbers", [2 * self.saved - 1, 2 * self.saved])

@@ -99,7 +99,7 @@ def core_commits_s(**settings: Any) -> float:
 
 def sim_commits_s() -> float:
     """Commits per CPU second in the simulator, with latency model, digest and journal."""
-    loop = FastLoop(setup(WINDOW), Journal(None, host="bench", origin_ns=0), load.Nobody())
+    loop = FastLoop(setup(WINDOW), Journal(None, host="bench", origin_ns=0), load.NoFaults())
     for node in range(4):
         loop.start(node)
     loop.run_until(SECOND + SECOND // 10, lambda _: None)

@@ -126,7 +126,7 @@ def many_nodes() -> dict[str, float]:
     """The start-up time, processes included, and the memory of MANY_NODES nodes on 8 hosts."""
     actors = (ActorSpec(load.Ring, load.RingSettings(tokens=0)),) * MANY_NODES
     setup = load.setup("bench-nodes", actors, servers=MANY_NODES, duration_ns=SECOND, density=MANY_NODES // 8)
-    result, entries = run_and_read(setup, load.Nobody())
+    result, entries = run_and_read(setup, load.NoFaults())
     started = sum(isinstance(e.item, NodeStarted) for e in entries)
     return {"nodes": started, "nodes_start_s": result.start_s or 0.0, "nodes_memory_mb": result.memory_mb or 0.0}
 
@@ -140,5 +140,5 @@ def ring_messages_s() -> float:
         inside_region_rtt_ns=0,
         duration_ns=RUN_S * SECOND,
     )
-    result, _ = run_and_read(setup, load.Nobody())
+    result, _ = run_and_read(setup, load.NoFaults())
     return result.messages / RUN_S

@@ -19,7 +19,7 @@ import msgspec
 
 from splitbrain.benchmarks import load
 from splitbrain.benchmarks.sim import SLICES, sim_slice
-from splitbrain.benchmarks.store import ROOT, Took, children_s
+from splitbrain.benchmarks.store import ROOT, Times, children_s
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.spec.catalogue import CATALOG
@@ -51,10 +51,10 @@ SMALL_TRIES = 7
 HUNT_RUNS = 400
 
 
-class Ran(NamedTuple):
+class TimedRun(NamedTuple):
     """The time of one `splitbrain run`, and the counts from its summary."""
 
-    took: Took
+    took: Times
     messages: int
     operations: float
 
@@ -65,7 +65,7 @@ def figures(progress: Callable[[object], None]) -> dict[str, float]:
         folder = Path(name)
         big, loop_messages_s = _beside_the_loop(folder, progress)
         small = [_run(folder, SMALL).took for _ in range(SMALL_TRIES)]
-        start = Took(*map(min, zip(*small, strict=True)))
+        start = Times(*map(min, zip(*small, strict=True)))
         progress(f"a run of one operation: {start.clock_s * 1000:.0f} ms, {start.cpu_s * 1000:.0f} ms of CPU")
         hunt = _command(folder, "hunt", str(CATALOG / "hunt-raft.yaml"), f"--runs={HUNT_RUNS}", "--jobs=1")[0]
         progress(f"a hunt of {HUNT_RUNS} runs: {hunt.clock_s:.1f} s, {hunt.cpu_s:.1f} s of CPU")
@@ -83,9 +83,9 @@ def figures(progress: Callable[[object], None]) -> dict[str, float]:
     }
 
 
-def _beside_the_loop(folder: Path, progress: Callable[[object], None]) -> tuple[list[Ran], float]:
+def _beside_the_loop(folder: Path, progress: Callable[[object], None]) -> tuple[list[TimedRun], float]:
     """Time whole runs between slices of the bare loop. Returns the runs and the loop's best messages per second."""
-    runs: list[Ran] = []
+    runs: list[TimedRun] = []
     with Journal(folder / "loop.msgpack", host="bench", origin_ns=0) as journal:
         loop = sim_slice(load.raft(5, window=8), FastLoop, journal)
         best = _rate(loop)
@@ -108,19 +108,19 @@ def _rate(loop: Callable[[], int]) -> float:
     return best
 
 
-def _run(folder: Path, text: str) -> Ran:
+def _run(folder: Path, text: str) -> TimedRun:
     file = folder / "experiment.yaml"
     file.write_text(text)
     took, printed = _command(folder, "run", str(file), "--quiet")
     (summary,) = printed["runs"]
-    return Ran(took, summary["messages"], summary["metrics"]["operations"])
+    return TimedRun(took, summary["messages"], summary["metrics"]["operations"])
 
 
-def _command(folder: Path, *arguments: str) -> tuple[Took, Any]:
+def _command(folder: Path, *arguments: str) -> tuple[Times, Any]:
     """Run a command. Returns its times and the JSON that it prints. Raises CalledProcessError if it fails."""
     env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(folder / "runs")}
     began_s, used_s = time.perf_counter(), children_s()
     args = [sys.executable, "-m", "splitbrain", *arguments, "--json"]
     done = subprocess.run(args, env=env, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=True)
-    took = Took(time.perf_counter() - began_s, children_s() - used_s)
+    took = Times(time.perf_counter() - began_s, children_s() - used_s)
     return took, msgspec.json.decode(done.stdout)

@@ -77,7 +77,7 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
     relays = {"flows": ActorSpec(Relay, ServiceSettings()), "callbacks": ActorSpec(BareRelay, Settings())}
     relay_rates = _measured("relay", {name: relayed(relay) for name, relay in relays.items()}, progress)
     overload_rates = _measured(
-        "overload", {"clients": overload.asking(), "callbacks": overload.bare_asking()}, progress
+        "overload", {"clients": overload.client_setup(), "callbacks": overload.bare_setup()}, progress
     )
     return {
         "flow_messages_s": relay_rates["flows"].best(),

@@ -88,19 +88,19 @@ def shrunk_case(swarm: Swarm, system: str, mutant: str, first: int = 1) -> Case 
     for seed in count(first):
         if time.monotonic() > until_s:
             return None
-        failing = condemned(swarm, system, mutant, seed)
+        failing = failing_document(swarm, system, mutant, seed)
         if failing is not None:
             document, violation = failing
             return Case(mutant, seed, shrink(document, violation=violation, budget_runs=GOAL_RUNS))
     return None
 
 
-def condemned(swarm: Swarm, system: str, mutant: str, seed: int) -> tuple[dict[str, Any], str] | None:
+def failing_document(swarm: Swarm, system: str, mutant: str, seed: int) -> tuple[dict[str, Any], str] | None:
     """A seed's document with explicit steps, and the checker that catches the mutant in it.
 
     None if the mutant passes, if the correct code fails too, or if fewer than FAULTS faults are injected.
     """
-    document = crowded(swarm, seed)
+    document = with_many_faults(swarm, seed)
     judges = judges_of(system, mutant)
     if not judges & try_document(document, with_digest=False).violated:
         return None
@@ -113,7 +113,7 @@ def condemned(swarm: Swarm, system: str, mutant: str, seed: int) -> tuple[dict[s
     return document, min(broken)
 
 
-def crowded(swarm: Swarm, seed: int) -> dict[str, Any]:
+def with_many_faults(swarm: Swarm, seed: int) -> dict[str, Any]:
     """A seed's document, with its schedule replaced by those of other seeds, concatenated up to DRAWN steps."""
     document = draw_document(swarm, seed)
     recovery_ns = swarm.spaces[0].calm_ns
@@ -123,14 +123,14 @@ def crowded(swarm: Swarm, seed: int) -> dict[str, Any]:
     for number in count():
         drawn = draw_document(swarm, 1_000 * seed + number)
         if len(drawn["chaos"]) >= BUSY and node_count(drawn) == node_count(document):
-            steps += later(drawn["chaos"], phases * safety_ns, safety_ns)
+            steps += shifted(drawn["chaos"], phases * safety_ns, safety_ns)
             phases += 1
         if len(steps) >= DRAWN:
             return {**document, "chaos": steps, "duration": duration_text(phases * safety_ns + recovery_ns)}
     raise AssertionError("there is no last seed")
 
 
-def later(steps: list[dict[str, Any]], by_ns: int, safety_ns: int) -> Iterator[dict[str, Any]]:
+def shifted(steps: list[dict[str, Any]], by_ns: int, safety_ns: int) -> Iterator[dict[str, Any]]:
     """Shift the steps of a safety phase in time, leaving out triggered steps and those of the recovery phase."""
     for step in steps:
         if "at" in step and duration_ns(step["at"]) < safety_ns:

@@ -138,7 +138,7 @@ def side_by_side(name: str, slices: dict[str, Slice], progress: Callable[[str], 
 
 def sim_slice(setup: Setup, kind: type[SimLoop], journal: Journal) -> Slice:
     """Warm up a simulator, and return the function that runs one slice of it."""
-    loop = kind(setup, journal, load.Nobody())
+    loop = kind(setup, journal, load.NoFaults())
     for node in range(len(setup.actors)):
         loop.start(node)
     loop.run_until(WARM_NS, lambda _: None)

@@ -61,7 +61,7 @@ def scale(progress: Callable[[str], None]) -> dict[str, float]:
     return results | long_runs.figures(progress)
 
 
-class Listener(load.Nobody):
+class Listener(load.NoFaults):
     """Collects the nodes that the rumour has reached."""
 
     watches = (Heard,)
@@ -102,7 +102,7 @@ def spread_rumour(nodes: int) -> Spread:
 def ring_us_message(pending: int) -> float:
     """The CPU time per message, in us, of a ring of 10 nodes with `pending` messages in flight."""
     setup = load.ring(10, tokens=pending // 10)
-    loop = started(setup, Journal(None, host="bench", origin_ns=0), load.Nobody())
+    loop = started(setup, Journal(None, host="bench", origin_ns=0), load.NoFaults())
     loop.run_until(1_000_000, lambda _: None)
     return us_a_message(loop, max(10_000, 10**9 // pending))
 
@@ -115,7 +115,7 @@ def us_a_message(loop: FastLoop, step_ns: int) -> float:
     return (time.process_time() - began_s) * 1e6 / (loop.delivered - before)
 
 
-def started(setup: Setup, journal: Journal, director: load.Nobody) -> FastLoop:
+def started(setup: Setup, journal: Journal, director: load.NoFaults) -> FastLoop:
     """A simulator whose nodes have started."""
     loop = FastLoop(setup, journal, director)
     for node in range(len(setup.actors)):

@@ -92,14 +92,14 @@ def fill(store: Path, runs: int) -> None:
         (path / LOCK).touch()
 
 
-class Took(NamedTuple):
+class Times(NamedTuple):
     """The wall time and CPU time of a command."""
 
     clock_s: float
     cpu_s: float
 
 
-def least_times(command: Sequence[str], store: Path, *, before: Path | None = None) -> Took:
+def least_times(command: Sequence[str], store: Path, *, before: Path | None = None) -> Times:
     """The shortest times of a command; the file `before` is deleted before each try."""
     took = []
     env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(store)}
@@ -109,8 +109,8 @@ def least_times(command: Sequence[str], store: Path, *, before: Path | None = No
             before.unlink(missing_ok=True)
         began, used = time.perf_counter(), children_s()
         subprocess.run(args, env=env, cwd=store.parent, stdout=subprocess.DEVNULL, check=True)
-        took.append(Took(time.perf_counter() - began, children_s() - used))
-    return Took(*map(min, zip(*took, strict=True)))
+        took.append(Times(time.perf_counter() - began, children_s() - used))
+    return Times(*map(min, zip(*took, strict=True)))
 
 
 def children_s() -> float:

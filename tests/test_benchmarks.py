@@ -21,7 +21,7 @@ def test_a_rumour_reaches_everyone() -> None:
 
 
 def test_a_window_of_writes_is_answered() -> None:
-    loop = sim_scale.started(load.raft(3, window=4), sim_scale.Journal(None, host="t", origin_ns=0), load.Nobody())
+    loop = sim_scale.started(load.raft(3, window=4), sim_scale.Journal(None, host="t", origin_ns=0), load.NoFaults())
     loop.run_until(1_500_000_000, lambda _: None)
     assert loop.nodes[3].actor.serial > 100
 
@@ -29,7 +29,7 @@ def test_a_window_of_writes_is_answered() -> None:
 def test_writes_to_many_groups_are_answered() -> None:
     servers = (ActorSpec(MultiRaft, MultiRaftSettings(groups=10)),) * 3
     setup = load.setup("t", (*servers, ActorSpec(groups.Spread, load.WindowSettings(window=4))), servers=3)
-    loop = sim_scale.started(setup, sim_scale.Journal(None, host="t", origin_ns=0), load.Nobody())
+    loop = sim_scale.started(setup, sim_scale.Journal(None, host="t", origin_ns=0), load.NoFaults())
     loop.run_until(1_500_000_000, lambda _: None)
     assert loop.nodes[3].actor.answers > 100
 
@@ -60,7 +60,7 @@ def counting(setup: Setup, counts: Counter[type]) -> Setup:
 def test_the_bare_loop_that_a_raft_is_held_against_handles_the_same_mix_of_messages() -> None:
     """Else a ratio of messages a second would compare different work."""
     setup, in_sim, in_bare = load.raft(5, window=8), Counter[type](), Counter[type]()
-    sim = sim_scale.started(counting(setup, in_sim), sim_scale.Journal(None, host="t", origin_ns=0), load.Nobody())
+    sim = sim_scale.started(counting(setup, in_sim), sim_scale.Journal(None, host="t", origin_ns=0), load.NoFaults())
     sim.run_until(1_200_000_000, lambda _: None)
     UnevenLoop(counting(setup, in_bare)).run(sim.delivered)
     shares = [found[AppendEntries] / found.total() for found in (in_sim, in_bare)]
@@ -69,8 +69,8 @@ def test_the_bare_loop_that_a_raft_is_held_against_handles_the_same_mix_of_messa
 
 def test_an_overload_sends_as_much_by_bare_callbacks() -> None:
     sent = []
-    for setup in (overload.asking(), overload.bare_asking()):
-        loop = sim_scale.started(setup, sim_scale.Journal(None, host="t", origin_ns=0), load.Nobody())
+    for setup in (overload.client_setup(), overload.bare_setup()):
+        loop = sim_scale.started(setup, sim_scale.Journal(None, host="t", origin_ns=0), load.NoFaults())
         loop.run_until(4_000_000_000, lambda _: None)
         sent.append(loop.sent)
     assert sent[0] > 4000

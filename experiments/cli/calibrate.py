@@ -27,7 +27,7 @@ def calibrate(file: Path) -> Answer:
     """
     if file.is_dir() or not file.absolute().parent.is_dir():
         raise BadRequest(f"{file} can't be written: name a file in an existing folder")
-    from splitbrain.benchmarks.calibration import as_figures, measure
+    from splitbrain.benchmarks.calibration import measure, times_by_name
 
     stderr = console(sys.stderr)
     capacity = measure(lambda line: stderr.print(line, soft_wrap=True), file.absolute().parent)
@@ -36,7 +36,7 @@ def calibrate(file: Path) -> Answer:
 
     def view(out: Console) -> None:
         table = plain_table("cost", "ns", right=1)
-        for name, value in as_figures(capacity).items():
+        for name, value in times_by_name(capacity).items():
             table.add_row(name, f"{value:,.2f}" if name.endswith("byte") else f"{value:,}")
         out.print(table)
         out.print(f"{capacity.machine}; written to {file}", soft_wrap=True)

@@ -66,7 +66,7 @@ def test_all_loops_give_one_digest_one_journal_and_one_count(first: int, kind: t
 @pytest.mark.parametrize("fast", FAST)
 def test_a_digest_does_not_depend_on_how_often_a_loop_is_stopped_on_its_way(fast: type[SimLoop]) -> None:
     def in_steps(kind: type[SimLoop], step_ns: int) -> str:
-        loop = kind(load.ring(5), Journal(None, host="sim", origin_ns=0), load.Nobody())
+        loop = kind(load.ring(5), Journal(None, host="sim", origin_ns=0), load.NoFaults())
         for node in range(5):
             loop.start(node)
         while loop.now_ns < 300_000_000:

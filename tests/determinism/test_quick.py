@@ -43,7 +43,7 @@ def ran(kind: type[Raft], steps: Any, **settings: Any) -> str:
         for spec in setup.actors
     )
     loop_kind = type("Loop", (FastLoop,), {"quick_steps": steps})
-    loop = loop_kind(replace(setup, actors=actors), Journal(None, host="sim", origin_ns=0), load.Nobody())
+    loop = loop_kind(replace(setup, actors=actors), Journal(None, host="sim", origin_ns=0), load.NoFaults())
     for node in range(len(actors)):
         loop.start(node)
     loop.run_until(END_NS, lambda _: None)

@@ -58,7 +58,7 @@ def ran(kind: type[Client], steps: Any, system: type[Raft] = Raft) -> str:
     ]
     loop_kind = type("Loop", (FastLoop,), {"quick_steps": steps})
     setup = load.setup("clients", (*servers, *pools), servers=3)
-    loop = loop_kind(setup, Journal(None, host="sim", origin_ns=0), load.Nobody())
+    loop = loop_kind(setup, Journal(None, host="sim", origin_ns=0), load.NoFaults())
     for node in range(len(setup.actors)):
         loop.start(node)
     loop.run_until(END_NS, lambda _: None)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.benchmarks.hunt import CATALOG, HUNTED, Caught, summed
+from splitbrain.benchmarks.hunt import CATALOG, HUNTED, HuntResult, summed
 from splitbrain.chaos.zoo import huntable
 from splitbrain.experiments.hunt.hunting import quarry_of
 from splitbrain.experiments.hunt.search import Effort, Progress, search
@@ -52,7 +52,7 @@ def test_every_mutant_is_found_from_any_start(system: str, mutant: str) -> None:
 
 
 def test_one_that_is_not_found_counts_as_endless() -> None:
-    caught = [Caught(3, 1.0, True, 2), Caught(5, 1.0, True, 4), Caught(90, 8.0, False)]
+    caught = [HuntResult(3, 1.0, True, 2), HuntResult(5, 1.0, True, 4), HuntResult(90, 8.0, False)]
     figures = summed(caught)
     assert (figures["mutants"], figures["found"]) == (3, 2)
     assert (figures["runs_to_find_median"], figures["runs_to_find_worst"]) == (5, float("inf"))
