@@ -29,7 +29,7 @@ from splitbrain.cluster.live.reaper import MARK, dismiss, set_guardian
 from splitbrain.cluster.live.socket import LOOPBACK
 
 OUR_PACKAGE = str(Path(__file__).parents[2])
-"""The package that is sent to a joined cluster: its workers run this code, whatever is installed there."""
+"""The package that is uploaded to a joined cluster, so that its workers run this code and not an installed copy."""
 JOB = "RAY_JOB_CONFIG_JSON_ENV_VAR"  # set by `ray job submit` for the driver that it starts
 
 KNOCK_TIMEOUT_S = 5.0
@@ -37,17 +37,17 @@ PERHAPS_A_TOKEN = (
     "if it asks for a token, set RAY_AUTH_MODE=token here, and RAY_AUTH_TOKEN_PATH to the token's file; "
     "if not, RAY_AUTH_MODE=disabled"
 )
-"""Ray itself writes this only to its own log, until it gives up after 20 s."""
+"""A hint for a failed join: Ray reports a wrong token only in its log, until it gives up after 20 s."""
 LONGEST_TEMPORARY_FOLDER = 23  # characters
 OBJECT_STORE_BYTES = 100 * 1024 * 1024  # Ray's minimum is 75 MB; nothing large goes through it
 
 
-HERE, AUTO = "local", "auto"  # Ray's own words
+HERE, AUTO = "local", "auto"  # special addresses of `ray.init`
 
 
 @contextlib.contextmanager
 def ray_cluster(address: str | None) -> Iterator[None]:
-    """Ray, for the time of the context. One that was running before stays.
+    """Provide Ray for the duration of the context. If Ray is already initialised, it is used and left running.
 
     Args:
         address: of a running cluster; None, or "local", starts one on this machine.
@@ -69,10 +69,10 @@ def _joined(address: str) -> Iterator[None]:
     try:
         if address == AUTO:
             address = _automatic_address()
-        _knock(address)
+        _probe_address(address)
         ip = {"_node_ip_address": LOOPBACK} if address.startswith((LOOPBACK, "localhost")) else {}
-        with _our_code() as what:
-            _init(address=address, runtime_env=what, **ip)
+        with _runtime_env() as runtime_env:
+            _init(address=address, runtime_env=runtime_env, **ip)
     except Exception as error:
         token = "" if isinstance(error, OSError) else f"{PERHAPS_A_TOKEN}; "
         raise FabricError(
@@ -86,19 +86,19 @@ def _joined(address: str) -> Iterator[None]:
 
 
 def _automatic_address() -> str:
-    """RAY_ADDRESS, or that of Ray's last cluster, which may be gone. "auto" if only `ray.init` can resolve it."""
+    """RAY_ADDRESS, or that of Ray's last cluster, which may be gone; "auto" if only `ray.init` can resolve it."""
     if (resolve := private("services.get_ray_address_from_environment")) is not None:
-        with contextlib.suppress(TypeError):  # it has other parameters
+        with contextlib.suppress(TypeError):  # this version of Ray has another signature
             return str(resolve(AUTO, None))
     return os.environ.get("RAY_ADDRESS") or AUTO
 
 
 @contextlib.contextmanager
-def _our_code() -> Iterator[dict[str, Any]]:
-    """The runtime environment by which a cluster's workers run this process's code.
+def _runtime_env() -> Iterator[dict[str, Any]]:
+    """Yield the runtime environment that makes a cluster's workers run this process's code.
 
-    Where a driver names no working folder, workers first look for modules in a folder of the same path as the
-    driver's: it may hold another version. So name an empty one, unless this is a job, which has its own.
+    Without a `working_dir`, workers first look for modules at the path of the driver's working directory, which on
+    their machine may hold another version. So pass an empty one, unless this is a Ray job that already has one.
     """
     job = json.loads(os.environ.get(JOB, "{}"))
     if (job.get("runtime_env") or {}).get("working_dir"):
@@ -110,8 +110,8 @@ def _our_code() -> Iterator[dict[str, Any]]:
 
 @contextlib.contextmanager
 def _started_here() -> Iterator[None]:
-    """A Ray of our own, all of whose processes end with this one, however it ends."""
-    _refuse_half_a_telemetry()
+    """Start a local Ray, all of whose processes end with this process, even if it is killed."""
+    _refuse_partial_telemetry()
     _provide_token()
     mark = secrets.token_hex(4)
     folder = _short_temporary_folder() / f"sb-{mark}"
@@ -128,7 +128,7 @@ def _started_here() -> Iterator[None]:
                     num_cpus=cores(),
                     object_store_memory=OBJECT_STORE_BYTES,
                     _node_ip_address=LOOPBACK,
-                    _temp_dir=str(folder / "r"),  # Ray opens its own folder to all users
+                    _temp_dir=str(folder / "r"),  # a subfolder, since Ray makes it accessible to all users
                 )
         except (RayNotStarted, OSError) as error:
             raise FabricError(
@@ -138,16 +138,16 @@ def _started_here() -> Iterator[None]:
         yield
 
 
-def _refuse_half_a_telemetry() -> None:
-    """Refuse an `opentelemetry` package without its API: Ray's agent takes it for the whole, and dies.
+def _refuse_partial_telemetry() -> None:
+    """Refuse an `opentelemetry` package that lacks its API: Ray's agent assumes that it is complete, and crashes.
 
-    Ray itself would report after half a minute that something was overloaded.
+    Ray itself would only report, after half a minute, that something was overloaded.
     """
     try:
-        half = find_spec("opentelemetry") is not None and find_spec("opentelemetry.metrics") is None
+        is_partial = find_spec("opentelemetry") is not None and find_spec("opentelemetry.metrics") is None
     except ModuleNotFoundError:
         return  # not installed at all: Ray's agent goes on without it
-    if half:
+    if is_partial:
         raise FabricError(
             "Ray can't start here: a part of OpenTelemetry is installed without its API, on which Ray's agent "
             "dies; pip install opentelemetry-api"
@@ -157,7 +157,7 @@ def _refuse_half_a_telemetry() -> None:
 def _provide_token() -> None:
     """Give Ray a token unless the user has one: else Ray would write one to ~/.ray, which may be read-only.
 
-    The variable stays set. Ray reads its token once in a process, so a Ray that is started later needs the same one.
+    The variable stays set. Ray reads its token once per process, so a Ray that is started later needs the same one.
     """
     file = os.path.expanduser("~/.ray/auth_token")
     has_file = os.access(file, os.R_OK) and os.path.getsize(file) > 0
@@ -166,14 +166,14 @@ def _provide_token() -> None:
 
 
 def _short_temporary_folder() -> Path:
-    """Ray's Unix sockets lie some 65 characters below its folder, and their paths may have 107."""
+    """A folder with a short path: Ray's Unix sockets add some 65 characters, and a socket's path may have only 107."""
     usual = Path(tempfile.gettempdir())
     return usual if len(str(usual)) <= LONGEST_TEMPORARY_FOLDER else Path("/tmp")
 
 
 STARTS = 3
 TOO_SLOW = "timed out during startup"
-"""What Ray says if its own processes took too long: see `PatientTime`. A busy machine may manage the next time."""
+"""Ray's error if its processes took too long to start; see `PatientTime`. On a busy machine a retry may succeed."""
 
 
 class RayNotStarted(Exception):
@@ -181,16 +181,16 @@ class RayNotStarted(Exception):
 
 
 class PatientTime:
-    """The module `time` for Ray's start, which gives up after 30 s, a limit that can't be set.
+    """Replaces the module `time` while Ray starts, since Ray gives up after 30 s and that limit can't be configured.
 
-    On a busy machine its clock runs slower, so that the start is not given up just before it succeeds.
+    This clock runs slower on a busy machine, so that Ray does not give up just before it would succeed.
     """
 
     def __init__(self) -> None:
         self._slower = patient(1.0)
 
     def monotonic(self) -> float:
-        """Seconds, for the difference of two calls."""
+        """Seconds; only differences are meaningful."""
         return time.monotonic() / self._slower
 
     def __getattr__(self, name: str) -> Any:
@@ -199,7 +199,7 @@ class PatientTime:
 
 @contextlib.contextmanager
 def more_time() -> Iterator[None]:
-    """Have Ray be patient with processes that are started within the context; see `PatientTime`."""
+    """Extend Ray's start-up timeout within the context; see `PatientTime`."""
     with replaced(private("node"), "time", PatientTime()):
         yield
 
@@ -207,22 +207,22 @@ def more_time() -> Iterator[None]:
 def _init(**options: Any) -> None:
     os.environ.setdefault("RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO", "0")
     os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
-    ours = signal.getsignal(signal.SIGTERM)
-    for left in reversed(range(STARTS)):
+    handler = signal.getsignal(signal.SIGTERM)
+    for retries_left in reversed(range(STARTS)):
         try:
-            with more_time(), contextlib.redirect_stdout(io.StringIO()):  # standard output is the command's own
+            with more_time(), contextlib.redirect_stdout(io.StringIO()):  # standard output belongs to the command
                 ray.init(logging_level=logging.ERROR, log_to_driver=False, **options)
             break
         except Exception as error:
-            if not left or TOO_SLOW not in str(error):
+            if not retries_left or TOO_SLOW not in str(error):
                 raise RayNotStarted(last_line(error)) from error
             _shut_down()
-    if callable(ours) and threading.current_thread() is threading.main_thread():
-        signal.signal(signal.SIGTERM, ours)  # Ray has set its own, which ends the process at once
+    if callable(handler) and threading.current_thread() is threading.main_thread():
+        signal.signal(signal.SIGTERM, handler)  # Ray has installed a handler that ends the process at once
 
 
 def _quiet() -> contextlib.AbstractContextManager[object]:
-    """Keep Ray from printing to standard output that a worker has died: the run's notes have it."""
+    """Stop Ray from printing the death of a worker to standard output; the run's notes report it."""
     return replaced(private("worker"), "print_to_stdstream", lambda *_, **__: None)
 
 
@@ -232,8 +232,8 @@ def _shut_down() -> None:
 
 
 AS_ANY_PROCESS = {"RAY_worker_niceness": "0"}
-"""Ray lets its workers yield to all other processes (a niceness of 15), which suits tasks that crunch numbers. Hosts
-must be punctual: beside one busy process they had a thirtieth of its processor.
+"""Run workers at normal priority. Ray's default niceness of 15 suits batch tasks, but hosts need low latency: next to
+one busy process they got a thirtieth of its CPU time.
 """
 
 KEEP_TO_LOOPBACK = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
@@ -247,7 +247,7 @@ was imported, so `_on_loopback` sets the value in Ray's module as well.
 
 @contextlib.contextmanager
 def _on_loopback() -> Iterator[None]:
-    """Apply `KEEP_TO_LOOPBACK` to a Ray that is started within the context.
+    """Apply `KEEP_TO_LOOPBACK` to a Ray instance started within the context.
 
     Raises: FabricError if this Ray lacks the switch, or ignores it.
     """
@@ -282,8 +282,8 @@ def last_line(error: BaseException) -> str:
     return lines[-1].rstrip(".") if lines else type(error).__name__
 
 
-def _knock(address: str) -> None:
-    """Raise OSError if nothing listens at HOST:PORT: Ray would try for minutes, silently."""
+def _probe_address(address: str) -> None:
+    """Raise OSError if nothing listens at HOST:PORT: Ray would retry silently for minutes."""
     host, _, port = address.removeprefix("ray://").rpartition(":")
     if host and port.isdecimal():
         socket.create_connection((host.strip("[]"), int(port)), timeout=KNOCK_TIMEOUT_S).close()

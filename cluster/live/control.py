@@ -1,4 +1,4 @@
-"""The levers on real hosts: each becomes calls to the fleet."""
+"""The fault primitives of the Ray fabric, implemented as calls to the fleet."""
 
 from collections.abc import Callable
 
@@ -13,7 +13,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class LiveControl(Control):
-    """The levers of the Ray fabric."""
+    """Applies faults to real host processes."""
 
     def __init__(
         self, setup: Setup, fleet: Fleet, *, publish: Callable[[NodeId, Event], None], clock: Callable[[], int]
@@ -38,7 +38,7 @@ class LiveControl(Control):
         return node in self._starting and not self._fleet.is_out_of_reach(self._fleet.slot_of[node])
 
     def await_start(self) -> None:
-        """Note that all nodes are starting, until their hosts have begun: on a busy machine some are late."""
+        """Mark all nodes as starting until their hosts report them up: on a busy machine some hosts are late."""
         nodes = tuple(range(len(self.topology.regions)))
         self._starting.update(nodes)
         self._fleet.in_lanes(nodes, self._await_start, wait=False)
@@ -60,9 +60,9 @@ class LiveControl(Control):
         self._fleet.send_to_hosts_of(nodes, "deliver", nodes, message)
 
     def _stop(self, slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
-        """Drop nodes in their host's loop; if they are the last ones there, kill the host's process."""
+        """Crash nodes inside their host's loop; if no others run there, kill the host's process instead."""
         if slot.actor is None:
-            return  # it is gone for good
+            return  # the host is permanently lost
         if slot.up - set(nodes):
             slot.up.difference_update(nodes)
             self._fleet.send_to(slot, "crash_nodes", nodes)
@@ -91,18 +91,18 @@ class LiveControl(Control):
         elif not slot.lost:
             self._fleet.revive(slot, nodes, self.prepare)
         else:
-            return  # it is gone for good
+            return  # the host is permanently lost
         paused = tuple(node for node in nodes if self.is_paused(node))
         if paused:
             slot.call("pause", paused)
 
     def prepare(self, slot: HostSlot) -> None:
-        """Send a host's new process the faults in force, before it starts nodes."""
+        """Send a host's new process the active faults, before it starts nodes."""
         nodes = slot.place.nodes
         slot.call("apply_rules", self.rules())
         slot.call("change_impairments", {node: self.impairments(node) for node in nodes})
         slot.call("damage", self._damages_of(nodes))
 
     def _damages_of(self, nodes: tuple[NodeId, ...]) -> dict[NodeId, Damage]:
-        found = {node: self.take_damage(node) for node in nodes}
-        return {node: damage for node, damage in found.items() if damage is not None}
+        damages = {node: self.take_damage(node) for node in nodes}
+        return {node: damage for node, damage in damages.items() if damage is not None}

@@ -1,6 +1,6 @@
-"""The conductor: the Ray actor that leads a run from start to end, with the chaos controller beside it.
+"""The coordinator: the Ray actor that drives a run from start to end, and runs its director (the chaos controller).
 
-It holds all handles of the run's hosts: when it ends, they end.
+It owns the handles of all host actors, so they end when it does.
 """
 
 import threading
@@ -30,24 +30,24 @@ from splitbrain.cluster.live.placement import survey
 from splitbrain.cluster.live.socket import Inbox, Waker, new_keys
 from splitbrain.cluster.own_class import frame_in_own
 
-HEAD_START_NS = 150_000_000  # between "all hosts are ready" and the run's first moment
+HEAD_START_NS = 150_000_000  # from "all hosts are ready" to the start of the run
 MEASURE_CLOCKS_EVERY_NS = 5_000_000_000
 COPIES_TIMEOUT_S = 5.0
-LOOK_EVERY_NS = 100_000_000  # for hosts that ended unasked
+LOOK_EVERY_NS = 100_000_000  # how often to check for hosts that exited unexpectedly
 
 
 class Finish(NamedTuple):
-    """The conductor's final report."""
+    """The coordinator's final report."""
 
-    messages: int  # delivered; of killed hosts without their last second
-    start_s: float  # from the first process's start to the run's first moment
+    messages: int  # delivered; excludes the last second of each killed host
+    start_s: float  # from launching the first host to the start of the run
     memory_mb: float  # of all hosts
     lag_p99_ns: int  # of the slowest host
     notes: tuple[str, ...]
 
 
 class RunCoordinator:
-    """Runs a setup on hosts of its own."""
+    """Starts the hosts of a setup and drives the run."""
 
     def __init__(self, what: Payload, folder: Path, *, apart: bool) -> None:
         setup: Setup
@@ -77,11 +77,11 @@ class RunCoordinator:
         self._hosts = list(self._fleet.slots.values())
         self._control = LiveControl(setup, self._fleet, publish=self._publish, clock=self._now_ns)
         self._losses = Losses(setup, self._fleet, self._control, self._publish)
-        self._lock = threading.RLock()  # over the journal, the counter and the director
+        self._lock = threading.RLock()  # guards the journal, the counter and the director
         self._over = threading.Event()
         self._stop_early = False
         self._delivered = 0  # messages, as far as hosts have reported
-        self._copies: dict[Path, int] = {}  # bytes of the files that hosts elsewhere have sent
+        self._copies: dict[Path, int] = {}  # bytes received so far of each file that a remote host copies here
         self._clock_ns = 0  # when to measure the clocks of other machines next
         union: Any = event_union([event for spec in setup.actors for event in spec.kind.events])
         self._decode = msgspec.msgpack.Decoder(list[tuple[int, int, union]]).decode
@@ -93,7 +93,7 @@ class RunCoordinator:
         return len(self._hosts)
 
     def prepare(self, patience_s: float) -> None:
-        """Start all hosts and make them known to each other. `patience_s`: how long one may take to start."""
+        """Start all hosts and connect them to each other. `patience_s`: the timeout for starting a host."""
         self._prepare_ns = time.monotonic_ns()
         self._fleet.patience_s = patience_s
         self._fleet.start()
@@ -104,10 +104,10 @@ class RunCoordinator:
         path = self._folder / "journal" / "conductor.msgpack"
         self._journal = Journal(path, host="conductor", origin_ns=self.origin_ns)
         self._control.await_start()
-        threading.Thread(target=self._conduct, name="conduct", daemon=True).start()
+        threading.Thread(target=self._drive, name="coordinator", daemon=True).start()
 
     def progress(self) -> tuple[Progress, bool, str | None]:
-        """How far the run is, whether it is over, and why if it failed."""
+        """The run's progress, whether it is over, and the reason if it failed."""
         with self._lock:
             progress = with_word(self._tally.progress(max(0, self._now_ns())), self._director)
         return progress, self._over.is_set(), self._fleet.failure
@@ -131,7 +131,7 @@ class RunCoordinator:
         )
 
     def _await_copies(self, endings: dict[str, Ending]) -> None:
-        """Receive what hosts elsewhere have still to send: their journals are removed with them."""
+        """Receive the rest of the remote hosts' files, since the originals are deleted when those hosts end."""
         deadline_s = time.monotonic() + patient(COPIES_TIMEOUT_S)
         while True:
             self._observe()
@@ -148,14 +148,14 @@ class RunCoordinator:
                 return
             self._waker.wait(self._inbox, 0.1)
 
-    def _file(self, host: str, life: int, kind: int) -> Path:
-        """The copy of a file that one of a host's processes writes."""
+    def _file(self, host: str, incarnation: int, kind: int) -> Path:
+        """The path of the local copy of a file that one of a host's processes writes."""
         folder, suffix = COPIED[kind]
-        return self._folder / folder / f"{host}-{life}{suffix}"
+        return self._folder / folder / f"{host}-{incarnation}{suffix}"
 
     # the run
 
-    def _conduct(self) -> None:
+    def _drive(self) -> None:
         try:
             self._director.begin(self._control, lambda event: self._publish(NOBODY, event))
             self._run_until(self.setup.duration_ns)
@@ -172,7 +172,7 @@ class RunCoordinator:
 
     def _run_until(self, end_ns: int) -> None:
         """Run up to a time, or until the director ends the run."""
-        look_ns = 0
+        next_check_ns = 0
         while (now_ns := self._now_ns()) < end_ns and not self._stop_early and self._fleet.failure is None:
             self._observe()
             due_ns = self._director.due_ns()
@@ -180,31 +180,31 @@ class RunCoordinator:
                 self._director.advance(now_ns)
                 if self._director.over:
                     return
-            if now_ns >= look_ns:
+            if now_ns >= next_check_ns:
                 self._losses.look()
                 if now_ns >= self._clock_ns:
                     self._measure_clocks()
-                look_ns = now_ns + LOOK_EVERY_NS
-            until_ns = min(end_ns, look_ns, end_ns if due_ns is None else due_ns)
+                next_check_ns = now_ns + LOOK_EVERY_NS
+            until_ns = min(end_ns, next_check_ns, end_ns if due_ns is None else due_ns)
             self._waker.wait(self._inbox, max(0.0, (until_ns - self._now_ns()) / 1e9))
 
     def _observe(self) -> None:
-        """Receive the events that hosts have journalled since; the director gets no late ones of a dead process."""
-        while (copy := self._inbox.receive()) is not None:
-            number, life, kind = COPY_HEADER.unpack_from(copy)
-            slot, content = self._hosts[number], memoryview(copy)[COPY_HEADER.size :]
+        """Receive the events and file chunks that hosts have sent. Late events of a dead process are dropped."""
+        while (frame := self._inbox.receive()) is not None:
+            number, incarnation, kind = COPY_HEADER.unpack_from(frame)
+            slot, content = self._hosts[number], memoryview(frame)[COPY_HEADER.size :]
             if kind in COPIED:
-                self._keep_copy(self._file(slot.name, life, kind), content)
+                self._keep_copy(self._file(slot.name, incarnation, kind), content)
                 continue
-            lives = slot.life == life and slot.actor is not None
+            is_current = slot.life == incarnation and slot.actor is not None
             for time_ns, node, event in self._decode(content):
                 if isinstance(event, Traffic):
                     self._delivered += event.delivered
-                if lives:
+                if is_current:
                     self._observe_event(self._fleet.since_start_ns(slot, time_ns), node, event)
 
     def _keep_copy(self, path: Path, content: memoryview) -> None:
-        """Append to a file of a host on another machine, byte for byte."""
+        """Append a chunk to the local copy of a remote host's file."""
         path.parent.mkdir(exist_ok=True)
         with path.open("ab") as file:
             file.write(content)
@@ -216,7 +216,7 @@ class RunCoordinator:
         self._clock_ns = self._now_ns() + MEASURE_CLOCKS_EVERY_NS
 
     def _publish(self, node: NodeId, event: Event, at_ns: int | None = None) -> None:
-        """Record an event of now, or of a time since the run's start."""
+        """Record an event at `at_ns` since the start of the run, or now."""
         time_ns = self._now_ns() if at_ns is None else at_ns
         with self._lock:
             self._journal.write(time_ns + self.origin_ns, node, event)
@@ -233,7 +233,7 @@ class RunCoordinator:
 
 
 def _in_one_line(error: Exception) -> str:
-    """An error as one line, with the place in the file if the user's own code raised it."""
+    """An error as one line, with its file and line number if user code raised it."""
     frame = frame_in_own(error)
     return f"{f'{frame.filename}:{frame.lineno}: ' if frame else ''}{type(error).__name__}: {error}"
 

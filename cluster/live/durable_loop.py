@@ -1,4 +1,4 @@
-"""The part of a host's loop that handles its disk: syncs, and the losses of crashed nodes."""
+"""The part of a host's loop that handles its disk: syncs, and the records that crashed nodes lose."""
 
 from functools import partial
 
@@ -14,18 +14,18 @@ from splitbrain.cluster.models.disk import Record
 class DurableLoop(Loop):
     """A loop whose nodes share one log file."""
 
-    straight = True  # whether messages take the short way; False in subclasses that must see each step
+    straight = True  # whether to take the fast path; False in subclasses that must see each step
 
     def __init__(self, setup: Setup, host: str) -> None:
         super().__init__(setup, host)
         self._disk: FileDisk
         self._touched: dict[NodeId, DrivenNode] = {}  # nodes with effects to carry out
-        self._handed: dict[NodeId, int] = {}  # the mark up to which the disk has a node's records
-        self._unsettled: set[NodeId] = set()  # crashed nodes with a loss that is not on disk yet
-        self._awaited: dict[NodeId, int] = {}  # those of them that must restart: node -> starts before
+        self._handed: dict[NodeId, int] = {}  # the mark up to which each node's records were passed to the disk
+        self._unsettled: set[NodeId] = set()  # crashed nodes whose lost records are not yet voided on disk
+        self._awaited: dict[NodeId, int] = {}  # those of them that wait to restart: node -> earlier starts
 
     def start_sync(self, node: DrivenNode) -> None:
-        """See `Loop.start_sync`: the real write, which takes at least the modelled time."""
+        """Start the real write. The sync completes when that has ended and the modelled time has passed."""
         node_id, incarnation, took_ns = node.id, node.incarnation, self.sync_ns(node)
         due_ns, records, mark = self.now_ns + took_ns, node.disk.unsynced(), self.begin_sync(node)
         self._handed[node_id] = mark
@@ -43,15 +43,15 @@ class DurableLoop(Loop):
             done(end)
 
     def crash(self, node_id: NodeId) -> None:
-        """See `Loop.crash`. The records that the crash loses are in the shared log, so they are voided there."""
+        """Crash a node. The records that it loses are already in the shared log, so they are voided there."""
         if node_id not in self.nodes:
-            return  # it has stopped by itself
+            return  # it has already stopped by itself
         self._touched.pop(node_id, None)  # effects of its last handlers are lost
         disk = self.nodes[node_id].disk
-        asked, handed = disk.unsynced(), max(0, self._handed.pop(node_id, 0) - disk.durable)
+        unsynced, handed = disk.unsynced(), max(0, self._handed.pop(node_id, 0) - disk.durable)
         super().crash(node_id)
-        kept = len(asked) - len(disk.unsynced())
-        records = asked[handed:kept] + ([void(handed - kept)] if handed > kept else [])
+        kept = len(unsynced) - len(disk.unsynced())
+        records = unsynced[handed:kept] + ([void(handed - kept)] if handed > kept else [])
         if records:
             self._unsettled.add(node_id)
             end = self._disk.write(node_id, records, partial(self._settle, node_id))
@@ -72,14 +72,14 @@ class DurableLoop(Loop):
         return incarnation, mark
 
     def restart(self, node_id: NodeId, before: int) -> None:
-        """Start a dropped node again, once its loss is on disk: it must not read records that may vanish."""
+        """Restart a crashed node once its lost records are voided on disk: it must not read records that may vanish."""
         if node_id in self._unsettled:
             self._awaited[node_id] = before
         else:
             self.start(node_id, incarnation=before)
 
     def keep(self, node_id: NodeId, record: Record) -> None:
-        """See `Loop.keep`: the node's log on disk gets it too, and a new process on that log finds it."""
+        """Append a record to the node's log on the real disk, so that a restarted process finds it."""
         end = self._disk.write(node_id, [record], partial(self._disk.confirm, node_id))
         if end is not None:
             self._disk.confirm(node_id, end)

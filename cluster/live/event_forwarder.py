@@ -1,4 +1,4 @@
-"""Sends the conductor a host's events, and its journal if the conductor can't read that file itself."""
+"""Sends the coordinator a host's events and, if the host is on another machine, copies of its journal files."""
 
 from struct import Struct
 from typing import TypeAlias
@@ -13,32 +13,32 @@ from splitbrain.cluster.live.host_plan import HostPlan
 from splitbrain.cluster.live.socket import Outbox
 
 LINGER_MS = 5000
-PIECE_BYTES = 1 << 20  # of a file, in one frame
+PIECE_BYTES = 1 << 20  # most bytes of a file in one frame
 TELL_LATER_EVERY_NS = 100_000_000
 ONLY_COUNTED: frozenset[type[Event]] = frozenset((Invoke, Return, Traffic))
-"""Events that are only counted during a run: unless watched, the conductor gets them ten times a second."""
+"""Events that are only counted during a run; they are sent ten times a second, unless all events are watched."""
 COPY_HEADER = Struct("<IIB")
-"""The head of each frame: the number of the host, that of its process, and the content: events or a piece of a file."""
+"""Each frame's header: the host's number, its incarnation, and the kind of content (events, or a chunk of a file)."""
 EVENTS, JOURNAL, MESSAGES, FLIGHT = range(4)
 COPIED = {
     JOURNAL: ("journal", ".msgpack"),
     MESSAGES: ("journal", "-messages.msgpack"),
     FLIGHT: (flight.FOLDER, flight.SUFFIX),
 }
-"""The files that a host sends the conductor in pieces if it can't read them: their folder, and how their names end."""
+"""The files that a remote host copies to the coordinator in chunks: kind -> (folder, suffix)."""
 
 Watched: TypeAlias = frozenset[type[Event]] | None
-"""Types of events that the conductor's director acts on, and must get at once; None: all."""
+"""The event types that the director reacts to, which must be sent at once; None: all."""
 
 
 class EventForwarder:
-    """Collects a host's events during a turn, and sends them at the turn's end."""
+    """Buffers a host's events during a turn of its loop, and sends them at the end of the turn."""
 
     def __init__(self, plan: HostPlan, watched: Watched, *, far: bool) -> None:
         self.copied: dict[int, int] = {}  # bytes sent, by kind of file
         self.heeded: Watched = None if watched is None else watched | ONLY_COUNTED  # `note` ignores all others
         self._watched = watched
-        self._far = far  # the conductor can't read this host's journal
+        self._far = far  # the coordinator can't read this host's files
         self._outbox: Outbox | None = None
         self._at_once: list[tuple[int, NodeId, Event]] = []
         self._later: list[tuple[int, NodeId, Event]] = []
@@ -47,7 +47,7 @@ class EventForwarder:
         self._headers = [COPY_HEADER.pack(plan.number, plan.life, kind) for kind in (EVENTS, *COPIED)]
 
     def connect(self, outbox: Outbox) -> None:
-        """Set the way to the conductor."""
+        """Set the socket to the coordinator."""
         self._outbox = outbox
 
     @property
@@ -55,7 +55,7 @@ class EventForwarder:
         return self._outbox is not None
 
     def note(self, entry: tuple[int, NodeId, Event]) -> None:
-        """Collect a journalled event: the host's raw clock, the node, the event."""
+        """Buffer a journalled event: (time on the host's monotonic clock, node, event)."""
         kind, watched = type(entry[2]), self._watched
         if watched is not None and kind in ONLY_COUNTED:
             self._later.append(entry)
@@ -63,9 +63,9 @@ class EventForwarder:
             self._at_once.append(entry)
 
     def forward(self, now_ns: int) -> int | None:
-        """Send all that was collected if some of it is urgent, or if the rest has waited long enough.
+        """Send the buffered events if any is urgent, or if they have waited long enough.
 
-        Returns: when the rest must be sent; None if there is none.
+        Returns: when the events still buffered must be sent; None if there are none.
         """
         if self._at_once or (self._later and now_ns >= self._later_ns):
             self._send_all()
@@ -85,7 +85,7 @@ class EventForwarder:
             self._send_events(events[half:])
 
     def copy(self, kind: int, data: bytes) -> None:
-        """Send what was written to a file, byte for byte, if the conductor can't read it here."""
+        """On a remote host, send the coordinator the bytes that were just written to a file."""
         if self._far and data and self._outbox is not None:
             for begin in range(0, len(data), PIECE_BYTES):
                 self._outbox.send(self._headers[kind] + data[begin : begin + PIECE_BYTES])

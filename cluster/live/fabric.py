@@ -34,26 +34,26 @@ def run(
     apart: bool = False,
     **_: Any,
 ) -> FabricResult:
-    """Run a setup on Ray; see `splitbrain.cluster.fabric.Fabric`.
+    """Run a setup on Ray. Implements `splitbrain.cluster.fabric.Fabric`.
 
     Args:
         address: of a running Ray cluster; None starts one on this machine for this run.
-        apart: treat every Ray node as a machine of its own, though several may share one, as tests do.
+        apart: treat every Ray node as a separate machine, even if several share one; for tests.
     """
     (folder / "journal").mkdir(parents=True, exist_ok=True)
     if address is None:
         refuse_too_large(setup)
     with ray_cluster(address):
         began_s = time.monotonic()
-        conductor = _start_conductor(setup, director, folder, apart=apart)
+        coordinator = _start_coordinator(setup, director, folder, apart=apart)
         interrupted = False
         failure: str | None = None
         try:
-            failure = _watch_to_the_end(conductor, watch)
+            failure = _watch_to_the_end(coordinator, watch)
         except KeyboardInterrupt:
             interrupted = True
         finally:
-            finish, unfinished = _finish(conductor)
+            finish, unfinished = _finish(coordinator)
         if failure or unfinished:
             raise FabricError(failure or unfinished)
         return FabricResult(
@@ -69,13 +69,13 @@ def run(
         )
 
 
-def _watch_to_the_end(conductor: Any, watch: Callable[[Progress], None]) -> str | None:
+def _watch_to_the_end(coordinator: Any, watch: Callable[[Progress], None]) -> str | None:
     """Start the run and follow it to its end. Returns the reason if it failed."""
-    _call(conductor.begin.remote())
+    _call(coordinator.begin.remote())
     over, failure = False, None
     while not over:
         time.sleep(WATCH_EVERY_S)
-        progress, over, failure = _call(conductor.progress.remote())
+        progress, over, failure = _call(coordinator.progress.remote())
         watch(progress)
     return failure
 
@@ -87,7 +87,7 @@ def _too_small(finish: Finish) -> tuple[str, ...]:
     return (f"machine too small: one handler in a hundred ran more than {late_ms:.0f} ms after its time",)
 
 
-def _start_conductor(setup: Setup, director: Director, folder: Path, *, apart: bool) -> Any:
+def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart: bool) -> Any:
     here = NodeAffinitySchedulingStrategy(ray.get_runtime_context().get_node_id(), soft=False)
     options = ConductorActor.options(
         name=f"{setup.name}/conductor",
@@ -96,41 +96,41 @@ def _start_conductor(setup: Setup, director: Director, folder: Path, *, apart: b
         max_concurrency=4,
         scheduling_strategy=here,  # the run's folder is on this machine
     )
-    conductor = options.remote(pack((setup, director)), folder, apart=apart)
+    coordinator = options.remote(pack((setup, director)), folder, apart=apart)
     began_s, patience_s = time.monotonic(), patient(START_TIMEOUT_S)
     try:
-        hosts = ray.get(conductor.host_count.remote(), timeout=patience_s)
-        patience_s += hosts * (time.monotonic() - began_s)  # they share the processors that it had for itself
-        ray.get(conductor.prepare.remote(patience_s), timeout=patience_s)
+        hosts = ray.get(coordinator.host_count.remote(), timeout=patience_s)
+        patience_s += hosts * (time.monotonic() - began_s)  # each host may take as long as the coordinator did
+        ray.get(coordinator.prepare.remote(patience_s), timeout=patience_s)
     except ray.exceptions.GetTimeoutError as error:
-        ray.kill(conductor)
+        ray.kill(coordinator)
         raise FabricError(
             f"Ray placed or started no host within {patience_s:.0f} s: the machine or cluster has "
             "no room left. Look at `ray status`, end other runs, or use fewer nodes"
         ) from error
     except ray.exceptions.RayError as error:
-        ray.kill(conductor)
+        ray.kill(coordinator)
         raise FabricError(f"the hosts could not be started: {last_line(error)}") from error
     except KeyboardInterrupt:
-        ray.kill(conductor)
+        ray.kill(coordinator)
         raise
-    return conductor
+    return coordinator
 
 
 def _call(reference: Any) -> Any:
     try:
         return ray.get(reference, timeout=patient(CALL_TIMEOUT_S))
     except ray.exceptions.RayError as error:
-        raise FabricError(f"the conductor of the run does not answer: {last_line(error)}") from error
+        raise FabricError(f"the coordinator of the run does not answer: {last_line(error)}") from error
 
 
-def _finish(conductor: Any) -> tuple[Finish, str | None]:
-    """End the run's actors. Returns the conductor's report and any error, which must not hide earlier ones."""
+def _finish(coordinator: Any) -> tuple[Finish, str | None]:
+    """End the run's actors. Returns the coordinator's report and any error, since raising could hide an earlier one."""
     try:
-        return ray.get(conductor.finish.remote(), timeout=patient(CALL_TIMEOUT_S)), None
+        return ray.get(coordinator.finish.remote(), timeout=patient(CALL_TIMEOUT_S)), None
     except ray.exceptions.RayError as error:
         return NOTHING, f"the run could not be ended in order: {last_line(error)}"
     except KeyboardInterrupt:
         return NOTHING, None
     finally:
-        ray.kill(conductor)
+        ray.kill(coordinator)

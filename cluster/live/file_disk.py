@@ -1,16 +1,16 @@
-"""A host's disk on the Ray fabric: one append-only log file for all its nodes, synced by a thread of its own.
+"""A host's disk on the Ray fabric: one append-only log file for all its nodes, synced by a separate thread.
 
-The loop's thread writes, once a turn; the disk's thread does nothing but fdatasync, for everything that was written
-before (group commit), and the loop's thread then calls those that waited. On a fast disk the two switches between
-these threads take longer than the sync. So the loop's thread syncs by itself if no modelled time would hide them.
+The loop's thread writes once per turn. The disk's thread only calls fdatasync, for everything written so far (group
+commit), and the loop's thread then runs the callbacks. On a fast disk the two thread switches take longer than the
+sync, so the loop's thread syncs inline unless a modelled sync time would hide them.
 
-Beside the log lie marks, one for each node: up to which byte of the log its records are durable in the disk model. A
-mark moves when the modelled fsync has ended, before any callback, and needs no sync of its own, for a killed process
-loses nothing of the page cache. On a restart each node keeps its records up to its mark and a drawn number of those
-behind it: a crash loses here what it would lose on the simulator.
+A second file holds a mark for each node: the log offset up to which its records are durable in the disk model. A
+mark advances when the modelled fsync has ended, before any callback. It needs no sync, because killing a process
+does not lose the page cache. On a restart each node keeps its records up to its mark and a random number of later
+ones, so a crash loses here what it would lose on the simulator.
 
-A log that is synced is written over zeros that are durable already: then fdatasync writes the file's data and no
-metadata, which saves a quarter to half of its time.
+A synced log is preallocated with durable zeros. Then fdatasync writes only the file's data and no metadata, which
+saves a quarter to half of its time.
 """
 
 import errno
@@ -37,16 +37,16 @@ _FRAME = Struct("<II")  # length and CRC-32 of the payload
 _MARK = Struct("<Q")
 
 VOID = "void"
-ROOM_BYTES = 1 << 18  # zeros written ahead at a time
-FAST_NS = 500_000  # a sync that took longer leaves the next one to the disk's thread
+ROOM_BYTES = 1 << 18  # zeros preallocated at a time
+FAST_NS = 500_000  # after a slower sync, the next one runs on the disk's thread
 
 Written = tuple[NodeId, Record]
 Waiting = tuple[Callable[[int], None], int]
-"""A callback, and its argument: where its records end."""
+"""A callback, and its argument: the log offset at which its records end."""
 
 
 class FileDisk:
-    """Appends records, and calls back when the machine's own disk holds them."""
+    """Appends records to the log, and calls back when they are on the real disk."""
 
     def __init__(
         self,
@@ -62,35 +62,35 @@ class FileDisk:
         self._sync = sync
         self._wake = wake
         self._encode = msgspec.msgpack.Encoder().encode
-        self._gathered: list[bytes] = []  # written next
-        self._waiting: list[Waiting] = []  # for these to be written and synced
-        self._is_urgent = False  # one of those waits for nothing but the sync
-        self._pending = 0  # callbacks that the disk's thread has got, and `run_callbacks` has not run
-        self._took_ns = 0  # the last sync
-        self._end = 0  # of the log, with what is gathered
+        self._gathered: list[bytes] = []  # encoded records that are not written yet
+        self._waiting: list[Waiting] = []  # their callbacks
+        self._is_urgent = False  # one of those has no modelled sync time to wait for
+        self._pending = 0  # callbacks passed to the disk's thread and not yet run by `run_callbacks`
+        self._took_ns = 0  # duration of the last sync
+        self._end = 0  # end offset of the log, including `_gathered`
         self._written: queue.SimpleQueue[list[Waiting] | None] = queue.SimpleQueue()
         self._synced: queue.SimpleQueue[list[Waiting] | OSError] = queue.SimpleQueue()
         self._thread = threading.Thread(target=self._sync_all, name="disk", daemon=True)
 
     def recover(self, draw: Random) -> list[Written]:
-        """Remove what a crash loses, then open the log for writing. Returns its records, in order.
+        """Discard the records that a crash loses, then open the log for writing. Returns the rest, in order.
 
         Must be called once, before the first write.
         """
         data = self._log_path.read_bytes() if self._log_path.exists() else b""
         kept = _survivors(data, self._marks(), draw)
         fresh = self._log_path.with_suffix(".new")
-        fresh.write_bytes(b"".join(data[found.begin : found.end] for found in kept))
+        fresh.write_bytes(b"".join(data[stored.begin : stored.end] for stored in kept))
         os.replace(fresh, self._log_path)
         self._log = os.open(self._log_path, os.O_WRONLY)
         self._mark = os.open(self._mark_path, os.O_WRONLY | os.O_CREAT, 0o600)
-        self._end = self._length = self._room = sum(found.end - found.begin for found in kept)
-        for node in {found.node for found in kept}:
+        self._end = self._length = self._room = sum(stored.end - stored.begin for stored in kept)
+        for node in {stored.node for stored in kept}:
             self.confirm(node, self._length)
         if self._sync:
             self._make_room()
         self._thread.start()
-        return [(found.node, found.record) for found in kept]
+        return [(stored.node, stored.record) for stored in kept]
 
     def _marks(self) -> dict[NodeId, int]:
         if not self._mark_path.exists():
@@ -103,8 +103,8 @@ class FileDisk:
     ) -> int | None:
         """Write records, and sync them if this disk syncs.
 
-        Returns: where they end, if that was done at once; else None, and `run_callbacks` calls `done` with it, some
-            time after the next `hand_over`. If it is `urgent`, `hand_over` may call it.
+        Returns: their end offset, if the write completed at once. Otherwise None, and `run_callbacks` passes the offset
+            to `done` some time after the next `hand_over`. If `urgent`, `hand_over` itself may call `done`.
         """
         parts = []
         for record in records:
@@ -121,9 +121,9 @@ class FileDisk:
         return None
 
     def hand_over(self) -> None:
-        """Write what is gathered, and have it synced. Raises OSError.
+        """Write the buffered records, and start their sync. Raises OSError.
 
-        Best done at a turn's end: the disk's thread can't run before this one waits.
+        Best called at the end of a turn: the disk's thread can't run until this thread blocks.
         """
         if not self._waiting:
             return
@@ -139,7 +139,7 @@ class FileDisk:
             self._written.put(waiting)
 
     def run_callbacks(self) -> None:
-        """Run the callbacks of records that are durable by now. Raises OSError if the disk failed: it syncs no more."""
+        """Run the callbacks of records that are durable now. Raises OSError if a sync failed; syncing then stops."""
         while not self._synced.empty():
             synced = self._synced.get()
             if isinstance(synced, OSError):
@@ -169,7 +169,7 @@ class FileDisk:
         self._length += len(data)
 
     def _make_room(self) -> None:
-        """Write zeros behind the log's end, and sync them."""
+        """Preallocate: write zeros after the end of the log, and sync them."""
         self._write(bytes(ROOM_BYTES), self._room)
         sync_data(self._log)
         self._room += ROOM_BYTES
@@ -186,7 +186,7 @@ class FileDisk:
     def _sync_all(self) -> None:
         more = True
         while more and (waiting := self._written.get()) is not None:
-            while not self._written.empty():  # group commit: one sync for all that has gathered
+            while not self._written.empty():  # group commit: one sync for all queued writes
                 following = self._written.get()
                 if following is None:
                     more = False
@@ -203,7 +203,7 @@ class FileDisk:
 
 
 class Found(NamedTuple):
-    """A record and its place in a log."""
+    """A record and its byte range in a log."""
 
     node: NodeId
     record: Record
@@ -212,52 +212,52 @@ class Found(NamedTuple):
 
 
 def _survivors(data: bytes, marks: Mapping[NodeId, int], draw: Random) -> list[Found]:
-    """The records that survive a crash: for each node all durable ones, and a drawn number of those that follow."""
-    found = list(_whole_records(data))
-    behind = Counter(record.node for record in found if record.end > marks.get(record.node, 0))
-    spared = {node: draw.randint(0, behind[node]) for node in sorted(behind)}
+    """The records that survive a crash: for each node all durable ones, and a random prefix of the rest."""
+    records = list(_intact_records(data))
+    unsynced = Counter(record.node for record in records if record.end > marks.get(record.node, 0))
+    surviving = {node: draw.randint(0, unsynced[node]) for node in sorted(unsynced)}
     kept = []
-    for record in found:
+    for record in records:
         if record.end > marks.get(record.node, 0):
-            if not spared[record.node]:
+            if not surviving[record.node]:
                 continue
-            spared[record.node] -= 1
+            surviving[record.node] -= 1
         kept.append(record)
     return kept
 
 
-def _whole_records(data: bytes) -> Iterator[Found]:
-    """The records up to the first torn one, or to the zeros behind the last."""
-    at = 0
-    while at + _FRAME.size <= len(data):
-        length, checksum = _FRAME.unpack_from(data, at)
-        begin, at = at, at + _FRAME.size + length
-        payload = data[begin + _FRAME.size : at]
+def _intact_records(data: bytes) -> Iterator[Found]:
+    """The records up to the first torn one, or up to the preallocated zeros."""
+    offset = 0
+    while offset + _FRAME.size <= len(data):
+        length, checksum = _FRAME.unpack_from(data, offset)
+        begin, offset = offset, offset + _FRAME.size + length
+        payload = data[begin + _FRAME.size : offset]
         if not length or len(payload) < length or zlib.crc32(payload) != checksum:
             return
         node, record = msgspec.msgpack.decode(payload)
-        yield Found(node, tuple(map(tuple, record)), begin, at)
+        yield Found(node, tuple(map(tuple, record)), begin, offset)
 
 
 def void(count: int) -> Record:
-    """A record that voids the last `count` records of its node: a crash within a living host has lost them."""
+    """A record that voids its node's last `count` records, which the node lost by crashing in a running host."""
     return ((VOID, count),)
 
 
 def images(records: list[Written], kind_of: Callable[[NodeId], type[Actor]]) -> dict[NodeId, Stored]:
-    """What each node's disk holds after these records, log items and snapshots as the types that the actor names."""
+    """Rebuild each node's disk from these records, decoding log items and snapshots as the actor's declared types."""
     valid: dict[NodeId, list[Record]] = {}
     for node, record in records:
-        own = valid.setdefault(node, [])
+        node_records = valid.setdefault(node, [])
         if record[0][0] == VOID:
-            del own[len(own) - record[0][1] :]
+            del node_records[len(node_records) - record[0][1] :]
         else:
-            own.append(record)
-    found = {node: Stored() for node in valid}
-    for node, own in valid.items():
-        for record in own:
-            apply_record(found[node], tuple(_typed(instruction, kind_of(node)) for instruction in record))
-    return found
+            node_records.append(record)
+    disks = {node: Stored() for node in valid}
+    for node, node_records in valid.items():
+        for record in node_records:
+            apply_record(disks[node], tuple(_typed(instruction, kind_of(node)) for instruction in record))
+    return disks
 
 
 def _typed(instruction: tuple[Any, ...], kind: type[Actor]) -> tuple[Any, ...]:

@@ -1,11 +1,11 @@
 """The fleet: all host processes of a run. It starts, kills and replaces them, and calls their methods.
 
-The work on one host is done in order, in that host's own lane: killing and restarting one never waits for another. A
-node that crashes is dropped in its host's loop while others of that host run on; when the last one of
-them crashes, the host's process is killed.
+Each host has a lane, a single thread that does the work on that host in order, so killing and restarting one host
+never waits for another. A crashed node is removed from its host's loop while the host's other nodes keep running;
+when the last of them crashes, the host's process is killed.
 
-A host whose machine doesn't answer gets its calls all the same, but the fleet doesn't wait for it: it carries them out
-once it can be reached.
+Calls to an unreachable host are still sent, but the fleet doesn't wait for them: the host executes them once it can
+be reached again.
 """
 
 import os
@@ -40,7 +40,7 @@ from splitbrain.cluster.live.spares import Spares
 
 START_TIMEOUT_S = 60.0
 CALL_TIMEOUT_S = 20.0
-LOOK_EVERY_S = 0.2  # for silent hosts, while a call waits
+LOOK_EVERY_S = 0.2  # how often to check for silent hosts while waiting for a call
 
 
 class Fleet:
@@ -61,11 +61,11 @@ class Fleet:
         self.slots = {name: HostSlot(name, place) for name, place in layout.places.items()}
         self.slot_of = {node: slot for slot in self.slots.values() for node in slot.place.nodes}
         self.failure: str | None = None
-        self.patience_s = START_TIMEOUT_S  # how long a host may take to start, or to carry out a call
+        self.patience_s = START_TIMEOUT_S  # timeout for a host's start, and for a task in its lane
         self.lookout = HostMonitor(keys)
-        self.unable: Callable[[HostSlot, Exception], None]  # called for a host that failed to carry out a call
+        self.unable: Callable[[HostSlot, Exception], None]  # called when a task in a host's lane raises
         self._setup = setup
-        self._parcel: Payload = pack((setup, watched))
+        self._payload: Payload = pack((setup, watched))
         self._layout = layout
         self._home = home
         self._folder = folder
@@ -75,38 +75,38 @@ class Fleet:
         self._spare_numbers = count()
         self._spares = Spares(self._spare_process)
         self._starts = dict.fromkeys(self.slot_of, 0)  # how often each node has been started
-        self._lock = threading.RLock()  # one sender of calls at a time
+        self._lock = threading.RLock()  # only one thread sends calls at a time
 
-    # all of them
+    # all hosts
 
     def start(self) -> None:
-        """Start all hosts and make them known to each other. Raises RayError, GetTimeoutError among them."""
+        """Start all hosts and connect them to each other. Raises RayError, including GetTimeoutError."""
         processes = [self._new_process(slot.name, **options_of(slot.place)) for slot in self.slots.values()]
         spares = [self._spares.add(self._home.ray_node)] if self._stops_nodes else []
         for slot, process in zip(self.slots.values(), processes, strict=True):
             self._move_in(slot, process, slot.place.nodes)
         self._send_addresses()
-        for spare in spares:  # its start would disturb the run
+        for spare in spares:  # wait for it now: its start-up would disturb the run
             ray.get(spare.__ray_ready__.remote(), timeout=self.patience_s)
 
     def begin(self, after_ns: int) -> int:
-        """Start all nodes `after_ns` after all clocks are known. Returns that moment on the monotonic clock.
+        """Start all nodes `after_ns` after the clock offsets are measured. Returns that time on the monotonic clock.
 
-        On a busy machine they start later, by the time that the hosts take to carry out their first call.
+        On a busy machine the delay is extended to the time that the hosts take to answer a call.
         """
         self.send_to_all("get_ready")
-        asked_ns = time.monotonic_ns()
-        self.send_to_all("be_up")  # nothing yet, but for the time that a call takes
-        after_ns = max(after_ns, time.monotonic_ns() - asked_ns)
-        with ThreadPoolExecutor(len(self.slots)) as at_once:
-            offsets = list(at_once.map(self._meet, self.slots.values()))
+        sent_ns = time.monotonic_ns()
+        self.send_to_all("be_up")  # a no-op here; it measures how long a call takes
+        after_ns = max(after_ns, time.monotonic_ns() - sent_ns)
+        with ThreadPoolExecutor(len(self.slots)) as pool:
+            offsets = list(pool.map(self._measure_clock, self.slots.values()))
         trip_ns = 2 * max(offset.bound_ns for offset in offsets)
         self.origin_ns = time.monotonic_ns() + after_ns + trip_ns
         self._call(self.slots.values(), lambda slot: slot.call("begin", self._origin_of(slot)))
         return self.origin_ns
 
-    def _meet(self, slot: HostSlot) -> Offset:
-        """Measure the clock of a host's machine, and watch the host from now on. Raises FabricError."""
+    def _measure_clock(self, slot: HostSlot) -> Offset:
+        """Measure the clock offset of a host's machine, and start monitoring the host. Raises FabricError."""
         clock = slot.settled.clock if slot.settled else None
         if clock is None:
             slot.offset = Offset(0, 0)
@@ -122,7 +122,7 @@ class Fleet:
         return slot.offset
 
     def _origin_of(self, slot: HostSlot) -> int:
-        """The run's first moment by the clock of a host's machine."""
+        """The start of the run on the clock of a host's machine."""
         return self.origin_ns + slot.offset.offset_ns
 
     def since_start_ns(self, slot: HostSlot, time_ns: int) -> int:
@@ -135,13 +135,13 @@ class Fleet:
             self._wait_for(slot, slot.lane.submit(lambda: None), self.patience_s)
 
     def finish(self) -> dict[str, Ending]:
-        """End all loops in order. Returns the final reports of the hosts that could be reached."""
+        """Stop all loops cleanly. Returns the final reports of the hosts that could be reached."""
         self.settle()
         for slot in self.slots.values():
             slot.lane.shutdown(wait=False, cancel_futures=True)
-        asked = {slot.actor.finish.remote(): slot for slot in self.slots.values() if slot.actor is not None}
-        self._wait_for_answers(dict(asked))
-        answers = {slot.name: _answer(reference) for reference, slot in asked.items()}
+        pending = {slot.actor.finish.remote(): slot for slot in self.slots.values() if slot.actor is not None}
+        self._wait_for_answers(dict(pending))
+        answers = {slot.name: _answer(reference) for reference, slot in pending.items()}
         return {name: answer for name, answer in answers.items() if answer is not None}
 
     def end(self) -> None:
@@ -150,18 +150,18 @@ class Fleet:
             if process is not None:
                 ray.kill(process)
 
-    # some of them
+    # single hosts
 
     def in_lanes(self, nodes: Iterable[NodeId], act: Callable[..., None], *, wait: bool) -> None:
         """Run `act(slot, nodes of that host)` for each host of these nodes, in that host's lane."""
-        shares: dict[str, list[NodeId]] = {}
+        by_host: dict[str, list[NodeId]] = {}
         for node in nodes:
-            shares.setdefault(self.slot_of[node].name, []).append(node)
-        done = [
-            self.slots[name].lane.submit(self._guarded, act, self.slots[name], tuple(share))
-            for name, share in shares.items()
+            by_host.setdefault(self.slot_of[node].name, []).append(node)
+        futures = [
+            self.slots[name].lane.submit(self._guarded, act, self.slots[name], tuple(host_nodes))
+            for name, host_nodes in by_host.items()
         ]
-        for name, future in zip(shares, done, strict=True) if wait else ():
+        for name, future in zip(by_host, futures, strict=True) if wait else ():
             if not self._wait_for(self.slots[name], future, self.patience_s):
                 late = f"host {name} did not answer a call within {self.patience_s:.0f} s"
                 raise FabricError(f"{late}: this machine is too busy, or too small for so many nodes")
@@ -173,15 +173,15 @@ class Fleet:
             self.unable(slot, error)
 
     def fail(self, reason: str) -> None:
-        """Remember the first thing that went wrong."""
+        """Record why the run failed; only the first reason is kept."""
         if self.failure is None:
             self.failure = reason
 
     def kill(self, slot: HostSlot) -> None:
         """Kill a host's process without notice.
 
-        Ray asks the process to end, which may take it a second where the machine is busy. One beside the conductor,
-        whose number means the same process here, gets the signal at once: it must write nothing more.
+        `ray.kill` may take a second on a busy machine. So a process on the coordinator's Ray node, whose pid is valid
+        here, also gets SIGKILL at once: it must write nothing more.
         """
         process, settled = self._move_out(slot), slot.settled
         if process is None:
@@ -201,33 +201,33 @@ class Fleet:
         self._spares.add(self._disk_of(slot))
 
     def lose(self, slot: HostSlot) -> tuple[NodeId, ...]:
-        """Go on without a host whose process has ended unasked. Returns the nodes that were lost with it."""
+        """Go on without a host whose process exited unexpectedly. Returns the nodes that were lost with it."""
         gone = tuple(sorted(slot.up))
         slot.lost = True
         process = self._move_out(slot)
         if process is not None:
-            ray.kill(process)  # it may only be out of reach
+            ray.kill(process)  # it may only be unreachable
         self.send_to_all("disconnect", slot.name)
         return gone
 
     def revive(self, slot: HostSlot, nodes: tuple[NodeId, ...], prepare: Callable[[HostSlot], None]) -> None:
-        """Start nodes in a new process on the old one's disk; `prepare` sends it the faults in force."""
+        """Start nodes in a new process on the old one's disk; `prepare` sends it the active faults."""
         self._move_in(slot, self._spares.take(self._disk_of(slot)), nodes)
         self._send_addresses()
         with self._lock:
             prepare(slot)
-        self._meet(slot)
+        self._measure_clock(slot)
         self.send_to(slot, "begin", self._origin_of(slot))
         self.send_to(slot, "be_up")
 
     def start_in(self, slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
-        """Start nodes in a host whose process runs."""
+        """Start nodes in a host whose process is running."""
         slot.up.update(nodes)
         starts = {node: self._count_start(node) for node in nodes}
         self.send_to(slot, "start_nodes", starts)
 
     def _move_in(self, slot: HostSlot, process: Any, nodes: tuple[NodeId, ...]) -> None:
-        """Make a process a host's next one."""
+        """Make a process the next incarnation of a host."""
         slot.life += 1
         plan = HostPlan(
             name=slot.name,
@@ -252,17 +252,17 @@ class Fleet:
             name=f"{self._setup.name}/{name}",
             num_cpus=0,
             max_restarts=0,
-            max_concurrency=2,  # one call that waits for the end, one that acts
+            max_concurrency=2,  # one for the blocking `watch`, one for `act`
             **where,
         )
-        return options.remote(self._parcel)
+        return options.remote(self._payload)
 
     def _spare_process(self, ray_node: str) -> Any:
         name = f"spare-{next(self._spare_numbers)}"
         return self._new_process(name, scheduling_strategy=NodeAffinitySchedulingStrategy(ray_node, soft=False))
 
     def _disk_of(self, slot: HostSlot) -> str:
-        """The Ray node from which a disk can be reached: a machine may have several, and one of them may be gone."""
+        """The Ray node from which to reach a host's disk. For a local disk, the coordinator's: another may be gone."""
         settled = slot.settled
         return settled.ray_node if settled is not None and settled.clock else self._home.ray_node
 
@@ -290,47 +290,47 @@ class Fleet:
 
     def _call(self, slots: Iterable[HostSlot], call: Callable[[HostSlot], Any]) -> None:
         with self._lock:
-            asked = {call(slot): slot for slot in slots}
-        asked.pop(None, None)
-        self._wait_for_answers(asked)
+            pending = {call(slot): slot for slot in slots}
+        pending.pop(None, None)
+        self._wait_for_answers(pending)
 
-    def _wait_for_answers(self, asked: dict[Any, HostSlot]) -> None:
+    def _wait_for_answers(self, pending: dict[Any, HostSlot]) -> None:
         """Wait until all hosts that can be reached have answered."""
-        give_up_s = time.monotonic() + patient(CALL_TIMEOUT_S)
-        while asked and time.monotonic() < give_up_s:
-            _, waiting = ray.wait(list(asked), num_returns=len(asked), timeout=LOOK_EVERY_S)
+        deadline_s = time.monotonic() + patient(CALL_TIMEOUT_S)
+        while pending and time.monotonic() < deadline_s:
+            _, waiting = ray.wait(list(pending), num_returns=len(pending), timeout=LOOK_EVERY_S)
             silent = self.lookout.silent()
-            asked = {reference: asked[reference] for reference in waiting if asked[reference].name not in silent}
+            pending = {reference: pending[reference] for reference in waiting if pending[reference].name not in silent}
 
     def _wait_for(self, slot: HostSlot, future: "Future[None]", timeout_s: float) -> bool:
         """Wait for a task in a host's lane, unless the host can't be reached. Returns False if it took too long."""
-        give_up_s = time.monotonic() + timeout_s
+        deadline_s = time.monotonic() + timeout_s
         while not wait([future], LOOK_EVERY_S).done:
             if self.is_out_of_reach(slot):
                 return True
-            if time.monotonic() > give_up_s:
+            if time.monotonic() > deadline_s:
                 return False
         return True
 
     def is_out_of_reach(self, slot: HostSlot) -> bool:
-        """Whether not to wait for a host: it is lost, or silent, or down on a machine that is silent."""
+        """Whether a host is unreachable: it is lost, or silent, or down on a machine that is silent."""
         silent = self.lookout.silent()
         machines = {other.settled.ip for name, other in self.slots.items() if name in silent and other.settled}
-        is_there = slot.settled is not None and slot.settled.ip in machines
-        return slot.lost or slot.name in silent or (slot.actor is None and is_there)
+        is_on_silent_machine = slot.settled is not None and slot.settled.ip in machines
+        return slot.lost or slot.name in silent or (slot.actor is None and is_on_silent_machine)
 
     def ended_unasked(self) -> list[tuple[HostSlot, str]]:
-        """Hosts whose process ended unasked, with the reason as far as it is known."""
+        """The hosts whose process exited unexpectedly, each with the reason as far as it is known."""
         watched = {slot.watch: slot for slot in self.slots.values() if slot.watch is not None}
         ended = ray.wait(list(watched), num_returns=len(watched), timeout=0)[0] if watched else []
-        found = []
+        exited = []
         for watch in ended:
             reason, slot = _reason(watch), watched[watch]
             if reason is None:
                 slot.watch_on(watch)
             elif watch is slot.watch:
-                found.append((slot, reason))
-        return found
+                exited.append((slot, reason))
+        return exited
 
 
 def _answer(reference: Any) -> Any:
@@ -342,12 +342,12 @@ def _answer(reference: Any) -> Any:
 
 
 def _reason(watch: Any) -> str | None:
-    """Why a process has ended; None if Ray only knows that it lost the connection: the lookout knows more."""
+    """Why a process has ended; None if Ray has only lost the connection, which the host monitor handles."""
     try:
         ray.get(watch)
     except ray.exceptions.ActorUnavailableError:
         return None
-    except ray.exceptions.ActorDiedError as error:  # its first sentence is enough: the others guess
+    except ray.exceptions.ActorDiedError as error:  # keep the first sentence; the rest is Ray's guesses
         why = last_line(error).partition(". ")[0].removeprefix("The actor is dead because ")
         return f"{why}; the system's log there may say more"
     except Exception as error:

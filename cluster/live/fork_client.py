@@ -1,7 +1,7 @@
-"""Stands in for `python SCRIPT ARGUMENTS`: has the fork server run the script, and lives as long as that process.
+"""Replaces `python SCRIPT ARGUMENTS`: has the fork server run the script, and lives as long as that fork.
 
-Usage: python -IS fork_client.py SERVER SCRIPT [ARGUMENTS]. Without a server it becomes the script's process itself.
-It imports nothing from here, so that it starts in milliseconds.
+Usage: python -IS fork_client.py SERVER SCRIPT [ARGUMENTS]. If no server answers, it executes the script itself.
+It imports nothing from splitbrain, so that it starts in milliseconds.
 """
 
 import marshal
@@ -13,7 +13,7 @@ STREAMS = (0, 1, 2)
 
 
 def ran_in_a_fork(server: str, command: list[str]) -> bool:
-    """Send the server this process's streams, folder and environment. True once its fork has run and ended."""
+    """Send the server this process's streams, directory and environment, and wait for the fork. False if none ran."""
     with socket.socket(socket.AF_UNIX) as connection:
         try:
             connection.connect(server)
@@ -22,7 +22,7 @@ def ran_in_a_fork(server: str, command: list[str]) -> bool:
             has_begun = bool(connection.recv(1))
         except OSError:
             return False
-        connection.recv(1)  # the connection ends with the fork
+        connection.recv(1)  # blocks until the fork exits and the connection closes
     return has_begun
 
 

@@ -1,7 +1,6 @@
-"""The fork server: imports modules once, and then forks a process for each script that `fork_client.py` asks for.
+"""The fork server: imports modules once, and then forks a process for each script that `fork_client.py` requests.
 
-To import Ray and splitbrain costs a new Python a second of CPU time; a fork has them at once, and shares their memory.
-
+Importing Ray and splitbrain takes a new interpreter a second of CPU time; a fork has them at once, in shared memory.
 Usage: python -P fork_server.py [MODULES], with a listening Unix socket as its standard input.
 """
 
@@ -24,7 +23,7 @@ CLIENT = Path(__file__).with_name("fork_client.py")
 
 @contextmanager
 def fork_server(address: Path, modules: Iterable[str], variables: Mapping[str, str]) -> Iterator[list[str]]:
-    """Run a server with this copy of splitbrain. Gives the arguments to put between `python` and a script.
+    """Run a server with this copy of splitbrain. Yields the arguments to put between `python` and a script.
 
     Clients wait until the imports are done. Forks outlive the context, but not their clients.
 
@@ -41,7 +40,7 @@ def fork_server(address: Path, modules: Iterable[str], variables: Mapping[str, s
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             env={**os.environ, **variables},
-            process_group=0,  # not reached by an interrupt at the terminal
+            process_group=0,  # so that Ctrl-C at the terminal does not reach it
         )
     try:
         yield ["-IS", str(CLIENT), str(address)]
@@ -51,8 +50,8 @@ def fork_server(address: Path, modules: Iterable[str], variables: Mapping[str, s
 
 
 def fork_for_each_client(listening: socket.socket) -> socket.socket:
-    """Returns only in a fork: the connection to its client."""
-    signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # nobody waits for the forks
+    """Accept clients forever and fork for each. Returns only in a fork, with the connection to its client."""
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel reaps the forks
     while True:
         connection, _ = listening.accept()
         if not os.fork():
@@ -62,7 +61,7 @@ def fork_for_each_client(listening: socket.socket) -> socket.socket:
 
 
 def stand_in(connection: socket.socket) -> None:
-    """Take the client's streams, arguments, folder and environment, and end when it does."""
+    """Adopt the client's streams, arguments, directory and environment, and exit when the client does."""
     _, streams, _, _ = socket.recv_fds(connection, 1, 3)
     with connection.makefile("rb") as request:
         sys.argv, folder, environment = marshal.load(request)
@@ -73,7 +72,7 @@ def stand_in(connection: socket.socket) -> None:
     os.environ.clear()
     os.environ.update(environment)
     if (raylet := sys.modules.get("ray._raylet")) is not None:
-        raylet.Config.initialize("")  # again from the environment: `ray.init` has added that calls need a token
+        raylet.Config.initialize("")  # reread the environment, where `ray.init` has turned on token authentication
     sys.path.insert(0, os.path.dirname(sys.argv[0]))
     os.setpgid(0, 0)  # Ray kills a worker's whole group
     connection.sendall(b"!")
@@ -90,7 +89,7 @@ def _end_with(connection: socket.socket) -> None:
 def main() -> None:
     """Import, serve, and in each fork run its script."""
     gc.disable()
-    sys.path.insert(0, str(Path(__file__).parents[3]))  # for this import alone: a user's files may lie there too
+    sys.path.insert(0, str(Path(__file__).parents[3]))  # only for this import: a user's files may be there too
     import_module("splitbrain")
     del sys.path[0]
     for module in sys.argv[1:]:

@@ -1,4 +1,4 @@
-"""A host: the Ray actor in which some of a run's nodes live. Ray's calls control it; they carry no protocol message."""
+"""A host: the Ray actor that runs some of a run's nodes. Ray calls only control it; messages travel over ZeroMQ."""
 
 import os
 import threading
@@ -35,25 +35,27 @@ CATCH_UP_S, LOOK_EVERY_S = 5.0, 0.1
 
 
 class Settled(NamedTuple):
-    """The place and the addresses of a host's process."""
+    """The location and addresses of a host's process."""
 
-    address: str  # for frames
-    clock: str | None  # address of its clock, if it is on another machine than the conductor
+    address: str  # of its inbox
+    clock: str | None  # address of its clock server, if it is on another machine than the coordinator
     ray_node: str
-    ip: str  # its machine's
-    pid: int  # there
+    ip: str  # of its machine
+    pid: int  # on that machine
 
 
 class Ending(NamedTuple):
     """A host's final report."""
 
     traffic: Traffic  # of its last second
-    memory_bytes: int  # of its process, with its share of shared pages
-    copied: dict[int, int]  # bytes sent to the conductor, which can't read its files; see `event_forwarder.COPIED`
+    memory_bytes: int  # proportional set size of its process
+    copied: dict[
+        int, int
+    ]  # bytes that a remote host has sent the coordinator, by kind of file; see `event_forwarder.COPIED`
 
 
 class Host:
-    """Hosts a loop in a thread of its own, and passes commands to it."""
+    """Runs a host's loop in a separate thread, and passes commands to it."""
 
     def __init__(self, what: Payload) -> None:
         self._setup: Setup
@@ -63,7 +65,7 @@ class Host:
         self._begun = False
 
     def settle(self, plan: HostPlan, starts: dict[NodeId, int]) -> Settled:
-        """Become a host. `starts`: the nodes to start, and how often each has been started before."""
+        """Set up this process as a host. `starts`: the nodes to start, and how often each has been started before."""
         setup = self._setup
         context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
         ip = plan.ip or ray.util.get_node_ip_address()
@@ -72,18 +74,20 @@ class Host:
         self._far = (plan.ip is None and ip != home.ip) or (home.apart and self._ray_node != home.ray_node)
         kind = RecordedLoop if setup.record == "inputs" else HostLoop if setup.script is None else SteeredLoop
         self._loop = kind(setup, plan, context, self._watched, ip=ip, far=self._far)
-        end = partial(os._exit, 1)  # this host, or the run's driver, was killed while it was cut off
-        self._clock = ClockServer(context, plan.keys, ip, time.monotonic_ns, end, self._missed) if self._far else None
-        self._lookout = HostMonitor(plan.keys)  # of other machines; used by one host on each
+        exit_process = partial(os._exit, 1)  # if pings stop: this host or the driver was killed during a partition
+        self._clock = (
+            ClockServer(context, plan.keys, ip, time.monotonic_ns, exit_process, self._missed) if self._far else None
+        )
+        self._monitor = HostMonitor(plan.keys)  # monitors other machines; only one host per machine uses it
         self._ip = ray.util.get_node_ip_address()
         self._loop.starts = starts
         clock = None if self._clock is None else self._clock.address
         return Settled(self._loop.inbox.address, clock, self._ray_node, self._ip, os.getpid())
 
     def act(self, number: int, method: str, arguments: tuple[Any, ...]) -> None:
-        """Call one of the methods below, in the order of the numbers. Returns once the loop has carried out the call.
+        """Call one of the methods below, in the order of `number`. Returns once the loop has executed the call.
 
-        So a fault is in force on each host when the conductor records it, and over when it records that.
+        So a fault is active on each host when the coordinator records its injection, and over when it records the heal.
         """
         self._calls.take(number, partial(getattr(self, method), *arguments))
         if self._begun and method != "begin":
@@ -92,34 +96,34 @@ class Host:
     def _catch_up(self) -> None:
         """Wait until the loop has run all commands so far.
 
-        A handler that doesn't return must not hold up other hosts: then the wait ends after some seconds.
+        A handler that doesn't return must not hold up other hosts: so the wait times out after CATCH_UP_S.
         """
         done = threading.Event()
         if self._await(self._loop.up):
             self._loop.command(done.set)
             self._await(done)
 
-    def _await(self, happened: threading.Event) -> bool:
-        give_up_s = time.monotonic() + CATCH_UP_S
-        while not happened.wait(LOOK_EVERY_S) and not self._loop.over.is_set() and time.monotonic() < give_up_s:
+    def _await(self, event: threading.Event) -> bool:
+        deadline_s = time.monotonic() + CATCH_UP_S
+        while not event.wait(LOOK_EVERY_S) and not self._loop.over.is_set() and time.monotonic() < deadline_s:
             continue
-        return happened.is_set()
+        return event.is_set()
 
     def connect(
         self, addresses: dict[str, str], host_of: dict[NodeId, str], observer: str, clocks: dict[str, str]
     ) -> None:
-        """Pass on the other hosts' addresses. `clocks`: one for each machine except the conductor's."""
+        """Give the loop the other hosts' addresses. `clocks`: one clock server for each remote machine."""
         self._loop.command(partial(self._loop.connect, addresses, host_of, observer))
         if clocks.pop(self._loop.host, None) is not None:
-            self._lookout.attend_only(clocks)
+            self._monitor.attend_only(clocks)
 
     def _missed(self) -> Iterable[str]:
-        return self._lookout.silent(AWAY_AFTER_NS)
+        return self._monitor.silent(AWAY_AFTER_NS)
 
     def disconnect(self, host: str) -> None:
         """Disconnect from a host that is gone."""
         self._loop.command(partial(self._loop.disconnect, host))
-        self._lookout.leave(host)
+        self._monitor.leave(host)
 
     def get_ready(self) -> None:
         """Do the slow parts of the start before the run's clock starts."""
@@ -128,7 +132,7 @@ class Host:
         self._loop.await_connections(CATCH_UP_S)
 
     def _compute_delays(self) -> None:
-        """Compute the delays to all regions: else the first messages would wait milliseconds for them."""
+        """Precompute the delays to all regions, or the first messages would wait milliseconds for them."""
         topology, profile = self._setup.topology, profile_of(self._setup.latency)
         everywhere = dict.fromkeys(topology.regions)
         for source in dict.fromkeys(topology.regions[node] for node in self._loop.starts):
@@ -142,18 +146,18 @@ class Host:
         threading.Thread(target=self._loop.run, args=(origin_ns,), name="loop", daemon=True).start()
 
     def be_up(self) -> None:
-        """Nothing: `act` returns once the nodes have started."""
+        """Do nothing: it is called only because `act` then waits until the nodes have started."""
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         self._loop.command(partial(self._loop.apply_rules, rules))
 
     def crash_nodes(self, nodes: tuple[NodeId, ...]) -> None:
-        """Drop some nodes; the others run on."""
+        """Crash some nodes; the others keep running."""
         for node in nodes:
             self._loop.command(partial(self._loop.crash, node))
 
     def start_nodes(self, starts: dict[NodeId, int]) -> None:
-        """Start nodes that were dropped. `starts`: how often each has been started before."""
+        """Restart crashed nodes. `starts`: how often each has been started before."""
         for node, before in starts.items():
             self._loop.command(partial(self._loop.restart, node, before))
 
@@ -193,12 +197,12 @@ class Host:
         self._loop.command(self._loop.stop)
         self._loop.over.wait()
         if self._far:
-            leave(self._loop.folder)  # the conductor has all files
+            leave(self._loop.folder)  # the coordinator has copies of all files
         return Ending(self._loop.last_traffic, memory_bytes, self._loop.forwarder.copied)
 
 
 def _memory_bytes() -> int:
-    """This process's share of the machine's memory; 0 if the system has no such figure."""
+    """This process's proportional set size (PSS); 0 if the system does not report it."""
     rollup = Path("/proc/self/smaps_rollup")
     lines = rollup.read_text().splitlines() if rollup.exists() else []
     return sum(int(line.split()[1]) * 1024 for line in lines if line.startswith("Pss:"))

@@ -1,7 +1,7 @@
-"""The loop of one host on the real clock: receives frames, runs its nodes, sends one frame a receiver and turn.
+"""The event loop of one host, on the real clock: it receives frames, runs its nodes, and sends their messages.
 
-One turn: take the commands and frames that came, handle all that is due, write the journal, and only then let the
-turn's frames leave; then sleep until something comes or falls due.
+In each turn it takes the commands and frames that have arrived, handles all that is due, writes the journal, and
+only then sends one frame to each host that it has messages for. Then it sleeps until something arrives or is due.
 """
 
 import heapq
@@ -35,8 +35,8 @@ from splitbrain.cluster.models.codec import Codec, Envelope, MalformedFrame
 from splitbrain.cluster.streams import stream
 
 NEVER_AUTOMATICALLY = 1 << 62
-ADMITTED = 256  # most messages that a turn begins with: other hosts get work while this one handles the next
-TURN_ENTRIES = ADMITTED + 64  # handled at most between two looks at what has come
+ADMITTED = 256  # most messages admitted per turn, so that other hosts get work while this one handles the rest
+TURN_ENTRIES = ADMITTED + 64  # most entries handled between two polls of the inbox
 TELL_TRAFFIC_EVERY_NS = 1_000_000_000
 BEFORE_ALL_NS = -1  # before any time of a run, which starts at 0
 
@@ -45,7 +45,7 @@ HostTurn = None if os.environ.get("SPLITBRAIN_PURE") else compiled("splitbrain.c
 
 
 class DiskOutOfReach(Exception):
-    """A host would restart on a machine without its disk; it must not start on an empty one."""
+    """A host was restarted on a machine that lacks its disk; it must not start with an empty one."""
 
 
 class HostLoop(DurableLoop):
@@ -81,15 +81,15 @@ class HostLoop(DurableLoop):
         self._host_of: dict[NodeId, str] = {}
         self._letters: dict[str, list[Envelope]] = defaultdict(list)
         self._arrived: list[Envelope] = []  # received, for one of the next turns
-        self._lags: list[tuple[int, int]] = []  # of each turn: by how many ns it was late, its entries
-        self._lag = Buckets(bits=4)  # how late all entries were: after a second without a processor many wait
+        self._lags: list[tuple[int, int]] = []  # for each turn: how late it began in ns, and its number of entries
+        self._lag = Buckets(bits=4)  # lag weighted by entries, since a second without CPU delays many
         self._bytes = self._malformed = 0
         self._reported = self.last_traffic = Traffic(0, 0, 0, 0)
         self._record_traffic_ns = TELL_TRAFFIC_EVERY_NS
         self._running = self._woken = True
         self._due_ns = 0
-        self._served_late_ns = 0  # while the end of a modelled CPU's work is handled: by how much that is late
-        self._started_ns = 0  # what came while the disk was read is not late: the nodes were still down
+        self._served_late_ns = 0  # while handling the end of a modelled CPU's work: how late that is
+        self._started_ns = 0  # lag counts from here: during disk recovery the nodes were still down
         self._quick = None if HostTurn is None else HostTurn()
         self._far = far
         if plan.life and far and not (self.folder / "disk" / f"{plan.name}.log").exists():
@@ -104,7 +104,7 @@ class HostLoop(DurableLoop):
         self._waker.wake()
 
     def connect(self, addresses: dict[str, str], host_of: dict[NodeId, str], observer: str) -> None:
-        """Take the addresses of the other hosts; a host without one is gone."""
+        """Set the addresses of the other hosts; a host that is not listed is gone."""
         for host in [host for host in self._outboxes if host not in addresses]:
             self._outboxes.pop(host).close()
         for host, address in addresses.items():
@@ -121,12 +121,12 @@ class HostLoop(DurableLoop):
             outbox.close()
 
     def await_connections(self, timeout_s: float) -> None:
-        """Before `run`, on all hosts at once: exchange an empty frame with each, so that the handshakes are over."""
+        """Exchange an empty frame with each host, to complete the handshakes. Called on all hosts before `run`."""
         self._take_commands()
         for outbox in self._outboxes.values():
             outbox.send(self._codec.encode([]))
-        missing, give_up_s = len(self._outboxes), time.monotonic() + timeout_s
-        while missing and (left_s := give_up_s - time.monotonic()) > 0:
+        missing, deadline_s = len(self._outboxes), time.monotonic() + timeout_s
+        while missing and (left_s := deadline_s - time.monotonic()) > 0:
             if self.inbox.receive() is None:
                 self._waker.wait(self.inbox, left_s)
             else:
@@ -181,7 +181,9 @@ class HostLoop(DurableLoop):
         be_punctual()
         time.sleep(max(0, (origin_ns - time.monotonic_ns()) / 1e9))
         self.now_ns = max(0, time.monotonic_ns() - origin_ns)
-        self._reported = Traffic(0, 0, 0, 0, cpu_ns=time.process_time_ns())  # the start-up counts for no node
+        self._reported = Traffic(
+            0, 0, 0, 0, cpu_ns=time.process_time_ns()
+        )  # CPU time of the start-up is not attributed to any node
         if not self._far:
             self.publish(NOBODY, HostClock(self.host, 0, 0))
         for node, before in self.starts.items():
@@ -198,9 +200,9 @@ class HostLoop(DurableLoop):
         if self.now_ns >= self._record_traffic_ns:
             self._record_traffic()
         self._flush()
-        for host, letters in self._letters.items():
-            if letters:
-                self._send(host, letters)
+        for host, messages in self._letters.items():
+            if messages:
+                self._send(host, messages)
         self._letters.clear()
         self._disk.hand_over()
         self._woken = self._sleep(self.forwarder.forward(self.now_ns))
@@ -212,25 +214,25 @@ class HostLoop(DurableLoop):
             self.recorder.flush()
 
     def _take_commands(self) -> None:
-        """Run other threads' calls, at the present time: an idle loop still has that of its last turn."""
+        """Run other threads' commands. The clock is read first, since an idle loop still has its last turn's time."""
         while not self._commands.empty():
             self.now_ns = max(0, time.monotonic_ns() - self.origin_ns)
             self._commands.get()()
 
     def _receive(self) -> None:
-        """Queue what has come, `ADMITTED` messages at most: a timer of zero then waits for these, not for a flood."""
+        """Queue at most `ADMITTED` received messages, so that a flood can't starve a timer with zero delay."""
         inbox, room = self.inbox, ADMITTED
         while room > 0 and (self._arrived or inbox.ready()):
-            letters = self._arrived or self._open(inbox.take())
-            self._arrived = letters[room:]
-            self._queue_letters(letters[:room])
-            room -= len(letters)
+            messages = self._arrived or self._open(inbox.take())
+            self._arrived = messages[room:]
+            self._queue_letters(messages[:room])
+            room -= len(messages)
 
-    def _queue_letters(self, letters: list[Envelope]) -> None:
+    def _queue_letters(self, messages: list[Envelope]) -> None:
         if self._quick is not None:
-            self._quick.queue(self, letters)
+            self._quick.queue(self, messages)
             return
-        for due_ns, source, target, message in letters:
+        for due_ns, source, target, message in messages:
             heapq.heappush(self.heap, (due_ns, self.number(), DELIVER, target, source, message))
 
     def _open(self, frame: bytes) -> list[Envelope]:
@@ -242,7 +244,7 @@ class HostLoop(DurableLoop):
             return []
 
     def _handle_due(self) -> None:
-        """Handle what is due or becomes due by that: `TURN_ENTRIES` at most, for frames must leave in between."""
+        """Handle due entries and those that they make due, at most `TURN_ENTRIES`, so that frames are sent in time."""
         heap, origin_ns, clock = self.heap, self.origin_ns, time.monotonic_ns
         now_ns = self.now_ns = clock() - origin_ns
         late_ns = now_ns - heap[0][0] if heap and BEFORE_ALL_NS < heap[0][0] <= now_ns else 0
@@ -254,30 +256,30 @@ class HostLoop(DurableLoop):
             self._lags.append((min(late_ns, up_ns), TURN_ENTRIES - left))
 
     def _handle_round(self, until_ns: int, left: int) -> int:
-        """Handle what is due by now, then carry out the effects: once for each node, its saves as one record.
+        """Handle the entries due by `until_ns`, then apply each node's effects once, its saves as one record.
 
-        What becomes due by that, a timer of zero or a sync that takes no time, is handled after all of it.
+        Entries that this makes due, such as a timer or sync with zero delay, are handled in the next round.
 
-        Returns: how many more entries this turn may handle, of the `left` that it might.
+        Returns: what remains of `left`, the number of entries that this turn may still handle.
         """
         heap, origin_ns, clock, handle, pop = self.heap, self.origin_ns, time.monotonic_ns, self.handle, heapq.heappop
-        nodes, touched, straight = self.nodes, self._touched, self.straight and self.recorder is None
+        nodes, touched, is_fast_path = self.nodes, self._touched, self.straight and self.recorder is None
         while heap and heap[0][0] <= until_ns and left:
-            if self._quick is not None and straight:
+            if self._quick is not None and is_fast_path:
                 left = self._quick.handle_messages(self, until_ns, left)
                 if not heap or heap[0][0] > until_ns or not left:
                     break
-            self._due_ns, _, kind, node, sender, what = pop(heap)
+            self._due_ns, _, kind, node, sender, payload = pop(heap)
             self.now_ns = clock() - origin_ns
             left -= 1
-            if kind == DELIVER and straight and (driven := nodes.get(node)) is not None and not driven.gated:
+            if kind == DELIVER and is_fast_path and (driven := nodes.get(node)) is not None and not driven.gated:
                 self.delivered += 1
                 touched[node] = driven
-                driven.handlers[type(what)](driven.actor, sender, what)
+                driven.handlers[type(payload)](driven.actor, sender, payload)
                 continue
             if kind == SYNCED:
-                what = self._confirm(node, *what)
-            handle(kind, node, sender, what)
+                payload = self._confirm(node, *payload)
+            handle(kind, node, sender, payload)
         for driven in touched.values():
             self._carry_out(driven)
         touched.clear()
@@ -286,21 +288,21 @@ class HostLoop(DurableLoop):
     def _carry_out(self, node: DrivenNode) -> None:
         node.carry_out()
 
-    def _send(self, host: str, letters: list[Envelope]) -> None:
-        outbox, frame = self._outboxes.get(host), self._codec.encode(letters)
+    def _send(self, host: str, messages: list[Envelope]) -> None:
+        outbox, frame = self._outboxes.get(host), self._codec.encode(messages)
         if outbox is not None and outbox.send(frame):
             return
-        if len(frame) > LARGEST_BYTES and len(letters) > 1:
-            half = len(letters) // 2
-            self._send(host, letters[:half])
-            self._send(host, letters[half:])
+        if len(frame) > LARGEST_BYTES and len(messages) > 1:
+            half = len(messages) // 2
+            self._send(host, messages[:half])
+            self._send(host, messages[half:])
         else:
-            self.dropped += len(letters)
+            self.dropped += len(messages)
 
     def _sleep(self, forward_ns: int | None) -> bool:
-        """Wait until something comes or is due; `forward_ns`: when the forwarder must send.
+        """Wait until something arrives or is due. `forward_ns`: when the forwarder must send.
 
-        Returns: whether another thread may have left a command.
+        Returns: whether another thread may have queued a command.
         """
         if self._arrived or not self._running:
             return True
@@ -329,7 +331,7 @@ class HostLoop(DurableLoop):
             node.end()
 
     def _record_traffic(self) -> None:
-        """Record the traffic since the last record: of a killed host it is known up to its last full second."""
+        """Record the traffic since the last such record; so a killed host's is known up to its last full second."""
         self.record_loads()
         self.record_touched(self.network.touched())
         for late_ns, entries in self._lags:
@@ -364,7 +366,7 @@ class HostLoop(DurableLoop):
             self.dropped += 1
 
     def resumed_due_ns(self) -> int:
-        """See `Mailboxes.resumed_due_ns`: before all that is late on a busy machine, for that was sent later."""
+        """Resumed entries go before all entries that are overdue on a busy machine, since those were sent later."""
         return BEFORE_ALL_NS
 
     def due_ns(self) -> int:
@@ -377,50 +379,50 @@ class HostLoop(DurableLoop):
         return handled
 
     def _begun(self, node: DrivenNode, what: Any) -> Due:
-        """A modelled CPU takes a waiting message when the last one was due to end: late turns cost it no capacity."""
+        """Start a queued message at the time when the previous one was due to end, so lag costs no CPU capacity."""
         due = super()._begun(node, what)
         return (due[0] - self._served_late_ns, *due[1:])
 
     def release(self, node: DrivenNode, effects: list[Effect]) -> None:
-        """See `Loop.release`: what a link does to most messages, a delay from its table, is done here."""
+        """Publish a node's events and send its messages. Inlines the common case: a link that only adds a delay."""
         if self.recorder is not None:
             super().release(node, effects)
             return
         if self._quick is not None:
             self._quick.release(self, node, effects)
             return
-        source, links, now_ns, own = node.id, node.links, self.now_ns, self.host
-        target, link, mail = NOBODY, None, None  # of the last message: many in a row go to the same node
+        source, links, now_ns, this_host = node.id, node.links, self.now_ns, self.host
+        target, link, outgoing = NOBODY, None, None  # cached, since consecutive messages often share a target
         for effect in effects:
             if not isinstance(effect, tuple):
                 self.publish(source, effect)
                 continue
-            to, what = effect
+            to, message = effect
             if to != target:
                 target, link, host = to, links.get(to), self._host_of.get(to)
-                mail = None if host is None or host == own else self._letters[host]
-            if link is None or mail is None:
+                outgoing = None if host is None or host == this_host else self._letters[host]
+            if link is None or outgoing is None:
                 super().release(node, [effect])
                 target = NOBODY
                 continue
             self.sent += 1
             bits = (link.draws or link.refill()).pop()
             if bits >= link.plain_below:
-                self.forward_all(link.pass_bits(bits, now_ns, what), source, to, what)
+                self.forward_all(link.pass_bits(bits, now_ns, message), source, to, message)
                 continue
             due_ns = now_ns + link.table[bits & 0xFFF]
             if due_ns < link.last_due_ns:
                 due_ns = link.last_due_ns
             link.last_due_ns = due_ns
-            mail.append((due_ns, source, to, what))
+            outgoing.append((due_ns, source, to, message))
 
     def hand_if_here(self, node_id: NodeId, message: Message) -> None:
-        """Have a message delivered that no node sent, if its receiver lives here."""
+        """Deliver a message that has no sender, if its receiver runs on this host."""
         if node_id in self.nodes:
             self.hand(node_id, message)
 
     def publish(self, node: NodeId, event: Event) -> None:
-        """See `Loop.publish`: journalled here, and copied to the observer at the turn's end."""
+        """Journal an event, and buffer it for the coordinator."""
         entry = (self.now_ns + self.origin_ns, node, event)
         self._journal.pending.append(entry)
         self.forwarder.note(entry)

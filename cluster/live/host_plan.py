@@ -11,7 +11,7 @@ from splitbrain.cluster.live.socket import Keys
 
 
 class Home(NamedTuple):
-    """The place of the conductor and the run's folder."""
+    """Where the coordinator runs, and so where the run's folder is."""
 
     ip: str
     ray_node: str
@@ -19,17 +19,17 @@ class Home(NamedTuple):
 
 
 class HostPlan(msgspec.Struct, frozen=True, kw_only=True):
-    """The data for one process of a host."""
+    """The configuration of one process of a host."""
 
     name: str
-    number: int  # of the host, 0.. within the run
-    life: int  # how many processes this host had before
-    folder: Path  # the run's
+    number: int  # the host's index within the run
+    life: int  # the incarnation: how many processes this host had before
+    folder: Path  # the run's folder
     keys: Keys
-    home: Home  # where the conductor is
-    ip: str | None  # the address of its sockets; None: its machine's own
+    home: Home
+    ip: str | None  # the address that its sockets bind to; None: its machine's address
 
 
 def far_folder(setup: Setup) -> Path:
-    """The folder for disk and journal of a host on another machine than the driver's, during the run."""
+    """The temporary folder for the disk and journal of a host on another machine than the driver's."""
     return Path(tempfile.gettempdir()) / f"splitbrain-{setup.name}"

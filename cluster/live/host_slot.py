@@ -1,4 +1,4 @@
-"""The fleet's record of one host, over all of its processes."""
+"""The fleet's state for one host, across all of its processes."""
 
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -11,41 +11,41 @@ from splitbrain.cluster.live.placement import Place
 
 
 class HostSlot:
-    """A host: its nodes, its present process and its next one."""
+    """A host as the coordinator sees it: its nodes, and its current process if it has one."""
 
     def __init__(self, name: str, place: Place) -> None:
         self.name = name
         self.place = place
         self.up: set[NodeId] = set()
-        self.life = -1  # counts its processes: 0 is the first
+        self.life = -1  # the incarnation: 0 for its first process
         self.actor: Any = None  # None while it is down
-        self.settled: Settled | None = None  # where the process is; where the last one was while it is down
+        self.settled: Settled | None = None  # location of the current process, or of the last one while it is down
         self.offset = Offset(0, 0)  # of the clock of the process's machine
-        self.lost = False  # it ended unasked and stays down
-        self.watch: Any = None  # ends when the process does
+        self.lost = False  # it exited unexpectedly and stays down
+        self.watch: Any = None  # a Ray call that returns when the process's loop ends
         self.lane = ThreadPoolExecutor(1, thread_name_prefix=name)
-        self._calls = 0  # of the present process
+        self._calls = 0  # calls made to the current process
         self._lock = threading.Lock()
 
     @property
     def title(self) -> str:
-        """Its name for users, with its machine if that is not the conductor's."""
+        """Its name for users, with its machine if that is not the coordinator's."""
         return f"{self.name} on {self.settled.ip}" if self.settled is not None and self.settled.clock else self.name
 
     def move_in(self, actor: Any, settled: Settled) -> None:
-        """Take the next process as the present one."""
+        """Make a new process the current one."""
         with self._lock:
             self._calls = 0
             self.actor, self.settled, self.watch = actor, settled, actor.watch.remote()
 
     def watch_on(self, watch: Any) -> None:
-        """Watch the same process again, after a watch that ended without a result."""
+        """Watch the same process again, after a watch failed because Ray had lost the connection."""
         with self._lock:
             if watch is self.watch:
                 self.watch = self.actor.watch.remote()
 
     def move_out(self) -> Any:
-        """Forget its process. Returns that; None if it was down."""
+        """Detach the current process and return it; None if the host was down."""
         with self._lock:
             process, self.actor, self.watch = self.actor, None, None
         self.up.clear()

@@ -1,11 +1,11 @@
-"""Calls in the order of their numbers, however they come: Ray keeps none for an actor that has two threads."""
+"""Executes numbered calls in order, since Ray does not keep the order of calls to an actor with two threads."""
 
 import threading
 from collections.abc import Callable
 
 
 class InOrder:
-    """Takes numbered calls, from 0, and makes each once all before it were made."""
+    """Takes calls numbered from 0, and executes each after all earlier ones."""
 
     def __init__(self) -> None:
         self._waiting: dict[int, Callable[[], None]] = {}
@@ -13,7 +13,7 @@ class InOrder:
         self._lock = threading.Lock()
 
     def take(self, number: int, call: Callable[[], None]) -> None:
-        """Make this call, and those that had waited for it; or keep it until its turn comes."""
+        """Queue a call, and execute all queued calls whose predecessors have run."""
         with self._lock:
             self._waiting[number] = call
             while (following := self._waiting.pop(self._next, None)) is not None:

@@ -1,8 +1,8 @@
-"""Makes a Ray of our own cheap to start: it leaves out the processes that no run needs, and forks the others.
+"""Makes a local Ray cheap to start: skips the processes that no run needs, and forks the others.
 
-Ray has no options for this, so some of its private functions are replaced. That is done only with the version of Ray
-that it was tested with, and only on Linux: macOS's libraries are not safe in forks. Any other Ray starts as usual,
-and so does one that lacks any of these names.
+Ray has no options for this, so some of its private functions are replaced. That is done only with the tested version
+of Ray, and only on Linux, since macOS's libraries are not fork-safe. Any other Ray starts as usual, and so does one
+that lacks any of these names.
 """
 
 import os
@@ -23,7 +23,7 @@ NOT_NEEDED = ("start_monitor", "start_log_monitor", "start_api_server")
 """The methods that start the autoscaler, the relay of workers' output, and the server of the dashboard."""
 
 AGENT_COMMAND, WORKER_FLAGS = "_build_python_executable_command_memory_profileable", "_site_flags"
-"""The functions that give what comes before the script in the commands of agents and workers."""
+"""The functions that build the part before the script in the command lines of agents and workers."""
 
 AGENTS_WATCH_A_PIPE = {"RAY_enable_pipe_based_agent_to_parent_health_check": "true"}
 """By default Ray's agents end when the raylet is not their parent, and a fork's parent is the fork server."""
@@ -34,25 +34,25 @@ ALWAYS_IMPORTED = ("ray._private.workers.default_worker", "splitbrain.cluster.li
 IMPORTED_IF_USED = ("splitbrain.actors.", "splitbrain.cluster.", "splitbrain.chaos.")
 """The fork server also imports those modules of these packages that the driver has imported, ..."""
 USES_RAY = "splitbrain.cluster.live."
-"""... but for these. `ray.remote` seeds Ray's generator of ids, and then all forks would draw the same ones."""
+"""... except these: `ray.remote` seeds Ray's id generator, and then all forks would generate the same ids."""
 
 
 @contextmanager
 def lean_start(folder: Path) -> Iterator[None]:
-    """Have a Ray that is started within the context be lean. It must end there too.
+    """Speed up the start of a Ray instance, which must be started and shut down within the context.
 
-    Workers are not forked once a user's own file is loaded. Forks share the seed of `hash`, which would hide the bug of
-    a system whose nodes rely on the same hashes of texts.
+    Workers are not forked once a user's file is loaded. Forks share the seed of `hash`, which would hide the bug in a
+    system whose nodes rely on getting the same string hashes.
 
     Args:
-        folder: a private one, for the fork server's socket.
+        folder: a private folder for the fork server's socket.
 
-    Raises: OSError if that socket can't be made.
+    Raises: OSError if that socket can't be created.
     """
     with ExitStack() as stack:
         if sys.platform == "linux" and ray.__version__.startswith(TESTED_RAY) and _has_all_names():
             services = private("services")
-            # Ray reads these two only when it is imported. A worker ends with the process that the second names.
+            # Ray reads these two only when it is imported. A worker exits when the process RAY_RAYLET_PID does.
             variables = {"RAY_JOB_ID": NO_JOB_YET, "RAY_RAYLET_PID": str(os.getpid())}
             forked = stack.enter_context(fork_server(folder / "forks", _modules(), variables))
             stack.enter_context(replaced(services, AGENT_COMMAND, lambda *_, **__: [sys.executable, *forked]))

@@ -6,5 +6,5 @@ from splitbrain.cluster.available_cores import cores
 
 
 def patient(limit: float) -> float:
-    """A limit for an idle machine, in any unit, made longer by as many tasks as share a core here at present."""
+    """Scale a time limit for an idle machine, in any unit, by the current load average per core (at least 1)."""
     return limit * max(1.0, os.getloadavg()[0] / cores())

@@ -1,8 +1,8 @@
-"""Hosts that are lost though no fault took them: how the run records that, and what it does.
+"""Detects and records the loss of hosts that no injected fault caused, and applies the setup's `host_loss` policy.
 
-The lookout reports hosts elsewhere that don't answer, Ray reports host processes that have ended. A machine that was
-cut off comes back with its nodes as they were. Its outage, from the last answer to the next one, is recorded among the
-run's faults, though the schedule has none.
+The host monitor reports remote hosts that don't answer; Ray reports host processes that have exited. A machine that
+was cut off comes back with its nodes as they were. Its outage, from the last answer to the next one, is recorded
+among the run's faults, though it is not in the schedule.
 """
 
 from itertools import count, groupby
@@ -25,13 +25,13 @@ FIRST_NUMBER = 1_000_000  # the controller counts its own injections from 0
 
 
 class Publish(Protocol):
-    """Records an event, as of now or of a time since the run's start."""
+    """Records an event at `at_ns` since the start of the run, or now."""
 
     def __call__(self, node: NodeId, event: Event, at_ns: int | None = None) -> None: ...
 
 
 class Outage(NamedTuple):
-    """Hosts of one machine that are away."""
+    """Hosts of one machine that are unavailable, or a pair of hosts that can't reach each other."""
 
     number: int
     hosts: tuple[HostSlot, ...]
@@ -46,7 +46,7 @@ class Outage(NamedTuple):
 
 
 class Losses:
-    """Keeps a record of hosts that are away or lost, and handles them by the setup's `host_loss`."""
+    """Tracks unreachable and lost hosts, and handles them according to the setup's `host_loss`."""
 
     def __init__(self, setup: Setup, fleet: Fleet, control: LiveControl, publish: Publish) -> None:
         self.notes: list[str] = []
@@ -55,40 +55,42 @@ class Losses:
         self._control = control
         self._publish = publish
         self._outages: list[Outage] = []
-        self._parted: dict[tuple[str, str], Outage] = {}  # pairs of hosts that can't reach each other
+        self._partitions: dict[tuple[str, str], Outage] = {}  # pairs of hosts that can't reach each other
         self._numbers = count(FIRST_NUMBER)
         fleet.unable = self._give_up
 
     def look(self) -> None:
-        """Record the hosts that went away, came back or ended since the last call."""
+        """Record the hosts that became unreachable, came back or exited since the last call."""
         for slot, reason in self._fleet.ended_unasked():
             self._lose(slot, reason)
-        self._look_for_silent()
-        self._look_for_parted()
+        self._check_silent_hosts()
+        self._check_partitions()
 
-    def _look_for_parted(self) -> None:
-        """Two machines that both answer may be cut off from each other."""
-        parted = self._fleet.lookout.parted()
-        for pair in self._parted.keys() - parted:
-            outage = self._parted.pop(pair)
+    def _check_partitions(self) -> None:
+        """Detect partitions between two machines that both still answer the coordinator."""
+        partitioned = self._fleet.lookout.parted()
+        for pair in self._partitions.keys() - partitioned:
+            outage = self._partitions.pop(pair)
             self._publish(NOBODY, FaultHealed(outage.number))
             self.notes.append(f"{_between(outage)} from {_s(outage.since_ns)} to {_s(self._control.now_ns)}")
-        for pair in sorted(parted - self._parted.keys()):
+        for pair in sorted(partitioned - self._partitions.keys()):
             first, second = (self._fleet.slots[name] for name in pair)
             since_ns = max(0, self._control.now_ns - AWAY_AFTER_NS)
-            outage = self._parted[pair] = Outage(next(self._numbers), (first, second), since_ns, silent=False)
+            outage = self._partitions[pair] = Outage(next(self._numbers), (first, second), since_ns, silent=False)
             self._inject(outage, f"{first.title} | {second.title}")
             if self._setup.host_loss == "fail":
                 self._fleet.fail(f"{_between(outage)} since {_s(since_ns)}, though no fault had parted them")
 
-    def _look_for_silent(self) -> None:
+    def _check_silent_hosts(self) -> None:
         silent = self._fleet.lookout.silent(AWAY_AFTER_NS)
         for outage in self._outages.copy():
-            left = [slot for slot in outage.hosts if not slot.lost]
-            if left and all(slot.actor is not None and slot.name not in silent for slot in left):
+            remaining = [slot for slot in outage.hosts if not slot.lost]
+            if remaining and all(slot.actor is not None and slot.name not in silent for slot in remaining):
                 self._end(outage)
-        away = [slot for slot in self._fleet.slots.values() if slot.name in silent and not self._is_known(slot)]
-        for _, hosts in groupby(sorted(away, key=_machine), key=_machine):
+        unreachable = [
+            slot for slot in self._fleet.slots.values() if slot.name in silent and not self._is_in_outage(slot)
+        ]
+        for _, hosts in groupby(sorted(unreachable, key=_machine), key=_machine):
             together = tuple(hosts)
             since_ns = min(silent[slot.name] for slot in together) - self._fleet.origin_ns
             outage = self._begin(together, since_ns, silent=True)
@@ -99,23 +101,23 @@ class Losses:
                 )
 
     def finish(self) -> tuple[str, ...]:
-        """Notes for the run's report on all hosts that were away or lost."""
+        """Notes for the run's report on all hosts that were unreachable or lost."""
         for outage in self._outages:
             if outage.silent:
                 self.notes.append(
                     f"host {outage.title} could not be reached from {_s(outage.since_ns)} on, though no fault had cut "
                     f"it off{self._with_clients(*outage.hosts)}"
                 )
-        for outage in self._parted.values():
+        for outage in self._partitions.values():
             self.notes.append(f"{_between(outage)} from {_s(outage.since_ns)} on")
         return tuple(self.notes)
 
     def _with_clients(self, *hosts: HostSlot) -> str:
-        """The end of a note if clients were lost with their hosts, else an empty text."""
+        """A suffix for a note if these hosts ran clients, else an empty string."""
         servers = self._setup.topology.server_count
         return "; its clients are gone" if any(node >= servers for slot in hosts for node in slot.place.nodes) else ""
 
-    def _is_known(self, slot: HostSlot) -> bool:
+    def _is_in_outage(self, slot: HostSlot) -> bool:
         return any(slot in outage.hosts for outage in self._outages)
 
     def _begin(self, hosts: tuple[HostSlot, ...], since_ns: int, *, silent: bool) -> Outage:
@@ -125,7 +127,7 @@ class Losses:
         return outage
 
     def _inject(self, outage: Outage, detail: str) -> None:
-        """Put an outage among the run's faults."""
+        """Record an outage as an injected fault."""
         nodes = tuple(sorted(node for slot in outage.hosts for node in slot.up))
         event = FaultInjected(outage.number, OUTAGE, outage.since_ns, nodes, detail)
         self._publish(NOBODY, event, outage.since_ns)
@@ -140,12 +142,12 @@ class Losses:
             )
 
     def _lose(self, slot: HostSlot, reason: str) -> None:
-        """A host's process has ended: end the run, go on without the host, or start it again."""
+        """Handle the exit of a host's process: fail the run, go on without the host, or restart it."""
         note = f"host {slot.title} ended though no fault had killed it: {reason}"
         if self._setup.host_loss == "fail":
             self._fleet.fail(note)
             return
-        if not self._is_known(slot):
+        if not self._is_in_outage(slot):
             self.notes.append(note + self._with_clients(slot))
             self._begin((slot,), self._control.now_ns, silent=False)
         gone = self._fleet.lose(slot)
@@ -155,11 +157,11 @@ class Losses:
             self._fleet.in_lanes(gone, self._replace, wait=False)
 
     def _replace(self, slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
-        slot.lost = False  # waits for all hosts include it again
+        slot.lost = False  # so that the fleet waits for it again
         self._fleet.revive(slot, nodes, self._control.prepare)
 
     def _give_up(self, slot: HostSlot, error: Exception) -> None:
-        """A host failed to carry out a call: mostly a start where its disk can't be reached any more."""
+        """Handle a failed call to a host, typically a restart on a machine that can no longer be reached."""
         if self._setup.host_loss == "fail" or not isinstance(error, ray.exceptions.RayError | FabricError):
             self._fleet.fail(f"host {slot.title}: {last_line(error)}")
             return

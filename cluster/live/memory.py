@@ -9,8 +9,8 @@ from splitbrain.cluster.models.hosts import pack_hosts
 
 PROCESS_MB = 85.0  # a Ray actor's process with our code, as measured
 NODE_MB = 0.05  # a node with its links to its neighbours and a short log
-RAY_MB = 400.0  # Ray's own processes, the conductor and the object store
-SHARE = 0.9  # of the free memory, for a run
+RAY_MB = 400.0  # Ray's processes, the coordinator and the object store
+SHARE = 0.9  # the share of the free memory that a run may use
 
 
 def estimate_mb(setup: Setup) -> float:
@@ -19,28 +19,28 @@ def estimate_mb(setup: Setup) -> float:
 
 
 def refuse_too_large(setup: Setup, free_mb: float | None = None) -> None:
-    """Raise FabricError if a run doesn't fit into this machine's memory; the message has a density that does."""
+    """Raise FabricError if a run doesn't fit into this machine's memory; the message suggests a density that does."""
     free_mb = _free_mb() if free_mb is None else free_mb
-    wanted_mb = estimate_mb(setup)
-    if free_mb is None or wanted_mb <= SHARE * free_mb:
+    needed_mb = estimate_mb(setup)
+    if free_mb is None or needed_mb <= SHARE * free_mb:
         return
     servers = setup.topology.server_count
-    said = (
-        f"{servers} nodes at {setup.density} a process need about {wanted_mb / 1000:.1f} GB, "
+    problem = (
+        f"{servers} nodes at {setup.density} a process need about {needed_mb / 1000:.1f} GB, "
         f"and {free_mb / 1000:.1f} GB are free here"
     )
     processes = int((SHARE * free_mb - RAY_MB - NODE_MB * len(setup.actors)) / PROCESS_MB) - 1  # one for the clients
     processes -= len(set(setup.topology.regions)) - 1  # a process holds nodes of one region only
     if processes < 1:
-        raise FabricError(f"{said}: use fewer nodes, or --fabric sim")
-    raise FabricError(f"{said}: with `density: {ceil(servers / processes)}` under `cluster:` it would fit")
+        raise FabricError(f"{problem}: use fewer nodes, or --fabric sim")
+    raise FabricError(f"{problem}: with `density: {ceil(servers / processes)}` under `cluster:` it would fit")
 
 
 def _free_mb() -> float | None:
-    """The free memory of this machine or container; None if the system has no such figure."""
-    figures = Path("/proc/meminfo")
-    lines = figures.read_text().splitlines() if figures.exists() else []
-    left = [int(line.split()[1]) / 1000 for line in lines if line.startswith("MemAvailable:")]
+    """The free memory of this machine or container; None if the system does not report it."""
+    meminfo = Path("/proc/meminfo")
+    lines = meminfo.read_text().splitlines() if meminfo.exists() else []
+    free_mb = [int(line.split()[1]) / 1000 for line in lines if line.startswith("MemAvailable:")]
     if (allowed := memory_left_bytes()) is not None:
-        left.append(allowed / 1e6)
-    return min(left, default=None)
+        free_mb.append(allowed / 1e6)
+    return min(free_mb, default=None)

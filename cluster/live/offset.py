@@ -1,7 +1,7 @@
-"""The offset of a host's clock to the conductor's, measured by pings over the wire, with a certain bound.
+"""Measures the offset of a host's clock from the coordinator's by pings, with a guaranteed error bound.
 
 A ping leaves at t0 and comes back at t1 with the host's time r, which was read between the two: the offset is
-r - (t0 + t1) / 2 to within (t1 - t0) / 2. The quickest of many pings gives the closest bound
+r - (t0 + t1) / 2 to within (t1 - t0) / 2. The fastest of many pings gives the tightest bound
 (Cristian, "Probabilistic clock synchronization", 1989, section 3).
 """
 
@@ -17,20 +17,20 @@ from splitbrain.cluster.live.socket import Keys, new_keys
 PINGS = 20
 CLOCK_BYTES = 8
 PATIENCE_MS = 2000
-FORSAKEN_AFTER_MS = 60_000  # since the last ping of the conductor, which sends several a second
+FORSAKEN_AFTER_MS = 60_000  # without a ping; the coordinator sends several a second
 
 Clock = Callable[[], int]
 
 
 class Offset(NamedTuple):
-    """Add it to the conductor's clock to get the host's, to within the bound."""
+    """The host's clock is the coordinator's plus `offset_ns`, to within `bound_ns`."""
 
     offset_ns: int
     bound_ns: int
 
 
 class ClockServer:
-    """Answers pings with a host's clock, in a thread of its own."""
+    """Answers pings with a host's clock, from a separate thread."""
 
     def __init__(
         self,
@@ -41,7 +41,7 @@ class ClockServer:
         forsaken: Callable[[], None] | None = None,
         misses: Callable[[], Iterable[str]] = tuple,
     ) -> None:
-        """`forsaken` is called if no more pings come; `misses` returns the hosts that can't be reached from here."""
+        """`forsaken` is called once pings have stopped; `misses` returns the hosts that can't be reached from here."""
         self._socket = context.socket(zmq.REP)
         self._socket.setsockopt(zmq.LINGER, 0)
         self._socket.curve_server = True
@@ -78,11 +78,11 @@ class ClockProbe:
         self.socket.curve_publickey, self.socket.curve_secretkey = new_keys()
         self.socket.connect(address)
         self.asked_ns: int | None = None  # when the unanswered ping was sent
-        self.missed: frozenset[str] = frozenset()  # hosts that can't be reached from there, by the last answer
+        self.missed: frozenset[str] = frozenset()  # hosts that the pinged host can't reach, as of its last answer
 
     def measure(self, pings: int = PINGS) -> Offset:
-        """The offset by the quickest of some pings. Raises zmq.Again if the host does not answer."""
-        return min((self._ping() for _ in range(pings)), key=lambda found: found.bound_ns)
+        """The offset according to the fastest of several pings. Raises zmq.Again if the host does not answer."""
+        return min((self._ping() for _ in range(pings)), key=lambda offset: offset.bound_ns)
 
     def _ping(self) -> Offset:
         self.ask()

@@ -1,6 +1,6 @@
 """A value to send to an actor's process, with the import path and the user's files that its classes need.
 
-Ray sends its workers the driver's working folder only; an experiment's own actors may come from anywhere on the
+Ray sends its workers the driver's working folder only; user-defined actors may come from anywhere on the
 driver's `sys.path`, or from a file that the experiment names.
 """
 
@@ -23,12 +23,12 @@ class Payload(NamedTuple):
 
 
 def pack(value: Any) -> Payload:
-    """Pickle a value; its classes go by name."""
+    """Pickle a value; its classes are pickled by reference."""
     return Payload(tuple(sys.path), loaded_sources(), cloudpickle.dumps(value), imported_beside())
 
 
 def unpack(parcel: Payload) -> Any:
-    """Unpickle the value; the sender's import path is added after this process's own."""
+    """Unpickle the value; the sender's import path is appended to this process's."""
     sys.path.extend(folder for folder in parcel.search_path if folder not in sys.path)
     take_in_modules(parcel.beside)
     for source in parcel.own:

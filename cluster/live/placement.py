@@ -1,7 +1,7 @@
-"""The layout of a run: its nodes' hosts, and the hosts' places in the Ray cluster.
+"""The layout of a run: which host runs each node, and where each host runs in the Ray cluster.
 
 A host has one server or `density` of them, all of one region; clients are on hosts without servers.
-A region goes to the Ray nodes that offer the resource `region_<name>`; where none does, its hosts go to any node
+A region's hosts go to the Ray nodes that offer the resource `region_<name>`. If none does, they go to any Ray node
 with room, and the run's notes report it.
 """
 
@@ -14,7 +14,7 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.live.socket import LOOPBACK
 from splitbrain.cluster.models.hosts import pack_hosts
 
-A_LITTLE = 0.001  # of a region's resource: it only selects the place
+A_LITTLE = 0.001  # amount requested of a region's resource, which only selects the Ray node
 
 
 class Place(NamedTuple):
@@ -25,10 +25,10 @@ class Place(NamedTuple):
 
 
 class Layout(NamedTuple):
-    """The places of a run's hosts."""
+    """The placement of a run's hosts."""
 
     places: dict[str, Place]  # by host
-    ip: str | None  # the address of all sockets; None: that of each machine
+    ip: str | None  # the address that all sockets bind to; None: each machine's address
     notes: tuple[str, ...] = ()
 
 
@@ -41,17 +41,17 @@ def survey(setup: Setup) -> Layout:
 
 
 def lay_out(setup: Setup, offered: set[str], *, ray_nodes: int, alone: bool) -> Layout:
-    """The layout, from what the cluster offers.
+    """Compute the layout from the cluster's resources.
 
     Args:
         offered: the region resources of its nodes.
-        alone: whether all of them are one machine; then nothing listens but on the loopback.
+        alone: whether all Ray nodes are on one machine; then sockets listen on the loopback only.
     """
     regions = setup.topology.regions
     places = {}
     for name, nodes in pack_hosts(setup.topology, setup.density, by_region=bool(offered)).items():
-        wanted = f"region_{regions[nodes[0]]}"
-        places[name] = Place(nodes, {wanted: A_LITTLE} if wanted in offered else {})
+        resource = f"region_{regions[nodes[0]]}"
+        places[name] = Place(nodes, {resource: A_LITTLE} if resource in offered else {})
     missing = [region for region in dict.fromkeys(regions) if f"region_{region}" not in offered]
     notes: tuple[str, ...] = ()
     if ray_nodes > 1 and missing:

@@ -1,7 +1,7 @@
-"""Takes back what starting Ray changes in this process, which may be that of a program that calls the library.
+"""Undoes what starting Ray changes in this process, which may be a program that uses splitbrain as a library.
 
-Ray's authentication variables stay, because Ray reads them once in a process: a Ray that starts later needs the same.
-So do its `atexit` callback and the files that its C++ part keeps open.
+Ray's authentication variables stay, because Ray reads them once per process and a later Ray needs the same values.
+Its `atexit` callback and the files that its C++ code keeps open stay too.
 """
 
 import faulthandler
@@ -17,7 +17,7 @@ SET_AT_START = ("PYTHONBREAKPOINT", "RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO", "RAY_U
 
 @contextmanager
 def restoring_process() -> Iterator[None]:
-    """Start and shut down Ray inside this."""
+    """Restore the process's state on exit. Ray must be started and shut down within the context."""
     with ExitStack() as stack:
         for name in SET_AT_START:
             stack.callback(_set_variable, name, os.environ.get(name))
@@ -26,7 +26,7 @@ def restoring_process() -> Iterator[None]:
             stack.callback(signal.signal, signal.SIGTERM, handler)
         if not faulthandler.is_enabled():
             stack.callback(faulthandler.disable)
-        if threading.active_count() == 1:  # another thread would draw its numbers twice
+        if threading.active_count() == 1:  # otherwise another thread could get the same random numbers twice
             stack.callback(random.setstate, random.getstate())
         yield
 

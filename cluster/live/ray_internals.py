@@ -10,15 +10,15 @@ def private(path: str) -> Any:
     """A module of `ray._private`, or a name in it as `module.name`. None if this Ray does not have it."""
     module, _, name = path.partition(".")
     try:
-        found = import_module(f"ray._private.{module}")
+        imported = import_module(f"ray._private.{module}")
     except ImportError:
         return None
-    return getattr(found, name, None) if name else found
+    return getattr(imported, name, None) if name else imported
 
 
 @contextmanager
 def replaced(owner: object, name: str, value: Any) -> Iterator[bool]:
-    """Give an attribute another value for the time of the context. Gives False, and does nothing, if there is none."""
+    """Replace an attribute for the duration of the context. Yields False, and does nothing, if it does not exist."""
     if not hasattr(owner, name):
         yield False
         return

@@ -55,7 +55,7 @@ class RecordedLoop(HostLoop):
     # inputs of nodes
 
     def node_api(self, node: DrivenNode) -> Node:
-        """See `Loop.node_api`: the node is about to start."""
+        """Record the node's initial state: this is called just before it starts."""
         start = Start(node.incarnation, node.disk.load(), self.impairments.get(node.id, HEALTHY))
         self._lines.append((STARTED, node.id, self.now_ns, start))
         return super().node_api(node)
@@ -87,9 +87,9 @@ class RecordedLoop(HostLoop):
         self._record_fault(RESUMED, node_id)
         super().resume(node_id)
 
-    def _record_fault(self, what: int, node_id: NodeId) -> None:
+    def _record_fault(self, kind: int, node_id: NodeId) -> None:
         if node_id in self.nodes:
-            self._lines.append((what, node_id, self.now_ns, None))
+            self._lines.append((kind, node_id, self.now_ns, None))
 
     # outputs of nodes
 

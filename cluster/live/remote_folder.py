@@ -1,10 +1,10 @@
-"""A run's folder on another machine than its driver's, kept as long as one of the run's hosts is there.
+"""A run's temporary folder on a remote machine, kept as long as one of the run's hosts runs there.
 
 A killed driver can't clean up, and a machine that is cut off gets no message. So every host's process holds a lock on
-the folder, which the kernel releases when the process ends. A small separate process, the caretaker, waits until there
-is no lock any more, and removes the folder.
+the folder, which the kernel releases when the process ends. A small cleanup process waits until no lock is held, and
+removes the folder.
 
-It runs as a script, without anything imported from here, so that it starts in milliseconds.
+That process runs this file as a script, which imports nothing from splitbrain, so that it starts in milliseconds.
 """
 
 import contextlib
@@ -17,22 +17,22 @@ import sys
 import time
 from pathlib import Path
 
-GRACE_S = 60.0  # for the next process of a killed host to start
+GRACE_S = 60.0  # time for a killed host's replacement to start
 OVER = "over"
 
 
 def lodge(folder: Path, host: str) -> None:
-    """Use a run's folder until this process ends. An earlier process of the same host is ended first.
+    """Hold a run's folder until this process ends, and kill any earlier process of the same host.
 
-    It should be gone already, but on a machine that was cut off the order to end may not have arrived.
+    That process should be gone already, but the kill may not have reached a machine that was cut off.
     """
-    while not _is_shared(folder):
-        continue  # a caretaker has just removed it
-    keeping = _open(folder / "caretaker")
-    with contextlib.suppress(BlockingIOError):  # a caretaker exists already
-        fcntl.flock(keeping, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        subprocess.run([sys.executable, "-ISE", __file__, folder], pass_fds=[keeping], cwd="/", check=True)
-    os.close(keeping)
+    while not _lock_shared(folder):
+        continue  # a cleanup process has just removed it
+    cleanup_lock = _open(folder / "caretaker")
+    with contextlib.suppress(BlockingIOError):  # a cleanup process exists already
+        fcntl.flock(cleanup_lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        subprocess.run([sys.executable, "-ISE", __file__, folder], pass_fds=[cleanup_lock], cwd="/", check=True)
+    os.close(cleanup_lock)
     _evict(folder / f"{host}.process")
 
 
@@ -42,19 +42,19 @@ def leave(folder: Path) -> None:
 
 
 def _evict(path: Path) -> None:
-    """End any other process that the host has here."""
-    mine = _open(path)
+    """Kill the process that holds this host's pid file, if any, and take the file over."""
+    pid_file = _open(path)
     try:
-        fcntl.flock(mine, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(pid_file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         with contextlib.suppress(ProcessLookupError, ValueError):
             os.kill(int(path.read_text()), signal.SIGKILL)
-        fcntl.flock(mine, fcntl.LOCK_EX)
-    os.truncate(mine, 0)
-    os.write(mine, str(os.getpid()).encode())
+        fcntl.flock(pid_file, fcntl.LOCK_EX)
+    os.truncate(pid_file, 0)
+    os.write(pid_file, str(os.getpid()).encode())
 
 
-def _is_shared(folder: Path) -> bool:
+def _lock_shared(folder: Path) -> bool:
     """Take a shared lock on the folder; False if it was removed meanwhile."""
     folder.mkdir(exist_ok=True)
     try:
@@ -74,7 +74,7 @@ def main() -> None:
     """Wait until no process uses the folder any more, then remove it."""
     folder = Path(sys.argv[1])
     if os.fork():
-        return  # Ray ends its workers' children with them; this process must have no such parent
+        return  # daemonise, since Ray kills a worker's children along with it
     os.setsid()
     for stream in (0, 1, 2):
         os.dup2(os.open(os.devnull, os.O_RDWR), stream)

@@ -20,18 +20,18 @@ from splitbrain.cluster.models.codec import MAX_FRAME_BYTES
 
 LOOPBACK = "127.0.0.1"
 LARGEST_BYTES = MAX_FRAME_BYTES - 1024
-"""Of a frame that is sent. ZeroMQ drops the whole connection over one that reaches the limit; CURVE adds a little."""
+"""The largest frame that is sent. ZeroMQ drops the connection if one reaches the limit, and CURVE adds a few bytes."""
 POLLIN = int(zmq.POLLIN)
 NOBLOCK = int(zmq.NOBLOCK)
 PIPE_BYTES = 1 << 16  # the capacity of a pipe
 _Bare: Any = zmq.backend.Socket
-"""pyzmq's sockets without their outer layer, which costs several microseconds a call."""
+"""pyzmq's socket class without its Python wrapper, which costs several microseconds a call."""
 _poll: Any = zmq.backend.zmq_poll
-"""Asks a socket whether it has something, in one call of C; its option EVENTS says the same in half again the time."""
+"""Polls a socket in one C call; reading its option EVENTS gives the same answer, but takes 1.5 times as long."""
 
 
 class Keys(NamedTuple):
-    """The run's CURVE key pair, both halves kept within the run."""
+    """The run's CURVE key pair; neither half leaves the run's processes."""
 
     public: bytes
     secret: bytes
@@ -54,17 +54,17 @@ class Inbox:
         self._socket.curve_publickey, self._socket.curve_secretkey = keys
         self.address = listen(self._socket, ip)
         self.descriptor = int(self._socket.getsockopt(zmq.FD))
-        self.drained = False  # the last check found nothing: a frame that comes now signals the descriptor
-        self._asked = [(self._socket, POLLIN)]
-        self.take: Callable[[], bytes] = partial(_Bare.recv, self._socket, NOBLOCK)  # once it is ready
+        self.drained = False  # the last poll found nothing, so the next frame will signal the descriptor
+        self._poll_items = [(self._socket, POLLIN)]
+        self.take: Callable[[], bytes] = partial(_Bare.recv, self._socket, NOBLOCK)  # call only if `ready`
 
     def receive(self) -> bytes | None:
         """The next frame, None if there is none now."""
         return self.take() if self.ready() else None
 
     def ready(self) -> bool:
-        """Whether a frame waits. Call it until it returns False before a wait: the descriptor signals only changes."""
-        self.drained = not _poll(self._asked, 0)
+        """Whether a frame is waiting. Call it until False before blocking: the descriptor is edge-triggered."""
+        self.drained = not _poll(self._poll_items, 0)
         return not self.drained
 
     def close(self) -> None:
@@ -72,10 +72,10 @@ class Inbox:
 
 
 def listen(socket: "zmq.Socket[bytes]", ip: str) -> str:
-    """Listen for hosts that can reach this address. Returns the socket's address.
+    """Bind a socket so that hosts that can reach `ip` can connect. Returns the socket's address.
 
     Hosts on one machine use a Unix socket in Linux's abstract namespace, which no other machine can reach and which
-    leaves no file: a frame over it costs a fifth less processor time than one over TCP.
+    leaves no file. A frame over it costs a fifth less CPU time than one over TCP.
     """
     if ip == LOOPBACK and sys.platform == "linux":
         address = f"ipc://@splitbrain-{secrets.token_hex(8)}"
@@ -88,17 +88,17 @@ class Outbox:
     """A socket that sends frames to one inbox; what can't be sent is dropped, as a network would."""
 
     def __init__(self, context: "zmq.Context[zmq.Socket[bytes]]", keys: Keys, address: str) -> None:
-        own = new_keys()
+        client_keys = new_keys()
         self._socket = context.socket(zmq.PUSH)
         self._socket.setsockopt(zmq.LINGER, 0)
         self._socket.setsockopt(zmq.SNDHWM, 0)
         self._socket.curve_serverkey = keys.public
-        self._socket.curve_publickey, self._socket.curve_secretkey = own
+        self._socket.curve_publickey, self._socket.curve_secretkey = client_keys
         self._socket.connect(address)
         self._send = partial(_Bare.send, self._socket)
 
     def send(self, frame: bytes) -> bool:
-        """Hand a frame over; False if there is no room, or if it is too large."""
+        """Queue a frame for sending; False if the queue is full or the frame is too large."""
         if len(frame) > LARGEST_BYTES:
             return False
         try:
@@ -112,19 +112,19 @@ class Outbox:
 
 
 class Waker:
-    """Lets another thread end a loop's wait."""
+    """Lets another thread wake a waiting loop (a self-pipe)."""
 
     def __init__(self) -> None:
-        self.descriptor, self._bell = os.pipe()
-        for end in (self.descriptor, self._bell):
+        self.descriptor, self._write_end = os.pipe()
+        for end in (self.descriptor, self._write_end):
             os.set_blocking(end, False)
 
     def wake(self) -> None:
         with suppress(BlockingIOError):  # the pipe is full of wake-ups already
-            os.write(self._bell, b"!")
+            os.write(self._write_end, b"!")
 
     def wait(self, inbox: Inbox, timeout_s: float | None) -> bool:
-        """Sleep until a frame comes, `wake` is called, or the time is over. Returns whether `wake` may have been it.
+        """Sleep until a frame arrives, `wake` is called, or the timeout. Returns whether `wake` may have been called.
 
         `select` counts microseconds; poll and epoll would round up to milliseconds.
         """
@@ -138,4 +138,4 @@ class Waker:
 
     def close(self) -> None:
         os.close(self.descriptor)
-        os.close(self._bell)
+        os.close(self._write_end)

@@ -1,4 +1,4 @@
-"""Processes that run no host yet: to start one takes up to a second of CPU time, so they start ahead."""
+"""Spare processes for restarting hosts, started in advance since a start takes up to a second of CPU time."""
 
 import threading
 from collections import defaultdict, deque
@@ -16,14 +16,14 @@ class Spares:
         self._lock = threading.Lock()
 
     def add(self, ray_node: str) -> Any:
-        """Start one more. Returns it."""
+        """Start a spare on a Ray node, and return it."""
         process = self._start(ray_node)
         with self._lock:
             self._waiting[ray_node].append(process)
         return process
 
     def take(self, ray_node: str) -> Any:
-        """The one that started first; a new one if there is none."""
+        """Take the oldest spare on a Ray node; start a new process if there is none."""
         with self._lock:
             waiting = self._waiting[ray_node]
             if waiting:
@@ -31,7 +31,7 @@ class Spares:
         return self._start(ray_node)
 
     def take_all(self) -> list[Any]:
-        """All that are left."""
+        """Remove and return all spares."""
         with self._lock:
             left = [process for waiting in self._waiting.values() for process in waiting]
             self._waiting.clear()

@@ -1,8 +1,8 @@
 """The loop of a host that follows a script: it holds each message, timer and sync until its turn in the script.
 
-See `splitbrain.cluster.steering`. Nodes see the script's clock; the sockets, the processes and the disks are real, and
-nothing is handled before its time. A turn whose message or sync does not come in time is
-counted as missed, and the run goes on without it.
+A turn is one step of the script, which `splitbrain.cluster.steering` defines. Nodes see the script's clock; the
+sockets, the processes and the disks are real, and nothing is handled before its time. A turn whose message or sync does
+not come in time is counted as missed, and the run goes on without it.
 """
 
 import heapq
@@ -19,15 +19,15 @@ from splitbrain.cluster.live.host_loop import HostLoop
 from splitbrain.cluster.live.load_factor import patient
 from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 
-PATIENCE_NS = 5_000_000_000  # for a message or a sync whose turn it is, on an idle machine
-IMPATIENCE_NS = 100_000_000  # once a turn was missed: what follows from it will not come either
-MOST_MISSED = 20  # then the order is lost, and the rest is skipped
+PATIENCE_NS = 5_000_000_000  # how long a turn waits for its message or sync, on an idle machine
+IMPATIENCE_NS = 100_000_000  # the same after a missed turn, whose consequences will be missing too
+MOST_MISSED = 20  # after more missed turns than this, the rest of the script is skipped
 LOOK_EVERY_S = 0.05
-TURNS_AT_ONCE = 256  # handled at most before new messages are received
+TURNS_AT_ONCE = 256  # most turns handled between two polls of the inbox
 
 
 class SteeredLoop(HostLoop):
-    """Runs a host's nodes by the setup's script."""
+    """Runs a host's nodes in the order of the setup's script."""
 
     straight = False  # syncs have turns too
 
@@ -35,25 +35,27 @@ class SteeredLoop(HostLoop):
         super().__init__(*args, **options)
         self.touched = None  # carry out each handler's effects separately, as the simulator does
         self._turns: deque[Turn] = deque()
-        self._total = self._kept = self._alike = self._messages = 0
+        self._total = self._kept = self._identical = self._messages = 0
         self._missed: list[tuple[int, str]] = []
-        self._here: dict[tuple[Any, ...], list[Due]] = defaultdict(list)  # what has come, in order of arrival
+        self._here: dict[tuple[Any, ...], list[Due]] = defaultdict(
+            list
+        )  # entries that have arrived, by key, in order of arrival
         self._since_ns: int | None = None  # since when the loop has waited for the next turn
         self._wants_end = False
         self._patience_ns = patient(PATIENCE_NS)
         self._inspector = InvariantChecker(self.setup.topology, self.publish)
 
     def _begin(self, origin_ns: int) -> None:
-        mine = frozenset(self.starts)
+        local_nodes = frozenset(self.starts)
         first = self.plan.number == 0
         for turn in self.setup.script or ():
-            if turn.node in mine or (turn.node == NOBODY and (turn.kind != EMIT or first)):
+            if turn.node in local_nodes or (turn.node == NOBODY and (turn.kind != EMIT or first)):
                 self._turns.append(turn)
         self._total = len(self._turns)
         super()._begin(origin_ns)
 
     def start(self, node_id: NodeId, *args: Any, **options: Any) -> None:
-        """See `Loop.start`. All nodes begin at the script's time 0, whatever the real clock says."""
+        """Start a node. Initially all nodes start at the script's time 0, regardless of the real clock."""
         if len(self._turns) == self._total:
             self.now_ns = 0
         super().start(node_id, *args, **options)
@@ -79,8 +81,8 @@ class SteeredLoop(HostLoop):
                 break
             else:
                 instead = ", another in its place" if self._take(turn, like=True) else ""
-                what = f"{turn.kind} {turn.name}".strip()
-                self._missed.append((turn.time_ns, f"{self._who(turn)}: no {what}{instead}"))
+                expected = f"{turn.kind} {turn.name}".strip()
+                self._missed.append((turn.time_ns, f"{self._who(turn)}: no {expected}{instead}"))
             self._turns.popleft()
             self._since_ns = None
         if len(self._missed) > MOST_MISSED:
@@ -89,7 +91,7 @@ class SteeredLoop(HostLoop):
             self._running = False
 
     def _gather(self) -> None:
-        """Sort the heap's entries by kind, nodes and name."""
+        """Move the heap's entries to `_here`, keyed by kind, nodes and name."""
         while self.heap:
             due = heapq.heappop(self.heap)
             self._here[key_of(*due[2:])].append(due)
@@ -101,55 +103,55 @@ class SteeredLoop(HostLoop):
         identify them, because the sender's link draws the same delays as the simulator's.
 
         Args:
-            like: take the first of its kind if the exact one is not there.
+            like: take the first entry of its kind, whatever its due time.
         """
         if turn.kind == EMIT:
             self.now_ns = turn.time_ns
             self.publish(NOBODY, turn.what)
             return True
         if turn.kind == LEVER:
-            return self._pull(turn)
+            return self._apply_fault(turn)
         waiting = self._here.get((turn.kind, turn.node, turn.sender, turn.name, turn.what))
-        place = next((place for place, due in enumerate(waiting or ()) if like or due[0] == turn.time_ns), None)
-        if waiting is None or place is None:
+        index = next((index for index, due in enumerate(waiting or ()) if like or due[0] == turn.time_ns), None)
+        if waiting is None or index is None:
             return False
-        _, _, kind, node, sender, what = waiting.pop(place)
+        _, _, kind, node, sender, payload = waiting.pop(index)
         self.now_ns = self._due_ns = turn.time_ns  # by the script's clock nothing is late
         if kind == DELIVER:
             self._messages += 1
-            self._alike += fingerprint(what) == turn.content
+            self._identical += fingerprint(payload) == turn.content
         if kind == SYNCED:
-            what = self._confirm(node, *what)
-        self.handle(kind, node, sender, what)
+            payload = self._confirm(node, *payload)
+        self.handle(kind, node, sender, payload)
         return True
 
-    def _pull(self, turn: Turn) -> bool:
-        """Repeat what a fault did; False if a node can't start yet, since the record of its losses is not on disk."""
-        node, what = turn.node, turn.what
+    def _apply_fault(self, turn: Turn) -> bool:
+        """Apply a fault primitive; False if a node can't start yet, since its lost records are not voided on disk."""
+        node, argument = turn.node, turn.what
         if turn.name == "start" and node in self._unsettled:
             return False
         self.now_ns = turn.time_ns
         match turn.name:
             case "apply_rules":
-                self.apply_rules(what)
+                self.apply_rules(argument)
             case "crash":
                 self.crash(node)
             case "start":
-                if what is not None:
-                    self.damages[node] = what
+                if argument is not None:
+                    self.damages[node] = argument
                 self.start(node)
             case "pause":
                 self.pause(node)
             case "resume":
                 self.resume(node)
             case "ail":
-                self.change_impairments({node: what})
+                self.change_impairments({node: argument})
             case "hand":
-                self.hand(node, what)
+                self.hand(node, argument)
         return True
 
     def _may_still_come(self, turn: Turn, real_ns: int) -> bool:
-        """Whether to go on waiting: messages and syncs may still come, a timer is here already or never."""
+        """Whether to keep waiting: a message, sync or restart may still come, but a missing timer never will."""
         if turn.kind not in (KINDS[DELIVER], KINDS[SYNCED], LEVER):
             return False
         if self._since_ns is None:
@@ -171,6 +173,8 @@ class SteeredLoop(HostLoop):
     def _end(self) -> None:
         self.publish(
             NOBODY,
-            Steered(self.host, self._total, self._kept, self._messages, self._alike, tuple(self._missed[:MOST_MISSED])),
+            Steered(
+                self.host, self._total, self._kept, self._messages, self._identical, tuple(self._missed[:MOST_MISSED])
+            ),
         )
         super()._end()

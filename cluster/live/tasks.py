@@ -16,32 +16,32 @@ AHEAD = 2  # tasks submitted for each core, so that none is idle
 def map_tasks(
     function: Callable[[T], Any], items: Iterable[T], *, address: str | None
 ) -> Iterator[tuple[int, Any | Exception]]:
-    """Apply a function to each item, in a Ray task each.
+    """Apply a function to each item, in one Ray task per item.
 
     Args:
-        items: may be endless; a few are taken ahead.
+        items: may be endless; a few are read ahead.
         address: of a running Ray cluster; None starts one on this machine.
 
-    Yields: (place of the item, its result, or the exception that the task ended with), in the order in which they end.
+    Yields: (index of the item, its result or the exception that its task raised), in order of completion.
     Raises: splitbrain.cluster.fabric.FabricError if Ray is unavailable.
     """
     with ray_cluster(address):
         task = ray.remote(carry_out).options(num_cpus=1, max_retries=0)
         window = AHEAD * max(1, int(ray.cluster_resources().get("CPU", 1)))
         waiting = iter(enumerate(items))
-        going: dict[Any, int] = {}
+        running: dict[Any, int] = {}
         try:
             while True:
-                while len(going) < window and (following := next(waiting, None)) is not None:
-                    place, item = following
-                    going[task.remote(pack((function, item)))] = place
-                if not going:
+                while len(running) < window and (following := next(waiting, None)) is not None:
+                    index, item = following
+                    running[task.remote(pack((function, item)))] = index
+                if not running:
                     return
-                done, _ = ray.wait(list(going), num_returns=1)
+                done, _ = ray.wait(list(running), num_returns=1)
                 for reference in done:
-                    yield going.pop(reference), _result(reference)
+                    yield running.pop(reference), _result(reference)
         finally:
-            for reference in going:
+            for reference in running:
                 ray.cancel(reference, force=True)
 
 

@@ -3,8 +3,8 @@
 
 runs/<when>-<name>-<short id>/
   experiment.yaml   as given              plan.json      as resolved, with its origin
-  code.json         the user's own files that the plan names, if there are any
-  lock              held while it runs    journal/       while it runs: one file a host
+  code.json         copies of the user's files that the plan names, if there are any
+  lock              held while it runs    journal/       while it runs: one file per host
   history.parquet   events.parquet        metrics.parquet   once it is over
   verdicts.json     summary.json          a folder without it is running or cut off
   checksums.sha256  of all files above but the lock; `description.py` and `verified.py` verify them
@@ -56,7 +56,7 @@ MODULES = {
 
 
 def __getattr__(name: str) -> Any:
-    """A name of `__all__`, from its module."""
+    """Import a name of `__all__` from its module."""
     for module, names in MODULES.items():
         if name in names:
             return getattr(import_module(f"{__name__}.{module}"), name)

@@ -1,4 +1,4 @@
-"""A run's folder as bytes, to be sent from the machine where it ran to the store where it belongs."""
+"""Packs a run's folder into an archive, to send it from the machine that ran it to the user's store."""
 
 import io
 import tarfile
@@ -16,9 +16,9 @@ def pack(folder: Path) -> bytes:
 
 
 def unpack(parcel: bytes, store: Path) -> Path:
-    """Put a packed folder into a store; it appears whole or not at all. Returns its path.
+    """Extract an archive made by `pack` into a store, atomically. Returns the path of the run's folder.
 
-    Raises: StoreError if it can't be written, or is no packed folder.
+    Raises: StoreError if the folder can't be written, or the bytes are not such an archive.
     """
     try:
         store.mkdir(parents=True, exist_ok=True)

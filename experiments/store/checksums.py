@@ -1,6 +1,6 @@
-"""`checksums.sha256`: the SHA-256 of each file of a run that does not change, in the format of `sha256sum`.
+"""`checksums.sha256`: the SHA-256 of each immutable file of a run, in the format of `sha256sum`.
 
-It is written with the folder, and once more after the summary. So it lists only files that are complete, wherever the
+It is written when the folder is created, and again after the summary, so it lists only complete files whenever the
 process is killed. Its first line names the run, in case the plan is damaged. Its last line is the checksum of the rest.
 """
 
@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 
 class Identity(msgspec.Struct, frozen=True):
-    """What the names of runs and groups are resolved by."""
+    """The fields by which a user's name for a run or a group is resolved."""
 
     run: str
     group: str
@@ -35,7 +35,7 @@ class Identity(msgspec.Struct, frozen=True):
 
 
 class Checksums(msgspec.Struct, frozen=True):
-    """The content of that file."""
+    """The content of `checksums.sha256`."""
 
     identity: Identity
     files: dict[str, str]  # path in the run's folder -> SHA-256, in hexadecimal
@@ -57,13 +57,13 @@ def sha256(data: bytes) -> str:
 
 
 def of_files(folder: Path, *, without: Collection[str] = ()) -> dict[str, str]:
-    """The checksums of the files in and below a folder, but for drafts and the named files and folders."""
-    found: dict[str, str] = {}
+    """The checksums of all files in and below a folder, except hidden top-level entries and those in `without`."""
+    digests: dict[str, str] = {}
     for top in sorted(folder.iterdir()):
         if top.name not in without and not top.name.startswith("."):
             paths = sorted(top.rglob("*")) if top.is_dir() else [top]
-            found |= {str(path.relative_to(folder)): _of_file(path) for path in paths if path.is_file()}
-    return found
+            digests |= {str(path.relative_to(folder)): _of_file(path) for path in paths if path.is_file()}
+    return digests
 
 
 def _of_file(path: Path) -> str:
@@ -105,7 +105,7 @@ def read(folder: Path | str, name: str, checksums: Checksums | None) -> bytes | 
 
 def _content(folder: Path | str, name: str) -> bytes | None:
     try:
-        with open(f"{folder}/{name}", "rb", buffering=0) as file:  # not a Path, which would slow `list` down
+        with open(f"{folder}/{name}", "rb", buffering=0) as file:  # Not `Path`, which would slow `list` down.
             return file.read()
     except (FileNotFoundError, NotADirectoryError):
         return None
@@ -114,7 +114,7 @@ def _content(folder: Path | str, name: str) -> bytes | None:
 
 
 def once_for_each_version(examine: Callable[[Path], T]) -> Callable[[Path], T]:
-    """Cache a function of a file's content until the file changes. The result raises StoreError for an OSError."""
+    """Cache a function of a file's content until the file changes. The wrapper turns OSError into StoreError."""
 
     @lru_cache(maxsize=4096)
     def cached(path: Path, _stamp: tuple[int, ...]) -> T:
@@ -146,7 +146,7 @@ def verify(folder: Path, name: str) -> bool:
 
 
 def verify_folder(folder: Path, name: str) -> None:
-    """Compare the files in a subfolder of a run with their checksums, if they have any. Raises as `verify`."""
+    """Compare the files in a subfolder of a run with their checksums, if any. Raises DamagedRun, StoreError."""
     checksums = load(folder)
     listed = {} if checksums is None else checksums.files
     expected = {folder / file: digest for file, digest in listed.items() if Path(file).parent == Path(name)}
@@ -169,7 +169,7 @@ _KEY = b',"crc32":"'
 
 
 def with_checksum(document: bytes) -> bytes:
-    """A JSON object with one more key: the checksum of what precedes it. Readers that don't know the key ignore it."""
+    """Add a CRC-32 of a JSON object as its last key. Readers that don't know the key ignore it."""
     return b'%s%s%08x"}' % (document[:-1], _KEY, zlib.crc32(document[:-1]))
 
 

@@ -22,7 +22,7 @@ T = TypeVar("T")
 
 
 class Description(NamedTuple):
-    """The content of these files."""
+    """The bytes of a run's plan and summary."""
 
     plan: bytes
     summary: bytes | None  # None: the run is in progress, or was cut off
@@ -35,7 +35,7 @@ class _Origin(msgspec.Struct):
 
 
 class _Repeated(msgspec.Struct, kw_only=True):
-    """What a plan and a summary both hold."""
+    """The fields that both a plan and a summary hold."""
 
     experiment: str
     seed: int
@@ -58,15 +58,15 @@ class _Format(msgspec.Struct):
 
 
 def is_run_folder(folder: Path | str) -> bool:
-    """Whether a folder is that of a run, which may have lost its plan."""
+    """Whether a folder holds a run, even one that has lost its plan."""
     return os.path.isfile(f"{folder}/{PLAN}") or (
         os.path.isfile(f"{folder}/{SUMMARY}") and os.path.isfile(f"{folder}/{VERDICTS}")
     )
 
 
 def read_description(folder: Path | str) -> Description:
-    """A run's plan and summary. Raises DamagedRun, or StoreError if it is no run's folder or can't be read."""
-    listed = checksums.load(folder)  # first: all that it lists was written before it
+    """A run's plan and summary. Raises DamagedRun, or StoreError if it is not a run's folder or can't be read."""
+    listed = checksums.load(folder)  # Read first: every file that it lists was written before it.
     plan, summary = checksums.read(folder, PLAN, listed), checksums.read(folder, SUMMARY, listed)
     if plan is None:
         if summary is None:
@@ -76,7 +76,7 @@ def read_description(folder: Path | str) -> Description:
     if summary is not None:
         _check_format(folder, SUMMARY, summary)
     verdicts = None if summary is None else checksums.read(folder, VERDICTS, listed)
-    # A run that was killed right after its summary has only its first checksums.
+    # A run that was killed right after writing its summary has only its initial checksums.
     has_checksums = listed is not None and (summary is None or SUMMARY in listed.files)
     if not has_checksums:
         planned = decoded(folder, PLAN, plan, _Plan)
@@ -89,18 +89,18 @@ def read_description(folder: Path | str) -> Description:
 
 def _check_format(folder: Path | str, name: str, data: bytes) -> None:
     try:
-        found = decode_json(data, _Format).format
+        stored = decode_json(data, _Format).format
     except msgspec.DecodeError as error:
         raise DamagedRun(Path(folder, name), f"this splitbrain can't read it ({error})") from error
-    if found > FORMAT:
+    if stored > FORMAT:
         raise StoreError(
-            f"{folder} is no run folder that this splitbrain can read: format {found} is newer than this splitbrain's "
+            f"{folder} is no run folder that this splitbrain can read: format {stored} is newer than this splitbrain's "
             f"({FORMAT}), or {name} is damaged; upgrade splitbrain, or copy the run again"
         )
 
 
 def decoded(folder: Path | str, name: str, data: bytes, kind: type[T]) -> T:
-    """A file of a run's description as a type. Raises DamagedRun."""
+    """Decode one of a run's JSON files as `kind`. Raises DamagedRun."""
     try:
         return msgspec.json.decode(data, type=kind)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
@@ -111,34 +111,38 @@ def _compare(folder: Path | str, planned: _Plan, summary: bytes, verdicts: bytes
     """Compare the files of a run without checksums with each other."""
     ended = decoded(folder, SUMMARY, summary, _Summary)
     pairs = {name: (getattr(planned, name), getattr(ended, name)) for name in _Repeated.__struct_fields__}
-    for name, (one, other) in (pairs | {"run": (planned.origin.run, ended.run)}).items():
-        if one != other:
-            raise DamagedRun(Path(folder), f"{PLAN} has {name} {one!r}, and {SUMMARY} has {other!r}")
+    for name, (in_plan, in_summary) in (pairs | {"run": (planned.origin.run, ended.run)}).items():
+        if in_plan != in_summary:
+            raise DamagedRun(Path(folder), f"{PLAN} has {name} {in_plan!r}, and {SUMMARY} has {in_summary!r}")
     if verdicts is not None and decoded(folder, VERDICTS, verdicts, dict) != ended.verdicts:
         raise DamagedRun(Path(folder), f"{SUMMARY} and {VERDICTS} have different verdicts")
 
 
 def check_keys(file: Path, data: bytes, value: object) -> None:
-    """Refuse a file without a checksum in which a key has changed: its value would be replaced by the default.
+    """Refuse a file without a checksum in which a key is corrupted, since decoding replaces its value by the default.
 
     Args:
-        value: what the file was decoded to, as JSON's types.
+        value: the decoded file, converted back to JSON types.
 
     Raises: DamagedRun.
     """
-    for found, meant in _changed_keys(decoded(file.parent, file.name, data, object), value):
-        raise DamagedRun(file, f"it has the key {found!r} in place of {meant!r}")
+    for corrupted, expected in _changed_keys(decoded(file.parent, file.name, data, object), value):
+        raise DamagedRun(file, f"it has the key {corrupted!r} in place of {expected!r}")
 
 
 def _changed_keys(stored: object, value: object) -> Iterator[tuple[str, str]]:
-    """Each key that decoding has ignored, with a missing key from which it differs in one character."""
+    """Yield (ignored key, missing key) for each such pair that differs in one character, at any depth."""
     if isinstance(stored, dict) and isinstance(value, dict):
-        for found in sorted(stored.keys() - value.keys()):
-            for meant in map(str, value):
-                if meant not in stored and len(meant) == len(found) and sum(map(str.__ne__, found, meant)) == 1:
-                    yield found, meant
+        for ignored in sorted(stored.keys() - value.keys()):
+            for missing in map(str, value):
+                if (
+                    missing not in stored
+                    and len(missing) == len(ignored)
+                    and sum(map(str.__ne__, ignored, missing)) == 1
+                ):
+                    yield ignored, missing
         for key in filter(stored.__contains__, value):
             yield from _changed_keys(stored[key], value[key])
     elif isinstance(stored, list) and isinstance(value, list | tuple):
-        for one, other in zip(stored, value, strict=False):
-            yield from _changed_keys(one, other)
+        for stored_item, decoded_item in zip(stored, value, strict=False):
+            yield from _changed_keys(stored_item, decoded_item)

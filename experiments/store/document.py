@@ -1,4 +1,4 @@
-"""docs/store.md: how the store is used, and the tables of `sql`, from the code."""
+"""Generates docs/store.md: how to use the store, and the tables of `sql`."""
 
 from collections.abc import Iterator
 
@@ -6,7 +6,7 @@ from splitbrain.experiments.store.views import EXAMPLES, VIEWS
 
 
 def store_md() -> str:
-    """The document."""
+    """The text of docs/store.md."""
     return "\n".join((_HEAD, *_tables(), _TAIL)) + "\n"
 
 
@@ -18,13 +18,13 @@ def _tables() -> Iterator[str]:
         yield ""
         yield "| column | type | |"
         yield "|---|---|---|"
-        for column, (kind, what) in view.columns.items():
-            yield f"| `{column}` | {kind} | {what} |"
+        for column, (kind, description) in view.columns.items():
+            yield f"| `{column}` | {kind} | {description} |"
         yield ""
         if name == "runs":
             yield "Beside these a column for each metric without labels that any run has: `latency_p99_ms`, ..."
             yield ""
-    yield "Some questions:"
+    yield "Example queries:"
     yield ""
     yield "```sql"
     yield from EXAMPLES
@@ -38,7 +38,7 @@ _HEAD = """\
 The tables below are made from `experiments/store/views.py` by `make docs`.
 
 A store is a folder (`runs`, or `--store DIR`, or `SPLITBRAIN_STORE`) with a folder for each run, complete by itself.
-Copy one to another machine, or a run into another store, and all works there: nothing relies on where it lay.
+Copy one to another machine, or a run into another store, and all works there: nothing depends on its path.
 Reading a run from someone else executes nothing that came with it; repeating it does ([what is trusted](trust.md)).
 
     splitbrain list --experiment leader-election --not-ok --since 7d
@@ -117,8 +117,8 @@ An unexpected error after reading such a run exits with 2; its message names the
 
 ## sql
 
-DuckDB answers. A question is one SELECT; it reads the store's own tables and nothing else, and writes nothing. Without
-a question `splitbrain sql` lists the tables. `--json` has all rows; `export --sql` writes them to a file.
+DuckDB runs it. A query is one SELECT; it reads the store's own tables and nothing else, and writes nothing. Without
+a query `splitbrain sql` lists the tables. `--json` has all rows; `export --sql` writes them to a file.
 
 The table on the terminal rounds floats to six digits. `--json` writes integers in full, though JavaScript rounds
 those beyond 2^53. An integer beyond 64 bits and a decimal that a float would round become strings. `sql` and `export`
@@ -134,6 +134,6 @@ The copy of a run in the same store counts as a run of its own, called by its fo
 """
 
 _TAIL = """\
-The Parquet files in a run's folder are plain ones: any tool that reads Parquet opens them. Two habits of DuckDB (seen
-with 1.4 and 2.0) matter when it is asked directly: a folder `node=3` in the path becomes a column, unless the
-question says `read_parquet(PATH, hive_partitioning = false)`, and `*`, `?` and `[` in the path are a pattern."""
+The Parquet files in a run's folder are plain ones: any tool that reads Parquet opens them. Two defaults of DuckDB (seen
+with 1.4 and 2.0) matter when you query it directly: a folder `node=3` in the path becomes a column, unless the
+query says `read_parquet(PATH, hive_partitioning = false)`, and `*`, `?` and `[` in the path are a pattern."""

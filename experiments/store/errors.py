@@ -19,7 +19,7 @@ class StoreError(Exception):
 
 
 class DamagedRun(StoreError):
-    """A file of a run is not what the run wrote."""
+    """A file of a run has changed or gone missing since the run wrote it."""
 
     def __init__(self, file: Path, reason: str) -> None:
         super().__init__(file, reason)  # so that it can be pickled
@@ -40,18 +40,18 @@ def note_unverified(folder: Path) -> None:
 
 @contextmanager
 def suspecting_damage() -> Iterator[None]:
-    """Turn an error that a bad value can cause into a StoreError, if a run without checksums was opened inside this.
+    """Turn an error that a corrupt value could cause into a StoreError, if the block opened a run without checksums.
 
-    Damage to such a run may pass all checks, and then fail anywhere. So may a bug, and the message names both causes.
+    Damage to such a run may pass all checks and then fail anywhere. So may a bug, and the message names both causes.
     """
     folders: list[Path] = []
     token = _unverified.set(folders)
     try:
         yield
     except Exception as error:
-        is_of_machine = is_out_of_memory(error) or os.strerror(errno.ENOSPC) in str(error)
-        is_of_duckdb = "duckdb" in type(error).__module__ and not is_of_machine
-        if not folders or not (isinstance(error, OF_BAD_VALUES) or is_of_duckdb):
+        is_resource_error = is_out_of_memory(error) or os.strerror(errno.ENOSPC) in str(error)
+        is_duckdb_error = "duckdb" in type(error).__module__ and not is_resource_error
+        if not folders or not (isinstance(error, OF_BAD_VALUES) or is_duckdb_error):
             raise
         others = f" (or another of {count} runs)" if (count := len(set(folders))) > 1 else ""
         frame = traceback.extract_tb(error.__traceback__)[-1]

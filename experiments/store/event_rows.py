@@ -16,11 +16,11 @@ EVENT_COLUMNS = {"time_ns": "BIGINT", "node": "INTEGER", "name": "VARCHAR", "kin
 
 
 class EventRows:
-    """Columns to which events are appended."""
+    """A column-oriented buffer of events."""
 
     def __init__(self, names: Mapping[NodeId, str]) -> None:
         """Args:
-        names: of the nodes.
+        names: the name of each node.
         """
         self._names = names
         self._columns: dict[str, list[Any]] = {name: [] for name in EVENT_COLUMNS}
@@ -46,8 +46,8 @@ class EventRows:
 
     def values(self) -> dict[str, list[Any]]:
         """Return the columns of all rows, and empty the buffer."""
-        given, self._columns, self.bytes = self._columns, {name: [] for name in EVENT_COLUMNS}, 0
-        return given
+        columns, self._columns, self.bytes = self._columns, {name: [] for name in EVENT_COLUMNS}, 0
+        return columns
 
     def columns(self) -> dict[str, Encoded]:
         """Like `values`, encoded for a Parquet file."""
@@ -56,7 +56,7 @@ class EventRows:
 
 @cache
 def _tag(kind: type[Event]) -> str:
-    """The name of a kind of event in the file."""
+    """The name under which an event type is stored."""
     return str(kind.__struct_config__.tag)
 
 

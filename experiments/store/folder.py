@@ -1,4 +1,4 @@
-"""A run's folder from its creation to its summary, and the state that a folder is in."""
+"""Creates, finishes and opens a run's folder, and determines the run's state."""
 
 import fcntl
 import os
@@ -31,11 +31,11 @@ State = Literal["running", "complete", "cut off", "failed", "interrupted"]
 
 EXPERIMENT, JOURNALS = "experiment.yaml", "journal"
 CHANGING = (LOCK, MARKS, CHECKSUMS, "report.html")  # these get no checksum
-NAME_LENGTH = 60  # of the experiment's part of a folder's name
+NAME_LENGTH = 60  # most characters of the experiment's name in a folder's name
 
 
 class _PlanFile(msgspec.Struct, frozen=True):
-    """The fields of `plan.json` besides the plan's own."""
+    """The fields that `plan.json` holds in addition to the plan."""
 
     origin: Origin
 
@@ -45,7 +45,7 @@ class OpenRun:
 
     def __init__(self, path: Path, origin: Origin, lock: int, first: Checksums | None = None) -> None:
         """Args:
-        first: the checksums of the files that the folder was made with.
+        first: the checksums of the files that the folder was created with.
         """
         self.path = path
         self.origin = origin
@@ -53,12 +53,12 @@ class OpenRun:
         self._first = first
 
     def finish(self, summary: Summary) -> None:
-        """Write how the run ended, and the checksums of its files. Once `summary.json` is there, the run is over."""
-        from splitbrain.experiments.store.tables import written  # here: a reader of summaries needs no tables
+        """Write how the run ended, and the checksums of its files. Once `summary.json` exists, the run is over."""
+        from splitbrain.experiments.store.tables import written  # lazy: reading summaries needs no tables
 
         write_atomically(self.path / VERDICTS, _json(summary.verdicts))
         first, data = self._first, _json(summary)
-        removed = (JOURNALS,) if written(self.path) else ()  # by `drop_journals`
+        removed = (JOURNALS,) if written(self.path) else ()  # `drop_journals` will delete them
         later = checksums.of_files(self.path, without=(*CHANGING, *removed, *first.files)) if first else {}
         write_atomically(self.path / SUMMARY, data)
         if first:
@@ -83,16 +83,16 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
     origin: Origin
     state: State
     summary: Summary | None  # None: running, or cut off
-    is_trusted: bool = False  # whether its classes and models of the user's own are loaded; see `trusted`
+    is_trusted: bool = False  # whether the user-defined classes and models that it names are loaded; see `trusted`
 
 
 def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, group_size: int = 0) -> OpenRun:
-    """Make a run's folder in the store and hold its lock. The folder appears whole or not at all.
+    """Create a run's folder in the store, atomically, and hold its lock.
 
     Args:
-        group: what the runs of one command have in common.
+        group: the id shared by all runs that one command starts.
         source: the experiment file as it was given, if there is one.
-        group_size: see `Origin`.
+        group_size: how many runs that command plans; 0 if unknown.
 
     Raises: StoreError if the store can't be written to.
     """
@@ -124,7 +124,7 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, 
 
 def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tuple[int, Checksums]:
     """Write the first files of a run folder. Returns the descriptor that holds its lock, and their checksums."""
-    from splitbrain.experiments.store.own_classes import CLASSES, classes_of  # here: `list` needs no systems or metrics
+    from splitbrain.experiments.store.own_classes import CLASSES, classes_of  # lazy: `list` needs no systems or metrics
 
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
@@ -144,13 +144,13 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tup
 
 
 def open_run(path: Path) -> StoredRun:
-    """Read a run's folder, as data alone. Raises DamagedRun, or StoreError if it is not one or can't be read."""
-    from splitbrain.experiments.store.own_classes import to_read  # here: `list` needs no systems or metrics
+    """Read a run's folder without running user code. Raises DamagedRun, or StoreError if it can't be read as a run."""
+    from splitbrain.experiments.store.own_classes import to_read  # lazy: `list` needs no systems or metrics
 
     path = path.absolute()
     try:
-        is_locked = locked(path / LOCK)  # first: a run that is not locked has written all that it will
-        plan, origin, summary = _described(path)
+        is_locked = locked(path / LOCK)  # checked first: an unlocked run has finished writing
+        plan, origin, summary = _decode_description(path)
         plan = to_read(plan, path)
     except OSError as error:
         raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
@@ -160,7 +160,7 @@ def open_run(path: Path) -> StoredRun:
 
 
 def trusted(run: StoredRun) -> StoredRun:
-    """The run without stand-ins: reading and judging it loads the Python files that it names. Raises StoreError."""
+    """Mark a run as trusted, so that reading and checking it loads the Python files it names. Raises StoreError."""
     try:
         use_code(run.path)
     except (OSError, ValueError) as error:
@@ -169,18 +169,18 @@ def trusted(run: StoredRun) -> StoredRun:
 
 
 def runs(store: Path) -> list[StoredRun]:
-    """All runs of a store that can be read, the oldest first, each with its whole plan; `index.entries` is quicker."""
-    found = []
+    """All readable runs of a store with their full plans, oldest first. `index.entries` is faster."""
+    readable = []
     for path in folders(store):
         try:
-            found.append(open_run(path))
+            readable.append(open_run(path))
         except StoreError:
             continue
-    return sorted(found, key=lambda run: (run.origin.created_ns, run.path.name))
+    return sorted(readable, key=lambda run: (run.origin.created_ns, run.path.name))
 
 
 def unreadable(store: Path) -> list[str]:
-    """Why each folder of the store that looks like a run can't be read."""
+    """The error message for each run folder of the store that can't be read."""
     reasons = []
     for path in folders(store):
         try:
@@ -191,24 +191,24 @@ def unreadable(store: Path) -> list[str]:
 
 
 def folders(store: Path) -> list[Path]:
-    """The run folders of a store, by name; none if there is no such store."""
+    """The run folders of a store, sorted by name; empty if the store does not exist."""
     try:
         return sorted(plan.parent for plan in store.glob(f"[!.]*/{PLAN}"))
     except OSError as error:
         raise StoreError(f"the store {store} can't be read: {error.strerror or error}") from error
 
 
-def _described(path: Path) -> tuple[Plan, Origin, Summary | None]:
-    found = read_description(path)
-    plan, origin = decoded(path, PLAN, found.plan, Plan), decoded(path, PLAN, found.plan, _PlanFile).origin
-    if not found.has_checksums:
+def _decode_description(path: Path) -> tuple[Plan, Origin, Summary | None]:
+    description = read_description(path)
+    plan, origin = decoded(path, PLAN, description.plan, Plan), decoded(path, PLAN, description.plan, _PlanFile).origin
+    if not description.has_checksums:
         note_unverified(path)
-        check_keys(path / PLAN, found.plan, msgspec.to_builtins(plan) | {"origin": msgspec.to_builtins(origin)})
-    if found.summary is None:
+        check_keys(path / PLAN, description.plan, msgspec.to_builtins(plan) | {"origin": msgspec.to_builtins(origin)})
+    if description.summary is None:
         return plan, origin, None
-    summary = decoded(path, SUMMARY, found.summary, Summary)
-    if not found.has_checksums:
-        check_keys(path / SUMMARY, found.summary, msgspec.to_builtins(summary))
+    summary = decoded(path, SUMMARY, description.summary, Summary)
+    if not description.has_checksums:
+        check_keys(path / SUMMARY, description.summary, msgspec.to_builtins(summary))
     return plan, origin, msgspec.structs.replace(summary, dir=str(path))  # a folder may have been moved
 
 
@@ -221,7 +221,7 @@ def _state(summary: Summary | None, *, is_locked: bool) -> State:
 
 
 def _slug(name: str) -> str:
-    """A name as part of a folder's name."""
+    """Make a name safe for use in a folder's name."""
     return re.sub(r"[^a-z0-9]+", "-", name.lower()).strip("-")[:NAME_LENGTH].strip("-") or "run"
 
 

@@ -1,8 +1,8 @@
-"""What `list` shows of each run, kept in one file of the store so that 10,000 runs are listed in well under a second.
+"""A cache of the rows of `list`, in one file of the store, so that 10,000 runs are listed in well under a second.
 
-The index is only a cache of the folders. Each entry has the stamps of the files that it was read from, and is read
-again when they differ. So an index that is old, broken, deleted or from another machine only costs time. Two processes
-may write it at once: each replaces the whole file, and the next reader rereads what is missing.
+Each entry has a stamp (times, sizes, inodes) of the files that it was read from, and is read again when the stamp
+differs. So an index that is stale, broken, deleted or from another machine only costs time. Two processes may write
+it at once: each replaces the whole file, and the next reader reads the missing entries from the folders.
 """
 
 import fcntl
@@ -35,7 +35,7 @@ Stamp: TypeAlias = tuple[int, ...]
 
 
 class Entry(msgspec.Struct, kw_only=True, array_like=True):
-    """A run in one row."""
+    """One run, as a row of `list`."""
 
     folder: str  # its name in the store
     run: str = ""
@@ -56,7 +56,7 @@ class Entry(msgspec.Struct, kw_only=True, array_like=True):
     messages: int = 0
     wall_s: float = 0.0
     virtual_s: float | None = None
-    metrics: dict[str, float] = {}  # those without labels
+    metrics: dict[str, float] = {}  # only metrics without labels
     verdicts: dict[str, bool | str] = {}
     tags: tuple[str, ...] = ()
     note: str = ""
@@ -71,7 +71,7 @@ class _Origin(msgspec.Struct):
 
 
 class _Plan(msgspec.Struct):
-    """What is read of `plan.json`: a part, for speed."""
+    """The fields of `plan.json` that the index needs; decoding only these is faster."""
 
     experiment: str
     seed: int
@@ -88,7 +88,7 @@ class _Verdict(msgspec.Struct):
 
 
 class _Summary(msgspec.Struct):
-    """What is read of `summary.json`."""
+    """The fields of `summary.json` that the index needs."""
 
     ok: bool = False
     interrupted: bool = False
@@ -102,40 +102,40 @@ class _Summary(msgspec.Struct):
     verdicts: dict[str, _Verdict] = {}
 
 
-class _Kept(msgspec.Struct, array_like=True):
-    """An entry of the file, with the stamps of what it was read from."""
+class _Cached(msgspec.Struct, array_like=True):
+    """A cached entry, with the stamp of the files that it was read from."""
 
     stamp: Stamp
     entry: Entry
 
 
-_index = msgspec.msgpack.Decoder(list[_Kept])
+_index = msgspec.msgpack.Decoder(list[_Cached])
 
 
 def entries(store: Path) -> list[Entry]:
-    """All run folders of a store, oldest first. Unreadable ones have the reason, and their names as far as known.
+    """All run folders of a store, oldest first. An unreadable one has the error, and whatever ids are still known.
 
-    Raises: StoreError if the store can't be read; one that isn't there is empty.
+    Raises: StoreError if the store can't be read. A store that does not exist is empty.
     """
-    known = _load(store)
-    kept: dict[str, _Kept] = {}
-    broken, read = [], 0
+    cache = _load(store)
+    current: dict[str, _Cached] = {}
+    broken, reread = [], 0
     for folder in _folders(store):
         stamp = _stamp(folder)
         if stamp is None:  # not a run's folder, or removed meanwhile
             continue
         name = os.path.basename(folder)
-        found = known.get(name)
-        if found is None or found.stamp != stamp or found.entry.problem:
-            found = _Kept(stamp, entry_of(folder))
-            if found.entry.state == "unreadable":  # it is not cached: a repair may change a file that has no stamp
-                broken.append(found.entry)
+        cached = cache.get(name)
+        if cached is None or cached.stamp != stamp or cached.entry.problem:
+            cached = _Cached(stamp, entry_of(folder))
+            if cached.entry.state == "unreadable":  # it is not cached: a repair may change a file that has no stamp
+                broken.append(cached.entry)
                 continue
-            read += 1
-        kept[name] = found
-    if read or len(kept) != len(known):
-        _save(store, kept.values())
-    rows = [one.entry for one in kept.values()]
+            reread += 1
+        current[name] = cached
+    if reread or len(current) != len(cache):
+        _save(store, current.values())
+    rows = [cached_row.entry for cached_row in current.values()]
     for row in rows:
         if row.state in ("running", "cut off"):
             row.state = "running" if locked(store / row.folder / LOCK) else "cut off"
@@ -143,10 +143,10 @@ def entries(store: Path) -> list[Entry]:
 
 
 def _folders(store: Path) -> list[str]:
-    """The paths of all folders that may be runs, by name."""
+    """The paths of all folders that may be runs, sorted by name."""
     try:
-        with os.scandir(store) as found:
-            return sorted(one.path for one in found if not one.name.startswith(".") and one.is_dir())
+        with os.scandir(store) as listing:
+            return sorted(child.path for child in listing if not child.name.startswith(".") and child.is_dir())
     except FileNotFoundError:
         return []
     except OSError as error:
@@ -154,15 +154,17 @@ def _folders(store: Path) -> list[str]:
 
 
 def _stamp(folder: str) -> Stamp | None:
-    """A stamp that changes with a run's files: from its folder, which atomic writes touch, its plan and its summary.
+    """A value that changes when a run's files do; None if this is not a run's folder.
 
-    None if it is no run's folder. The summary has its own stamp, because an editor may change it in place.
+    It covers the folder, whose time every atomic write changes, and the plan and the summary, which an editor may
+    change
+    in place.
     """
     try:
-        plan, place = os.stat(f"{folder}/{PLAN}"), os.stat(folder)
+        plan, directory = os.stat(f"{folder}/{PLAN}"), os.stat(folder)
     except OSError:
         return () if is_run_folder(folder) else None
-    stamp = (place.st_mtime_ns, plan.st_mtime_ns, plan.st_size, plan.st_ino)
+    stamp = (directory.st_mtime_ns, plan.st_mtime_ns, plan.st_size, plan.st_ino)
     try:
         summary = os.stat(f"{folder}/{SUMMARY}")
     except OSError:
@@ -171,11 +173,11 @@ def _stamp(folder: str) -> Stamp | None:
 
 
 def entry_of(folder: str) -> Entry:
-    """A run from its folder. A run in progress is given as cut off."""
+    """Read a run's entry from its folder. The lock is not checked, so a run in progress appears as cut off."""
     try:
-        found = read_description(folder)
-        plan = decoded(folder, PLAN, found.plan, _Plan)
-        summary = None if found.summary is None else decoded(folder, SUMMARY, found.summary, _Summary)
+        description = read_description(folder)
+        plan = decoded(folder, PLAN, description.plan, _Plan)
+        summary = None if description.summary is None else decoded(folder, SUMMARY, description.summary, _Summary)
         marks = read_marks(Path(folder)) if os.path.exists(f"{folder}/{MARKS}") else Marks()
     except StoreError as error:
         return _unreadable(Path(folder), str(error))
@@ -196,11 +198,11 @@ def entry_of(folder: str) -> Entry:
         tags=marks.tags,
         note=marks.note,
     )
-    return entry if summary is None else _ended(entry, summary)
+    return entry if summary is None else _with_summary(entry, summary)
 
 
 def _unreadable(folder: Path, problem: str) -> Entry:
-    """The entry of a run that can't be read. It keeps its names, so that none of them resolves to other runs."""
+    """The entry of a run that can't be read. It keeps its ids and tags, so that they don't resolve to other runs."""
     entry = Entry(folder=folder.name, problem=problem, **msgspec.structs.asdict(_identity(folder)))
     with suppress(StoreError):
         entry.tags = read_marks(folder).tags
@@ -208,7 +210,7 @@ def _unreadable(folder: Path, problem: str) -> Entry:
 
 
 def _identity(folder: Path) -> Identity:
-    """From the checksums; else from the plan; else from the folder's name, as the last run of its second."""
+    """A run's ids, from its checksums, else its plan, else its folder's name (dated to the end of that second)."""
     with suppress(StoreError):
         if listed := checksums.load(folder):
             return listed.identity
@@ -222,7 +224,7 @@ def _identity(folder: Path) -> Identity:
     return Identity("", "", 0, "")
 
 
-def _ended(entry: Entry, summary: _Summary) -> Entry:
+def _with_summary(entry: Entry, summary: _Summary) -> Entry:
     entry.state = "failed" if summary.failed is not None else "interrupted" if summary.interrupted else "complete"
     entry.ok, entry.too_small, entry.digest = summary.ok, summary.too_small, summary.digest
     entry.messages, entry.wall_s, entry.virtual_s = summary.messages, summary.wall_s, summary.virtual_s
@@ -232,7 +234,7 @@ def _ended(entry: Entry, summary: _Summary) -> Entry:
 
 
 def locked(lock: Path) -> bool:
-    """Whether another process holds the lock. Tries a shared lock, so that two such checks don't see each other."""
+    """Whether another process holds the lock. Probes with a shared lock, so that two probes don't conflict."""
     try:
         descriptor = os.open(lock, os.O_RDONLY)
     except FileNotFoundError:
@@ -246,27 +248,27 @@ def locked(lock: Path) -> bool:
     return False
 
 
-def _load(store: Path) -> dict[str, _Kept]:
+def _load(store: Path) -> dict[str, _Cached]:
     """The entries of the index; empty if it is missing or broken. Its first bytes are a checksum of the rest."""
     try:
         data = (store / INDEX).read_bytes()
         if data[:5] != _head(data[5:]):
             return {}
-        return {kept.entry.folder: kept for kept in _index.decode(memoryview(data)[5:])}
+        return {cached.entry.folder: cached for cached in _index.decode(memoryview(data)[5:])}
     except (OSError, msgspec.DecodeError, RecursionError):
         return {}
 
 
-def _save(store: Path, kept: Iterable[_Kept]) -> None:
+def _save(store: Path, cached: Iterable[_Cached]) -> None:
     """Replace the index atomically, unless the folder is read-only. Entries that changed just now are left out."""
-    data = msgspec.msgpack.encode(list(_settled(kept)))
+    data = msgspec.msgpack.encode(list(_settled(cached)))
     with suppress(OSError), draft_of(store / INDEX, durable=False) as draft:
         draft.write_bytes(_head(data) + data)
 
 
-def _settled(kept: Iterable[_Kept]) -> Iterator[_Kept]:
+def _settled(cached: Iterable[_Cached]) -> Iterator[_Cached]:
     before = time.time_ns() - SETTLED_NS
-    return (one for one in kept if one.stamp[0] < before)
+    return (row for row in cached if row.stamp[0] < before)
 
 
 def _head(data: bytes) -> bytes:

@@ -7,10 +7,10 @@ from splitbrain.experiments.store.index import entries
 
 
 def lost_runs(runs: Sequence[StoredRun], name: str | None = None) -> list[str]:
-    """A line for each unfinished run among these, and for each of their groups that lacks others.
+    """One line for each unfinished run in `runs`, and for each of their groups that is missing runs.
 
     Args:
-        name: by which the runs were found. If it names a single run, and not its group, the group does not matter.
+        name: the name by which the runs were found. If it names a single run and not its group, the group is ignored.
 
     Raises: StoreError if the store can't be read.
     """
@@ -23,7 +23,7 @@ def lost_runs(runs: Sequence[StoredRun], name: str | None = None) -> list[str]:
 
 
 def lacks_others(run: StoredRun, name: str) -> bool:
-    """Whether a name that found one run stands for a group that was to have more."""
+    """Whether `name`, which matched only `run`, names a group that was planned with more runs."""
     return run.origin.group_size > 1 and _names_group(name, run)
 
 
@@ -39,7 +39,7 @@ def _lost_of(group: str, members: Sequence[StoredRun]) -> Iterator[str]:
         return
     stored = entries(members[0].path.parent)
     lacking = size - sum(entry.group == group and entry.state == "complete" for entry in stored)
-    if lacking > 0:  # else a later try has replaced each unfinished run, as in a sweep that was continued
+    if lacking > 0:  # otherwise each unfinished run was repeated later, as in a resumed sweep
         yield from map(_unfinished, unfinished)
     if (others := lacking - len(unfinished)) > 0:
         yield f"group {group} lacks {others} of its {size} runs: not started, not finished, or removed"

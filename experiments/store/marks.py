@@ -45,18 +45,18 @@ def tag(folder: Path, *, add: tuple[str, ...] = (), remove: tuple[str, ...] = ()
             )
         if RESERVED.fullmatch(name):
             raise StoreError(f"{name!r} is no tag: it looks like the id of a run or a group")
-    return _changed(folder, lambda marks: tuple(sorted({*marks.tags, *add} - set(remove))), None)
+    return _update(folder, lambda marks: tuple(sorted({*marks.tags, *add} - set(remove))), None)
 
 
 def note(folder: Path, text: str) -> Marks:
     """Replace a run's note; an empty text removes it. Raises StoreError."""
     if len(text) > LONGEST_NOTE:
         raise StoreError(f"a note of {len(text):,} characters; {LONGEST_NOTE:,} are allowed")
-    return _changed(folder, None, text.encode("utf-8", "backslashreplace").decode())
+    return _update(folder, None, text.encode("utf-8", "backslashreplace").decode())
 
 
-def _changed(folder: Path, tags: Callable[[Marks], tuple[str, ...]] | None, text: str | None) -> Marks:
-    with _alone(folder):
+def _update(folder: Path, tags: Callable[[Marks], tuple[str, ...]] | None, text: str | None) -> Marks:
+    with _exclusive(folder):
         marks = read_marks(folder)
         marks = Marks(tags=tags(marks) if tags else marks.tags, note=marks.note if text is None else text)
         try:
@@ -70,8 +70,8 @@ def _changed(folder: Path, tags: Callable[[Marks], tuple[str, ...]] | None, text
 
 
 @contextmanager
-def _alone(folder: Path) -> Iterator[None]:
-    """Lock the folder itself, so that concurrent changes of marks are not lost. This is not the run's lock file."""
+def _exclusive(folder: Path) -> Iterator[None]:
+    """Lock the directory itself, so that concurrent changes of marks are not lost. This is not the run's lock file."""
     try:
         descriptor = os.open(folder, os.O_RDONLY)
     except OSError as error:

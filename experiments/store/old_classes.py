@@ -1,7 +1,7 @@
-"""Describes the user's classes of a run whose release did not, from its data and from Python text that is never run.
+"""Reconstructs `classes.json` for a run of a release that did not write it, without running the user's code.
 
-The text is the run's copy, or for the releases that kept none the file that the plan names. What the text does not
-give is taken from the plan's settings and the recorded events.
+It parses the run's copy of the user's files or, if the release kept none, the files that the plan names. Whatever the
+source does not reveal is inferred from the plan's settings and the recorded events.
 """
 
 import base64
@@ -36,42 +36,44 @@ from splitbrain.experiments.recording.stored_values import from_json
 from splitbrain.experiments.store.own_code import OwnCode
 from splitbrain.experiments.store.tables import EVENTS
 
-MAX_TEXT = 1_000_000  # bytes of a file that the run does not hold, or of an unpacked one
-SEALED = re.compile(r'^CODE = """([^"]*)"""\nexec\(compile\(zlib', re.MULTILINE)  # the servers of a mystery
-DEPTH = 6  # of tuples in the field of an event whose class is unknown
+MAX_TEXT = 1_000_000  # most bytes read from a source file outside the run, or from a decompressed one
+SEALED = re.compile(
+    r'^CODE = """([^"]*)"""\nexec\(compile\(zlib', re.MULTILINE
+)  # the compressed source of a mystery's servers
+DEPTH = 6  # most nested tuples in a field of an event whose class is unknown
 
 
 def derived(folder: Path, plan: Plan, code: OwnCode | None) -> OwnClasses:
-    """What readers need of the classes that a plan names."""
+    """Describe the user-defined classes that a plan names, as `classes.json` would."""
     program = Program(lambda name: _module_text(name, plan, code))
-    paths = dict.fromkeys(place.rpartition(":")[0] for place in own_places(plan))
+    paths = dict.fromkeys(reference.rpartition(":")[0] for reference in own_places(plan))
     modules = {path: Module(_file_text(path, code), "", program) for path in paths}
     classes: dict[str, Any] = {}
-    for place, base in own_places(plan).items():
-        path, _, name = place.rpartition(":")
+    for reference, base in own_places(plan).items():
+        path, _, name = reference.rpartition(":")
         with suppress(*UNREADABLE):
-            if _fits(kind := modules[path].named(name), base, _settings_at(place, plan)):
-                classes[place] = kind
-        if place not in classes:
-            classes[place], program.is_exact = _from_settings(place, base, plan), False
-    if systems := {place: kind for place, kind in classes.items() if issubclass(kind, Actor)}:
+            if _fits(kind := modules[path].named(name), base, _settings_at(reference, plan)):
+                classes[reference] = kind
+        if reference not in classes:
+            classes[reference], program.is_exact = _from_settings(reference, base, plan), False
+    if systems := {reference: kind for reference, kind in classes.items() if issubclass(kind, Actor)}:
         kept = map(program.module, code.modules if code else ())
         completed = _with_recorded_events(systems, plan, folder, [*modules.values(), *filter(None, kept)])
         program.is_exact &= completed == systems
         classes |= completed
     try:
-        found = described(plan, lambda place, _: classes[place])
-    except UNREADABLE:  # the run opens all the same; whoever needs a class gets an error
+        description = described(plan, lambda reference, _: classes[reference])
+    except UNREADABLE:  # the run still opens; only code that needs a class gets an error
         return OwnClasses(declarations=(), names={}, services={}, is_exact=False)
-    return msgspec.structs.replace(found, is_exact=program.is_exact)
+    return msgspec.structs.replace(description, is_exact=program.is_exact)
 
 
 def _file_text(path: str, code: OwnCode | None) -> str:
-    kept = {} if code is None else dict(code.files)
-    text = kept[path] if path in kept else _text_of(Path(path)) or ""
-    if sealed := SEALED.search(text):
+    copies = {} if code is None else dict(code.files)
+    text = copies[path] if path in copies else _text_of(Path(path)) or ""
+    if compressed := SEALED.search(text):
         with suppress(ValueError, zlib.error):
-            return zlib.decompressobj().decompress(base64.b64decode(sealed[1]), MAX_TEXT).decode()
+            return zlib.decompressobj().decompress(base64.b64decode(compressed[1]), MAX_TEXT).decode()
     return text
 
 
@@ -81,42 +83,44 @@ def _module_text(name: str, plan: Plan, code: OwnCode | None) -> str | None:
         return code.modules[name].text if name in code.modules else None
     if name.partition(".")[0] in ("splitbrain", "actors", "chaos", "cluster", "experiments"):
         return None
-    stems = (Path(place).parent.joinpath(*name.split(".")) for place in own_places(plan))
+    stems = (Path(reference).parent.joinpath(*name.split(".")) for reference in own_places(plan))
     texts = (_text_of(Path(f"{stem}{end}")) for stem in stems for end in (".py", "/__init__.py"))
     return next((text for text in texts if text is not None), None)
 
 
 def _text_of(path: Path) -> str | None:
-    """The text of a Python file; None for all else that a plan may name, such as a pipe or a device."""
+    """The text of a regular Python file; None for anything else that a plan may name, such as a pipe or a device."""
     with suppress(OSError, ValueError):
         if os.path.realpath(path).endswith(".py") and path.is_file() and path.stat().st_size <= MAX_TEXT:
             return path.read_text("utf-8")
     return None
 
 
-def _settings_at(place: str, plan: Plan) -> list[dict[str, Any]]:
+def _settings_at(reference: str, plan: Plan) -> list[dict[str, Any]]:
     """The settings of each use of a class."""
-    found = [part.system.settings for part in plan.parts if place in (part.system.name, place_of_system(part.system))]
-    found += [part.settings for part in plan.workloads if part.name == place]
-    return found + [step.settings for step in every_step(plan.chaos) if step.fault == place]
+    uses = [
+        part.system.settings for part in plan.parts if reference in (part.system.name, place_of_system(part.system))
+    ]
+    uses += [part.settings for part in plan.workloads if part.name == reference]
+    return uses + [step.settings for step in every_step(plan.chaos) if step.fault == reference]
 
 
 def _fits(kind: Any, base: type, uses: list[dict[str, Any]]) -> bool:
-    """Whether a stand-in is of the right kind. Raises msgspec.ValidationError if it doesn't take these settings."""
+    """Whether a stub class derives from `base`. Raises msgspec.ValidationError if it rejects the settings."""
     if not issubclass(kind, base):
         return False
     msgspec.convert(uses, list.__class_getitem__(kind.settings_type if base is Actor else kind))
     return True
 
 
-def _from_settings(place: str, base: Any, plan: Plan) -> type:
-    """A class that has the settings which the plan gives it."""
-    name, uses = place.rpartition(":")[2], _settings_at(place, plan)
+def _from_settings(reference: str, base: Any, plan: Plan) -> type:
+    """Build a stub class with the settings that the plan gives it."""
+    name, uses = reference.rpartition(":")[2], _settings_at(reference, plan)
     values = {key: value for use in uses for key, value in use.items()}
     if base is not Actor:
         return _struct_for(name, base, values)
-    systems = (part.system.name for part in plan.parts if place_of_system(part.system) == place)
-    if (system := next(systems, place)) in SYSTEMS:  # a mutant
+    systems = (part.system.name for part in plan.parts if place_of_system(part.system) == reference)
+    if (system := next(systems, reference)) in SYSTEMS:  # a mutant
         return type(name, (SYSTEMS[system],), {})
     base = Service if {"timeout_ns", "retry_pause_ns"} <= values.keys() & ServiceSettings.__struct_fields__ else Actor
     return type(name, (base,), {"settings_type": _struct_for(f"{name}Settings", base.settings_type, values)})
@@ -130,7 +134,7 @@ def _struct_for(name: str, base: type[Settings], values: Mapping[str, Any]) -> t
 
 
 def _any_value() -> Any:
-    """A type for all values, which makes tuples of JSON's arrays."""
+    """A type that accepts any value, and decodes JSON arrays as tuples."""
     kind: Any = Any
     for _ in range(DEPTH):
         kind = Atom | dict[str, Any] | tuple[kind, ...]
@@ -138,28 +142,33 @@ def _any_value() -> Any:
 
 
 def _with_recorded_events(systems: dict[str, Any], plan: Plan, folder: Path, modules: list[Module]) -> dict[str, Any]:
-    """The systems, with a class for each recorded kind of event that they lack or can't read."""
+    """Give the systems an event class for each recorded kind of event that they lack or can't decode."""
     names = (part.system.name for part in plan.parts if place_of_system(part.system) not in systems)
     built_in = [SYSTEMS[name] for name in names if name in SYSTEMS]
     kinds = (*built_in, *systems.values())
     events = (*(event for kind in kinds for event in (*kind.events, *client_of(kind).events)), *PARTS_TELL)
-    known = {_tag(event): event for event in (*events, *FABRIC_EVENTS)}
+    declared = {_tag(event): event for event in (*events, *FABRIC_EVENTS)}
     added = {}
     for tag, fields in _recorded(folder):
-        if not _reads(known.get(tag), fields):
+        if not _can_decode(declared.get(tag), fields):
             same = (*_events_named(tag, modules), _built_in_events().get(tag))
-            added[tag] = next((one for one in same if _reads(one, fields)), None) or _event_for(tag, fields)
+            added[tag] = next((candidate for candidate in same if _can_decode(candidate, fields)), None) or _event_for(
+                tag, fields
+            )
     if not added:
         return systems
-    kept = {place: [one for one in kind.events if _tag(one) not in added] for place, kind in systems.items()}
+    kept = {
+        reference: [candidate for candidate in kind.events if _tag(candidate) not in added]
+        for reference, kind in systems.items()
+    }
     return {
-        place: type(kind.__name__, (kind,), {"events": (*kept[place], *added.values())})
-        for place, kind in systems.items()
+        reference: type(kind.__name__, (kind,), {"events": (*kept[reference], *added.values())})
+        for reference, kind in systems.items()
     }
 
 
 def _events_named(name: str, modules: Iterable[Module]) -> Iterator[type[Event]]:
-    """The classes of events that these files have under a name."""
+    """The event classes of this name that the modules define."""
     for module in modules:
         with suppress(*UNREADABLE):
             if issubclass(kind := module.named(name), Event):
@@ -167,8 +176,8 @@ def _events_named(name: str, modules: Iterable[Module]) -> Iterator[type[Event]]
 
 
 def _recorded(folder: Path) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Each kind of event in a run's table, with the fields of one. Whoever reads the table reports damage."""
-    import duckdb  # here: opening other runs needs none
+    """Each kind of event in a run's table, with the fields of one example. Later readers report damage."""
+    import duckdb  # lazy: opening other runs does not need it
 
     path = folder / EVENTS
     if not path.is_file():
@@ -180,8 +189,8 @@ def _recorded(folder: Path) -> Iterator[tuple[str, dict[str, Any]]]:
                 yield tag, values
 
 
-def _reads(kind: type[Event] | None, fields: Mapping[str, Any]) -> bool:
-    """Whether a class has these fields. One of splitbrain may have renamed some since."""
+def _can_decode(kind: type[Event] | None, fields: Mapping[str, Any]) -> bool:
+    """Whether an event class can decode these fields. A built-in class may have renamed some since the run."""
     if kind is None:
         return False
     is_ours = kind.__module__.startswith(("splitbrain.actors", "splitbrain.cluster"))

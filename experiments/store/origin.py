@@ -1,4 +1,4 @@
-"""Where a run comes from: when, of which group, and by which versions, machine and commit."""
+"""A run's provenance: its start time and group, and the versions, machine and commit that produced it."""
 
 import os
 import platform
@@ -22,14 +22,14 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     """Stored in `plan.json` beside the plan's own fields."""
 
     run: str  # the short id
-    group: str  # what one command started together
-    group_size: int = 0  # how many runs that command was to make; 0: not known
+    group: str  # shared by the runs that one command started
+    group_size: int = 0  # how many runs that command planned; 0: not known
     created_ns: int  # since 1970
     versions: dict[str, str] = {}
     machine: dict[str, str | int] = {}
     commit: str | None = None  # of the code; ends in "-dirty" if the tree was changed
     engine: int = 1  # the version of the engine that ran it: see ENGINE
-    checksums: bool = False  # whether the folder was made with them, so that their loss is noticed
+    checksums: bool = False  # whether the folder was created with checksums, so that their loss is noticed
 
     def environment(self) -> dict[str, str | int]:
         """The versions and the machine, by dotted path."""
@@ -46,9 +46,11 @@ def versions() -> dict[str, str]:
     installed: dict[str, str] = {}
     for folder in filter(os.path.isdir, sys.path):
         parts = (name.removesuffix(INSTALLED).partition("-") for name in os.listdir(folder) if INSTALLED in name)
-        installed = {name.lower(): version for name, _, version in parts} | installed  # what comes first is imported
-    found = {name: installed[name] for name in LIBRARIES if name in installed}
-    return {"python": platform.python_version()} | found
+        installed = {
+            name.lower(): version for name, _, version in parts
+        } | installed  # the first on the path is the one imported
+    libraries = {name: installed[name] for name in LIBRARIES if name in installed}
+    return {"python": platform.python_version()} | libraries
 
 
 @cache
@@ -65,9 +67,9 @@ def machine() -> dict[str, str | int]:
 
 @cache
 def commit() -> str | None:
-    """The git commit of splitbrain's own code; None if that is not known.
+    """The git commit of splitbrain's code; None if that is not known.
 
-    In a checkout git is asked. An installed package has a file with the commit it was built from, because any
+    In a checkout this runs git. An installed package has a file with the commit it was built from, because any
     repository around it is the user's.
     """
     checkout = Path(__file__).resolve().parents[2]
@@ -80,6 +82,6 @@ def commit() -> str | None:
     except (OSError, subprocess.SubprocessError):
         return None
     lines = done.stdout.splitlines()
-    found = next((line.removeprefix(HEAD) for line in lines if line.startswith(HEAD)), "")
+    sha = next((line.removeprefix(HEAD) for line in lines if line.startswith(HEAD)), "")
     dirty = "-dirty" if any(not line.startswith("#") for line in lines) else ""
-    return f"{found}{dirty}" if found.isalnum() else None
+    return f"{sha}{dirty}" if sha.isalnum() else None

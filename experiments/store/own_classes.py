@@ -1,4 +1,4 @@
-"""`classes.json`: what readers of a run need to know of the classes of the user's own, without their code."""
+"""`classes.json`: describes a run's user-defined classes, so that the run can be read without executing their code."""
 
 from functools import partial
 from pathlib import Path
@@ -19,34 +19,34 @@ CLASSES = "classes.json"
 
 
 def classes_of(plan: Plan) -> bytes | None:
-    """The content of `classes.json` for a plan that is about to run; None if it names no class of the user's own."""
+    """The content of `classes.json` for a plan that is about to run; None if it names no user-defined class."""
     if not own_places(plan):
         return None
     try:
         classes = described(plan, load_subclass)
         _check(with_classes(plan, classes))
         return msgspec.json.format(msgspec.json.encode(classes), indent=2) + b"\n"
-    except Exception:  # the run reports an error of the user's code with its line, and readers parse `code.json`
+    except Exception:  # the run itself reports errors in user code, and readers fall back on `code.json`
         return None
 
 
 def _check(stored: Plan) -> None:
-    """Raise ValueError, LookupError or TypeError unless each class of a plan has a stand-in that takes its settings."""
-    for place, base in own_places(stored).items():
-        stand_in(stored, place, base)
+    """Raise ValueError, LookupError or TypeError unless each class of a plan has a stub that accepts its settings."""
+    for reference, base in own_places(stored).items():
+        stand_in(stored, reference, base)
     known_of_services(stored)
 
 
 def to_read(plan: Plan, folder: Path) -> Plan:
-    """The plan of the run in a folder, with stand-ins for the classes of the user's own.
+    """A stored run's plan, with stubs in place of its user-defined classes.
 
-    Raises: StoreError, OSError; ValueError, LookupError or TypeError if what the folder says of them can't be read.
+    Raises: StoreError, OSError; ValueError, LookupError or TypeError if their description can't be read.
     """
     if not own_places(plan):
         return plan
     use_copies = partial(use_code, folder)
     if (text := checksums.read(folder, CLASSES, checksums.load(folder))) is None:
-        from splitbrain.experiments.store.old_classes import derived  # here: only runs of earlier releases need it
+        from splitbrain.experiments.store.old_classes import derived  # lazy: only runs of earlier releases need it
 
         return with_classes(plan, derived(folder, plan, kept_code(folder)), use_copies)
     try:

@@ -1,4 +1,4 @@
-"""Copies of the user's own files in a run's folder, so that the run can be repeated after they change or are gone."""
+"""Copies of the user's Python files in a run's folder, so that it can be repeated after they change or are gone."""
 
 from pathlib import Path
 
@@ -15,29 +15,29 @@ CODE = "code.json"
 class OwnCode(msgspec.Struct, frozen=True):
     """The content of `code.json`."""
 
-    files: tuple[Source, ...]  # those that the plan names
-    modules: dict[str, Source]  # name -> what they have imported from their folders
+    files: tuple[Source, ...]  # the files that the plan names
+    modules: dict[str, Source]  # by name, the modules that those files import from their folders
 
 
 def code_of(plan: bytes) -> bytes | None:
-    """The files that a plan, as JSON, names; None if there are none."""
+    """The content of `code.json` for a plan given as JSON; None if the plan names none of the user's files."""
     named = (source for source in loaded_sources() if msgspec.json.encode(f"{source.path}:")[1:-1] in plan)
-    files = tuple({source.path: source for source in sorted(named, key=is_current)}.values())  # one text a file
+    files = tuple({source.path: source for source in sorted(named, key=is_current)}.values())  # one version per file
     if not files:
         return None
     folders = {Path(source.path).parent for source in files}
-    modules = {name: source for name, source in imported_beside().items() if _lies_in(source, folders)}
+    modules = {name: source for name, source in imported_beside().items() if _is_under(source, folders)}
     return msgspec.json.encode(OwnCode(files, modules))
 
 
-def _lies_in(source: Source, folders: set[Path]) -> bool:
+def _is_under(source: Source, folders: set[Path]) -> bool:
     return any(folder in folders for folder in Path(source.path).parents)
 
 
 def kept_code(folder: Path) -> OwnCode | None:
-    """A run's copies; None if it has no own files, or is of release 0.3.0 or before.
+    """A run's `code.json`; None if it used no files of the user's, or is from release 0.3.0 or earlier.
 
-    Raises: DamagedRun; OSError, msgspec.DecodeError if there is such a file, and it can't be read.
+    Raises: DamagedRun; OSError or msgspec.DecodeError if the file exists but can't be read.
     """
     try:
         code = (folder / CODE).read_bytes()
@@ -48,7 +48,7 @@ def kept_code(folder: Path) -> OwnCode | None:
 
 
 def use_code(folder: Path) -> None:
-    """Trust a run: make its own classes loadable if their files are gone. Raises: see `kept_code`."""
+    """Trust a run: make its user-defined classes loadable even if their files are gone. Raises as `kept_code`."""
     if (code := kept_code(folder)) is not None:
         for source in code.files:
             keep_copy(source)

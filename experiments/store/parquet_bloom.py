@@ -1,4 +1,4 @@
-"""A Bloom filter in blocks of the strings in a row group, so that readers can skip groups without a match.
+"""A split-block Bloom filter of the strings in a row group, so that readers can skip groups without a match.
 
 See https://github.com/apache/parquet-format/blob/master/BloomFilter.md; its hash is XXH64, https://xxhash.com.
 """
@@ -15,7 +15,7 @@ A_BLOCK = 8  # strings per block
 
 
 def bloom(texts: Collection[str]) -> bytes | None:
-    """The filter for these texts; None if one of them is long."""
+    """The filter for these strings; None if any is longer than MOST bytes."""
     hashes = [_xxh64(text) for text in texts]
     blocks = 1 << (len(hashes) // A_BLOCK).bit_length()
     words = [0] * (8 * blocks)
@@ -23,8 +23,8 @@ def bloom(texts: Collection[str]) -> bytes | None:
         if number is None:
             return None
         block = (number >> 32) * blocks >> 32
-        for place, salt in enumerate(SALT):
-            words[8 * block + place] |= 1 << ((number * salt & 0xFFFFFFFF) >> 27)
+        for index, salt in enumerate(SALT):
+            words[8 * block + index] |= 1 << ((number * salt & 0xFFFFFFFF) >> 27)
     return pack(f"<{len(words)}I", *words)
 
 
@@ -33,25 +33,25 @@ def _xxh64(text: str) -> int | None:
     data = text.encode()
     if len(data) > MOST:
         return None
-    one, two, three, four, five = PRIMES
-    found, place = five + len(data), 0
-    while place + 8 <= len(data):
-        (lane,) = unpack_from("<Q", data, place)
-        found = _turned(found ^ _turned(lane * two, 31) * one & WORD, 27) * one + four
-        place += 8
-    if place + 4 <= len(data):
-        (lane,) = unpack_from("<I", data, place)
-        found = _turned((found ^ lane * one) & WORD, 23) * two + three
-        place += 4
-    for byte in data[place:]:
-        found = _turned((found ^ byte * five) & WORD, 11) * one
-    found &= WORD
-    found = (found ^ found >> 33) * two & WORD
-    found = (found ^ found >> 29) * three & WORD
-    return found ^ found >> 32
+    p1, p2, p3, p4, p5 = PRIMES
+    state, offset = p5 + len(data), 0
+    while offset + 8 <= len(data):
+        (lane,) = unpack_from("<Q", data, offset)
+        state = _rotate_left(state ^ _rotate_left(lane * p2, 31) * p1 & WORD, 27) * p1 + p4
+        offset += 8
+    if offset + 4 <= len(data):
+        (lane,) = unpack_from("<I", data, offset)
+        state = _rotate_left((state ^ lane * p1) & WORD, 23) * p2 + p3
+        offset += 4
+    for byte in data[offset:]:
+        state = _rotate_left((state ^ byte * p5) & WORD, 11) * p1
+    state &= WORD
+    state = (state ^ state >> 33) * p2 & WORD
+    state = (state ^ state >> 29) * p3 & WORD
+    return state ^ state >> 32
 
 
-def _turned(number: int, bits: int) -> int:
-    """A 64-bit word rotated left."""
+def _rotate_left(number: int, bits: int) -> int:
+    """Rotate a 64-bit word left."""
     number &= WORD
     return (number << bits | number >> 64 - bits) & WORD

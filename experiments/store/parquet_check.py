@@ -1,8 +1,9 @@
 """Finds damage in a Parquet file that has no checksum of its own.
 
-In a file of `parquet_file.py` each page is a gzip member with a CRC-32, which DuckDB does not test, and the metadata
-can be computed from the pages. The pages of DuckDB's own files have no checksum: they are read, and compared with the
-statistics. The numbers of Thrift fields are those of parquet.thrift in https://github.com/apache/parquet-format.
+In a file written by `parquet_file.py` each page is a gzip member with a CRC-32, which DuckDB does not test, and the
+metadata can be computed from the pages. The pages of DuckDB's own files have no checksum: they are read, and compared
+with the statistics. The numbers of Thrift fields are those of parquet.thrift in
+https://github.com/apache/parquet-format.
 """
 
 import io
@@ -29,21 +30,21 @@ from splitbrain.experiments.store.parquet_file import (
     UTF8,
 )
 
-TAIL_BYTES = 128  # these hold the writer's name
+TAIL_BYTES = 128  # the end of the file, which holds the writer's name
 BLOOM_HEADER_BYTES = 32  # at most
 WHOLE_NUMBERS = ("INTEGER", "BIGINT")
 METADATA = "its metadata don't match its pages"
 
 
 class _Damage(Exception):
-    """The message says what is wrong with the file."""
+    """A failed check; the message says what is wrong with the file."""
 
 
 def damage_of(path: Path, columns: Mapping[str, str]) -> str:
     """What is wrong with a file; empty if nothing is found.
 
     Args:
-        columns: name -> type, which the file must have.
+        columns: the expected columns, name -> type.
 
     Raises: OSError.
     """
@@ -66,7 +67,7 @@ def _require(condition: bool, otherwise: str = METADATA) -> None:
         raise _Damage(otherwise)
 
 
-# files of parquet_file.py
+# Files written by parquet_file.py
 
 
 def _check_pages(file: BinaryIO, columns: Mapping[str, str]) -> None:
@@ -99,27 +100,27 @@ def _part(file: BinaryIO, begin: int, length: int) -> io.BytesIO:
     return io.BytesIO(file.read(length))
 
 
-def _check_chunk(file: BinaryIO, begin: int, about: dict[int, Any], kind: str) -> None:
-    """One column of a row group; `about` is its ColumnMetaData."""
-    pages, texts, encoding, rows = _part(file, begin, about[7]), [], PLAIN, about[5]
+def _check_chunk(file: BinaryIO, begin: int, metadata: dict[int, Any], kind: str) -> None:
+    """Check one column of a row group against its ColumnMetaData."""
+    pages, texts, encoding, rows = _part(file, begin, metadata[7]), [], PLAIN, metadata[5]
     expected = {1: KINDS[kind].number, 4: GZIP}
-    if 11 in about:
+    if 11 in metadata:
         header, data = _read_page(pages)
         texts, encoding, expected[11] = _texts_of(data), RLE_DICTIONARY, begin
         _require(header == {1: DICTIONARY_PAGE, 7: {1: len(texts), 2: PLAIN}})
     expected[9] = begin + pages.tell()
     header, data = _read_page(pages)
     _require(header == {1: DATA_PAGE, 5: {1: rows, 2: encoding, 3: RLE, 4: RLE}} and not pages.read())
-    _require(expected.items() <= about.items() and about.keys() - expected.keys() <= {2, 3, 5, 6, 7, 12, 14})
-    _require(about[2] == [PLAIN, RLE, encoding])
+    _require(expected.items() <= metadata.items() and metadata.keys() - expected.keys() <= {2, 3, 5, 6, 7, 12, 14})
+    _require(metadata[2] == [PLAIN, RLE, encoding])
     column = in_dictionary(b"", b"", texts) if texts else _statistics_of(data, kind, rows)
-    if 12 in about:
+    if 12 in metadata:
         least, most = column.bounds or (None, None)
-        _require(about[12] == ({} if texts else {3: column.nulls}) | {5: most, 6: least, 7: True, 8: True})
-    if 14 in about:
-        bloom, usual = column.bloom or b"", {1: dict[int, Any]()}
-        stored = _part(file, about[14], BLOOM_HEADER_BYTES + len(bloom))
-        _require(_read_struct(stored) == {1: len(bloom), 2: usual, 3: usual, 4: usual})
+        _require(metadata[12] == ({} if texts else {3: column.nulls}) | {5: most, 6: least, 7: True, 8: True})
+    if 14 in metadata:
+        bloom, first_variant = column.bloom or b"", {1: dict[int, Any]()}
+        stored = _part(file, metadata[14], BLOOM_HEADER_BYTES + len(bloom))
+        _require(_read_struct(stored) == {1: len(bloom), 2: first_variant, 3: first_variant, 4: first_variant})
         _require(stored.read(len(bloom)) == bloom)
 
 
@@ -129,7 +130,7 @@ def _read_page(pages: BinaryIO) -> tuple[dict[int, Any], bytes]:
     size, packed = header.pop(2), pages.read(packed_size := header.pop(3))
     gzip = zlib.decompressobj(GZIP_HEADER)
     data = gzip.decompress(packed, size + 1)
-    has_flags = packed[3] != 0  # zlib accepts some that DuckDB refuses
+    has_flags = packed[3] != 0  # zlib accepts some gzip flags that DuckDB refuses
     _require(gzip.eof and not gzip.unused_data and not has_flags and (len(data), len(packed)) == (size, packed_size))
     return header, data
 
@@ -142,7 +143,7 @@ def _texts_of(dictionary: bytes) -> list[str]:
 
 
 def _statistics_of(page: bytes, kind: str, rows: int) -> Encoded:
-    """The bounds and the number of nulls of a data page, if it holds whole numbers."""
+    """The bounds and the number of nulls of a data page, if it holds integers."""
     if kind not in WHOLE_NUMBERS:
         return Encoded(b"")
     code, values = KINDS[kind].code, page[4 + LENGTH.unpack_from(page)[0] :]
@@ -152,7 +153,7 @@ def _statistics_of(page: bytes, kind: str, rows: int) -> Encoded:
 
 
 def _read_struct(stream: BinaryIO) -> dict[int, Any]:
-    """A struct in Thrift's compact protocol, with the types that `parquet_file.py` writes."""
+    """Read a struct in Thrift's compact protocol; supports only the types that `parquet_file.py` writes."""
     fields, number = {}, 0
     while head := stream.read(1)[0]:
         _require(head >> 4 > 0)
@@ -188,7 +189,7 @@ def _read_varint(stream: BinaryIO) -> int:
     raise _Damage(METADATA)
 
 
-# files of DuckDB
+# Files written by DuckDB
 
 _STATISTICS = """
     SELECT path_in_schema, sum(row_group_num_rows), sum(num_values - stats_null_count),
@@ -198,23 +199,25 @@ _STATISTICS = """
 
 
 def _check_values(path: Path, columns: Mapping[str, str]) -> None:
-    import duckdb  # here: the files of `parquet_file.py` are checked without it
+    import duckdb  # lazy: files written by `parquet_file.py` are checked without it
 
     file = [parquet.exactly(path)]
     # The hash makes DuckDB read the values; it would take a plain minimum or count from the statistics.
-    each = (f"(count({name}), min({name}), max({name}), max(hash({name})))" for name in map('"{}"'.format, columns))
+    expressions = (
+        f"(count({name}), min({name}), max({name}), max(hash({name})))" for name in map('"{}"'.format, columns)
+    )
     try:
         with connection_for(path) as connection:
             kinds = [row[:2] for row in connection.execute(f"DESCRIBE FROM {parquet.FILE}", file).fetchall()]
             _require(kinds == list(columns.items()), "its columns are not those of this table")
-            query = f"SELECT count(*), {', '.join(each)} FROM {parquet.FILE}"
-            ((rows, *found),) = connection.execute(query, file).fetchall()
+            query = f"SELECT count(*), {', '.join(expressions)} FROM {parquet.FILE}"
+            ((rows, *aggregates),) = connection.execute(query, file).fetchall()
             statistics = connection.execute(_STATISTICS, file).fetchall()
     except duckdb.OutOfMemoryException:
         raise
     except (duckdb.Error, UnicodeDecodeError) as error:
         raise _Damage(f"DuckDB can't read it ({str(error).splitlines()[0]})") from error
-    values = dict(zip(columns, found, strict=True))
+    values = dict(zip(columns, aggregates, strict=True))
     for name, listed_rows, present, *bounds in statistics:
         _require(name in values)
         count, least, most, _ = values[name]

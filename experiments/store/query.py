@@ -43,7 +43,9 @@ NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 POLL_S = 0.05
 MAX_DEPTH = 256  # of a query's brackets; DuckDB's time grows with the cube of a list's depth
 T = TypeVar("T")
-LOOKS_AROUND = re.compile(r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE)  # asks which tables there are
+LOOKS_AROUND = re.compile(
+    r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE
+)  # queries that list the tables
 
 
 class QueryError(Exception):
@@ -51,10 +53,10 @@ class QueryError(Exception):
 
 
 class Subject(NamedTuple):
-    """What a query is about."""
+    """The store and the runs that a query reads."""
 
     store: Path
-    runs: Sequence[Entry]  # each with an id of its own
+    runs: Sequence[Entry]  # their ids are unique
     files: RecordFiles
     warn: Warn  # called for each run or file that is left out
 
@@ -64,7 +66,7 @@ def silently(_: str) -> None:
 
 
 class Rows(NamedTuple):
-    """An answer."""
+    """The result of a query."""
 
     columns: list[str]
     kinds: list[str]  # DuckDB's names of the types
@@ -74,23 +76,23 @@ class Rows(NamedTuple):
 def query(
     store: Path, sql: str, *, runs: Sequence[Entry] | None = None, warn: Warn = silently, left_out: Warn | None = None
 ) -> Rows:
-    """Ask a store.
+    """Run a query over a store.
 
     Args:
         sql: one SELECT.
-        runs: those that it is about; None: all.
-        warn: called with what the answer leaves out, and why, and with other warnings.
+        runs: the runs to include; None: all.
+        warn: called with each warning, such as what the result leaves out and why.
         left_out: called in place of `warn` for each run or file that is left out.
 
     Raises: QueryError for an invalid query, StoreError for a store that can't be read.
     """
 
     def rows(connection: duckdb.DuckDBPyConnection) -> Rows:
-        found = connection.execute(sql)
-        described = found.description or []
-        return Rows([one[0] for one in described], [str(one[1]) for one in described], found.fetchall())
+        cursor = connection.execute(sql)
+        described = cursor.description or []
+        return Rows([column[0] for column in described], [str(column[1]) for column in described], cursor.fetchall())
 
-    return _answer(store, sql, runs, rows, warn=warn, left_out=left_out or warn)
+    return _run_query(store, sql, runs, rows, warn=warn, left_out=left_out or warn)
 
 
 FORMULA = r"'^[=+\-@\t\r]'"
@@ -98,27 +100,27 @@ STEERING = r"'[\x00-\x08\x0b-\x1f]'"
 
 
 def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> str:
-    """The same answer with an apostrophe before each text that a spreadsheet would take for a formula.
+    """Wrap a query so that each string that a spreadsheet would take for a formula gets a leading apostrophe.
 
     Strings with terminal control characters are written as JSON. A warning counts both.
     """
-    shown, changed = [], []
+    selected, changed = [], []
     for number, (name, kind, *_) in enumerate(connection.execute(f"DESCRIBE {sql}").fetchall(), 1):
         is_formula = f"regexp_matches(#{number}, {FORMULA}) AND TRY_CAST(#{number} AS DOUBLE) IS NULL"
-        steers = f"regexp_matches(#{number}::VARCHAR, {STEERING})"
+        has_control = f"regexp_matches(#{number}::VARCHAR, {STEERING})"
         plain = f"if({is_formula}, chr(39) || #{number}, #{number})" if kind == "VARCHAR" else f"#{number}::VARCHAR"
-        guarded = f"if({steers}, to_json(#{number})::VARCHAR, {plain})"
-        shown.append(f"{guarded if 'VARCHAR' in kind else f'#{number}'} AS {_name(name)}")
+        guarded = f"if({has_control}, to_json(#{number})::VARCHAR, {plain})"
+        selected.append(f"{guarded if 'VARCHAR' in kind else f'#{number}'} AS {_name(name)}")
         if "VARCHAR" in kind:
             changed.append(f"count(*) FILTER ({guarded} != #{number}::VARCHAR)")
     counts = connection.execute(f"SELECT {', '.join(changed)} FROM ({sql}\n)").fetchone() if changed else None
     if count := sum(counts or ()):
         warn(f"texts changed since they look like formulas or have control characters (Parquet keeps them): {count:,}")
-    return f"SELECT {', '.join(shown)} FROM ({sql}\n)"
+    return f"SELECT {', '.join(selected)} FROM ({sql}\n)"
 
 
 def _warn_of_doubles(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> None:
-    """Parquet has no integers of 128 bits, which is the type of a sum of integers."""
+    """Warn of columns that lose precision: Parquet has no 128-bit integers, the type of a sum of integers."""
     for name, kind, *_ in connection.execute(f"DESCRIBE {sql}").fetchall():
         if "HUGEINT" in kind:
             warn(f"column {name} is written as DOUBLE, which rounds beyond 2^53; cast it to BIGINT or DECIMAL(38, 0)")
@@ -134,7 +136,7 @@ def write(
     warn: Warn = silently,
     left_out: Warn | None = None,
 ) -> int:
-    """Write the answer to a file, atomically. Returns the number of rows.
+    """Write a query's result to a file, atomically. Returns the number of rows.
 
     Raises: QueryError, StoreError as `query` does, and OSError.
     """
@@ -147,38 +149,38 @@ def write(
         rows = _without_formulas(connection, inner, warn) if form == "csv" else inner
         target = parquet.quoted(str(draft.resolve()))
         try:
-            found = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
+            count = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
         except duckdb.Error as error:
             if draft.name not in str(error):
                 raise
-            number = next((one for one in NO_ROOM if os.strerror(one) in str(error)), None)  # DuckDB has no errno
+            number = next((code for code in NO_ROOM if os.strerror(code) in str(error)), None)  # DuckDB has no errno
             raise (OSError(number, os.strerror(number)) if number else OSError(str(error))) from error
-        return int(found[0]) if found else 0
+        return int(count[0]) if count else 0
 
     with draft_of_output(out) as draft:
-        return _answer(store, sql, runs, copied, warn=warn, left_out=left_out or warn, may_write=draft)
+        return _run_query(store, sql, runs, copied, warn=warn, left_out=left_out or warn, may_write=draft)
 
 
-def _answer(
+def _run_query(
     store: Path,
     sql: str,
     runs: Sequence[Entry] | None,
-    ask: Callable[[duckdb.DuckDBPyConnection], T],
+    execute: Callable[[duckdb.DuckDBPyConnection], T],
     *,
     warn: Warn,
     left_out: Warn,
     may_write: Path | None = None,
 ) -> T:
-    """Call `ask` with a connection that has the query's tables. Files that can't be read are left out."""
-    known = entries(store) if runs is None else runs
-    for broken in (one for one in known if one.state == "unreadable"):
+    """Call `execute` with a connection that has the query's tables. Files that can't be read are left out."""
+    rows = entries(store) if runs is None else runs
+    for broken in (entry for entry in rows if entry.state == "unreadable"):
         left_out(broken.problem)
-    about = told_apart([one for one in known if one.state != "unreadable"], warn)
-    files = RecordFiles(store.resolve(), about, left_out)
+    readable = told_apart([entry for entry in rows if entry.state != "unreadable"], warn)
+    files = RecordFiles(store.resolve(), readable, left_out)
     while True:
         try:
-            with _ready(sql, Subject(store, about, files, left_out), may_write) as connection:
-                answer = _interruptibly(ask, connection)
+            with _sandboxed(sql, Subject(store, readable, files, left_out), may_write) as connection:
+                result = _interruptibly(execute, connection)
                 break
         except QueryError as error:
             if isinstance(error.__cause__, OF_THE_QUERY) or not files.leave_out_broken():
@@ -186,31 +188,31 @@ def _answer(
     for file, lacking in files.lacking.items():
         remedy = "export --to edn and jsonl read the journals"
         warn(f"{len(lacking):,} run(s) have no {file} yet, and so no rows: {some(lacking)}; {remedy}")
-    return answer
+    return result
 
 
-def _interruptibly(ask: Callable[[duckdb.DuckDBPyConnection], T], connection: duckdb.DuckDBPyConnection) -> T:
+def _interruptibly(execute: Callable[[duckdb.DuckDBPyConnection], T], connection: duckdb.DuckDBPyConnection) -> T:
     """Run a query in another thread: a thread that executes one may not notice Ctrl-C until the query ends."""
     with ThreadPoolExecutor(1) as pool:
-        running = pool.submit(ask, connection)
+        running = pool.submit(execute, connection)
         try:
             while not wait([running], POLL_S).done:
                 pass  # a signal that another thread received is handled only between waits
             return running.result()
         finally:
-            while not running.done():  # again and again, since a statement that begins clears the interrupt
+            while not running.done():  # repeatedly, since each new statement clears the interrupt
                 connection.interrupt()
                 wait([running], POLL_S)
 
 
 @contextmanager
-def _ready(sql: str, subject: Subject, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
+def _sandboxed(sql: str, subject: Subject, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
     """A connection with the query's tables and no access to anything else. DuckDB's errors become QueryError."""
     with duckdb.connect(config={"temp_directory": ""}) as connection:
-        if [str(one.type) for one in _statements(connection, sql)] != ["StatementType.SELECT"]:
+        if [str(statement.type) for statement in _statements(connection, sql)] != ["StatementType.SELECT"]:
             raise QueryError(f"one SELECT is answered, and nothing else: {sql.strip()[:80] or 'there is none'}")
         try:
-            _fill(connection, subject, sql, may_write)
+            _create_tables(connection, subject, sql, may_write)
             yield connection
         except duckdb.Error as error:
             raise QueryError(_explained(error)) from error
@@ -241,14 +243,16 @@ def _explained(error: duckdb.Error) -> str:
     return text
 
 
-def _fill(connection: duckdb.DuckDBPyConnection, subject: Subject, sql: str, may_write: Path | None) -> None:
+def _create_tables(connection: duckdb.DuckDBPyConnection, subject: Subject, sql: str, may_write: Path | None) -> None:
     """Create the tables that a query names, then turn off external access and lock the configuration."""
     words = set(VIEWS) if LOOKS_AROUND.search(sql) else {word.lower() for word in re.findall(r"\w+", sql)}
     for name, make in TABLES.items():
         if name in words:
             _table(connection, name, *make(subject))
     where = f"{subject.store.resolve()}/"
-    allowed = ", ".join(map(parquet.quoted, (where, parquet.exactly(where))))  # it checks the pattern, then the files
+    allowed = ", ".join(
+        map(parquet.quoted, (where, parquet.exactly(where)))
+    )  # DuckDB checks the glob pattern, then the files
     connection.execute("SET autoinstall_known_extensions = false")
     connection.execute("SET autoload_known_extensions = false")
     connection.execute(f"SET allowed_directories = [{allowed}]")
@@ -263,7 +267,7 @@ def _fill(connection: duckdb.DuckDBPyConnection, subject: Subject, sql: str, may
 def _table(
     connection: duckdb.DuckDBPyConnection, name: str, kinds: dict[str, str], columns: dict[str, list[Any]]
 ) -> None:
-    """A table from Python's values; lists and mappings come as JSON."""
+    """Create a table from Python values; lists and mappings are passed as JSON."""
     plain = {column: kind if kind in ("BIGINT", "DOUBLE", "BOOLEAN") else "VARCHAR" for column, kind in kinds.items()}
     given = {column: tables.array(columns[column], plain[column]) for column in kinds}
     cast = ", ".join(f"{_cast(column, plain[column], kind)} AS {_name(column)}" for column, kind in kinds.items())
@@ -282,7 +286,7 @@ def _cast(column: str, plain: str, kind: str) -> str:
 
 
 def _view(connection: duckdb.DuckDBPyConnection, name: str, paths: dict[str, str]) -> None:
-    """The rows of one kind of Parquet file of all runs that have it, each with its run."""
+    """Create a view over the same Parquet file of several runs, with a column for the run's id."""
     columns = {column: kind for column, (kind, _) in VIEWS[name].columns.items() if column != "run"}
     if not paths:
         empty = ", ".join(f"NULL::{kind} AS {_name(column)}" for column, kind in {"run": "VARCHAR", **columns}.items())
@@ -301,18 +305,18 @@ def _runs(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
     """The rows of `runs`, with a column for each metric."""
     runs = subject.runs
     columns: dict[str, list[Any]] = {
-        name: [getattr(one, name) for one in runs]
+        name: [getattr(entry, name) for entry in runs]
         for name in RUNS
         if name not in ("created", "duration_s", "params", "tags")
     }
-    columns["created"] = [str(one.created_ns) for one in runs]
-    columns["duration_s"] = [one.duration_ns / 1e9 for one in runs]
-    columns["tags"] = [to_json(list(one.tags)) for one in runs]
-    columns["params"] = [to_json({path: str(value) for path, value in one.params.items()}) for one in runs]
+    columns["created"] = [str(entry.created_ns) for entry in runs]
+    columns["duration_s"] = [entry.duration_ns / 1e9 for entry in runs]
+    columns["tags"] = [to_json(list(entry.tags)) for entry in runs]
+    columns["params"] = [to_json({path: str(value) for path, value in entry.params.items()}) for entry in runs]
     kinds = {name: column.kind for name, column in RUNS.items()}
-    for metric in sorted({name for one in runs for name in one.metrics} - RUNS.keys()):
+    for metric in sorted({name for entry in runs for name in entry.metrics} - RUNS.keys()):
         kinds[metric] = "DOUBLE"
-        columns[metric] = [one.metrics.get(metric) for one in runs]
+        columns[metric] = [entry.metrics.get(metric) for entry in runs]
     return kinds, columns
 
 
@@ -334,11 +338,11 @@ class _Summary(msgspec.Struct):
 
 
 def _summaries(subject: Subject) -> Iterator[tuple[str, _Summary]]:
-    for one in subject.runs:
-        folder = subject.store / one.folder
+    for entry in subject.runs:
+        folder = subject.store / entry.folder
         try:
             if (summary := read_description(folder).summary) is not None:
-                yield one.run, decoded(folder, SUMMARY, summary, _Summary)
+                yield entry.run, decoded(folder, SUMMARY, summary, _Summary)
         except StoreError as error:
             subject.warn(str(error))
 
@@ -355,8 +359,12 @@ def _metrics(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
 def _verdicts(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
     rows = []
     for run, summary in _summaries(subject):
-        rows += [(run, "check", name, str(one.valid).lower(), one.reason) for name, one in summary.verdicts.items()]
-        rows += [(run, "expect", one.text, str(one.holds).lower(), to_json(one.value)) for one in summary.expect]
+        rows += [
+            (run, "check", name, str(result.valid).lower(), result.reason) for name, result in summary.verdicts.items()
+        ]
+        rows += [
+            (run, "expect", result.text, str(result.holds).lower(), to_json(result.value)) for result in summary.expect
+        ]
     return _as_columns(VERDICTS, rows)
 
 
@@ -365,20 +373,20 @@ def _settings(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
     from splitbrain.experiments.store.folder import open_run
 
     rows = []
-    for one in subject.runs:
+    for entry in subject.runs:
         try:
-            run = open_run(subject.store / one.folder)
+            run = open_run(subject.store / entry.folder)
         except StoreError as error:  # removed a moment ago, or changed
             subject.warn(str(error))
             continue
         settings = {**parameters_of(run.plan), **run.origin.environment()}
-        rows += [(one.run, path, tables.json_text(value)) for path, value in settings.items()]
+        rows += [(entry.run, path, tables.json_text(value)) for path, value in settings.items()]
     return _as_columns(SETTINGS, rows)
 
 
 def _as_columns(view: dict[str, Any], rows: Sequence[tuple[Any, ...]]) -> tuple[dict[str, str], dict[str, list[Any]]]:
     kinds = {name: column.kind for name, column in view.items()}
-    return kinds, {name: [row[place] for row in rows] for place, name in enumerate(kinds)}
+    return kinds, {name: [row[index] for row in rows] for index, name in enumerate(kinds)}
 
 
 Maker = Callable[[Subject], tuple[dict[str, str], dict[str, list[Any]]]]

@@ -1,4 +1,4 @@
-"""The Parquet files that a query over a store reads, without those that can't be read."""
+"""Selects the Parquet files that a query over a store reads, leaving out the damaged ones."""
 
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
@@ -14,35 +14,35 @@ from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.store.naming import some
 from splitbrain.experiments.store.verified import table
 
-Warn: TypeAlias = Callable[[str], object]  # called with what an answer leaves out, and why
+Warn: TypeAlias = Callable[[str], object]  # called with what a result leaves out, and why
 
 
 class RecordFiles:
-    """The files of some runs. Those that turn out to be broken are left out from then on."""
+    """The Parquet files of some runs. A file that turns out to be broken is left out from then on."""
 
     def __init__(self, store: Path, runs: Sequence[Entry], warn: Warn) -> None:
         self._store = store
         self._runs = runs
         self._warn = warn
         self._read: dict[str, dict[str, str]] = {}  # file -> path -> run
-        self.lacking: dict[str, list[str]] = {}  # file -> the runs that have none, and need not in their state
+        self.lacking: dict[str, list[str]] = {}  # file -> the runs that have not written it yet
 
     def paths(self, file: str) -> dict[str, str]:
-        """The path of this file, verified, of each run that has one, with the run's id."""
+        """Map the verified path of this file in each run that has it to the run's id."""
         if file not in self._read:
             self._read[file] = {}
-            for one in self._runs:
+            for entry in self._runs:
                 try:
-                    if path := table(self._store / one.folder, file, one.state):
-                        self._read[file][str(path)] = one.run
+                    if path := table(self._store / entry.folder, file, entry.state):
+                        self._read[file][str(path)] = entry.run
                     else:
-                        self.lacking.setdefault(file, []).append(f"{one.run} is {one.state}")
+                        self.lacking.setdefault(file, []).append(f"{entry.run} is {entry.state}")
                 except StoreError as error:
                     self._warn(str(error))
         return self._read[file]
 
     def leave_out_broken(self) -> bool:
-        """Read all files that were asked for so far, and drop those that can't be. Returns whether there were any."""
+        """Read in full each file requested so far, and drop the unreadable ones. Returns whether any were dropped."""
         before = sum(map(len, self._read.values()))
         for paths in self._read.values():
             for path in list(paths):
@@ -53,7 +53,7 @@ class RecordFiles:
 
 
 def why_unreadable(path: str) -> str:
-    """What is wrong with a Parquet file; nothing if all of its values can be read."""
+    """What is wrong with a Parquet file; empty if all of its values can be read."""
     try:
         with connection_for(Path(path)) as connection:
             query = f"SELECT count(hash(COLUMNS(*))) FROM {parquet.FILE}"
@@ -66,9 +66,11 @@ def why_unreadable(path: str) -> str:
 def told_apart(runs: Iterable[Entry], warn: Warn) -> list[Entry]:
     """The runs with unique ids: a folder that was copied within its store gets its name as the id."""
     first: dict[str, Entry] = {}
-    for one in sorted(runs, key=lambda one: (not one.folder.endswith(one.run), len(one.folder), one.folder)):
-        first.setdefault(one.run, one)
-    copies = [one.folder for one in runs if first[one.run] is not one]
+    for entry in sorted(
+        runs, key=lambda entry: (not entry.folder.endswith(entry.run), len(entry.folder), entry.folder)
+    ):
+        first.setdefault(entry.run, entry)
+    copies = [entry.folder for entry in runs if first[entry.run] is not entry]
     if copies:
         warn(f"copies of runs are runs of their own here, called by their folders: {some(copies)}")
-    return [one if first[one.run] is one else msgspec.structs.replace(one, run=one.folder) for one in runs]
+    return [entry if first[entry.run] is entry else msgspec.structs.replace(entry, run=entry.folder) for entry in runs]

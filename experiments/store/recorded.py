@@ -1,4 +1,4 @@
-"""Loads a run's record from its folder: from Parquet once the run is over, and from the hosts' journals before."""
+"""Turns a run's journals into Parquet files, and loads its recording from either: journals until the run is over."""
 
 import gc
 import heapq
@@ -24,16 +24,16 @@ from splitbrain.experiments.store.errors import DamagedRun, StoreError
 from splitbrain.experiments.store.folder import JOURNALS, StoredRun, open_run
 from splitbrain.experiments.store.verified import verify_record
 
-AT_ONCE = 4_096  # entries
+AT_ONCE = 4_096  # entries per batch
 LOOKS_EVERY = 64  # batches of entries between checks of the journals' size
-GUESS_AT = 20_000  # entries, from whose pace the length of a run that goes on is guessed
-MANY_ENTRIES = 500_000  # of a run; these usually have more events than a recording holds
-MANY_BYTES = 8_000_000  # of journals; the same
-LONG_BYTES = 40_000_000  # of journals; if they hold fewer events than that, these are too large to be held
+GUESS_AT = 20_000  # entries after which the total of a run in progress is estimated
+MANY_ENTRIES = 500_000  # a run with this many entries usually has more events than fit in memory
+MANY_BYTES = 8_000_000  # so does a run with this many bytes of journals
+LONG_BYTES = 40_000_000  # with journals of this size, even few events are too large to keep in memory
 
 
 def load_recording(folder: Path) -> Recording:
-    """The recording of a run, over or cut off.
+    """Load the recording of a run that has ended or was cut off.
 
     Raises: StoreError if the folder is not a run's, or has events that this splitbrain doesn't know.
     """
@@ -41,7 +41,7 @@ def load_recording(folder: Path) -> Recording:
 
 
 def recording_of(stored: StoredRun) -> Recording:
-    """`load_recording` of a run that is open."""
+    """Load the recording of an opened run. Raises as `load_recording`."""
     plan, folder = stored.plan, stored.path
     verify_record(stored)
     with _explained(folder):
@@ -66,7 +66,7 @@ def recording_of(stored: StoredRun) -> Recording:
 
 @contextmanager
 def tabled(stored: StoredRun) -> Iterator[StoredRun]:
-    """A run with readable tables: the run itself, or a temporary copy if it is in progress or was cut off.
+    """Yield a run with readable tables: the run itself, or a temporary copy if it is in progress or was cut off.
 
     Raises: StoreError if its journals can't be read.
     """
@@ -83,7 +83,7 @@ def tabled(stored: StoredRun) -> Iterator[StoredRun]:
 
 
 class Sealing:
-    """Turns what a run journals into a recording and Parquet files, while it goes on or from its journals."""
+    """Turns journal entries into a recording and Parquet files, during a run or afterwards."""
 
     def __init__(self, folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] = lambda _: None) -> None:
         """Args:
@@ -94,10 +94,10 @@ class Sealing:
         self._events = tables.EventParts(folder, topology)
         self._history = tables.HistoryParts(folder, topology)
         self._recorder = Recorder(again=Entries(folder, plan), history=self._history)
-        self._taken = 0  # times
+        self._taken = 0  # batches
 
     def take(self, entries: Sequence[Written]) -> None:
-        """The next entries, of all hosts in order of time."""
+        """Add the next batch of entries, from all hosts in order of time."""
         if self._taken % LOOKS_EVERY == 0 and _journal_bytes(self._folder) >= MANY_BYTES:
             self._recorder.hold_less()
         self._taken += 1
@@ -106,26 +106,26 @@ class Sealing:
         self._follow(entries)
 
     def expect(self, entries: int, *, times: float) -> None:
-        """The run will have so many times the entries that were taken: what will be too much to hold is let go now.
+        """Predict that the run will have `times` as many entries as the `entries` so far, and free memory early.
 
-        If the guess is wrong, `told` reads that again.
+        If the prediction is wrong, `told` reads the dropped events again.
         """
         self._history.expect(times)
         if entries * times > MANY_ENTRIES:
             self._recorder.hold_less()
 
     def told(self, *, keep_journals: bool = False) -> Recording:
-        """The recording. The files are on disk when this returns, and only then are the journals deleted.
+        """Write the Parquet files and return the recording. The journals are deleted only once the files are on disk.
 
-        If there are too many events to hold, the journals stay for the checkers until `drop_journals` is called, as
-        they do with `keep_journals`.
+        With `keep_journals`, or if the events don't fit in memory, the journals stay for the checkers until
+        `drop_journals` is called.
 
-        Raises: StoreError if the journals must be read once more and can't be.
+        Raises: StoreError if the journals must be read again and can't be.
         """
         plan, folder = self._plan, self._folder
         is_long = _journal_bytes(folder) >= LONG_BYTES
         if is_long:
-            gc.collect()  # the simulated nodes are in reference cycles, and judging needs their memory
+            gc.collect()  # the simulated nodes are in reference cycles, and the checkers need their memory
         with _explained(folder):
             recording = with_plan(self._recorder.told(topology_of(plan), plan.duration_ns, plan.warm_up_ns), plan)
             if isinstance(recording.events, Reread) and not is_long:
@@ -139,33 +139,33 @@ class Sealing:
 
 
 def finalise(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] = lambda _: None) -> Recording:
-    """Turn a run's journals into Parquet files; see `Sealing`.
+    """Turn a run's journals into Parquet files, and return its recording.
 
-    Raises: StoreError if the journals can't be read; they stay.
+    Raises: StoreError if the journals can't be read; they are then kept.
     """
     with _explained(folder):
-        sealing = Sealing(folder, plan, follow)
+        finaliser = Sealing(folder, plan, follow)
         for entries in _flushes(folder, plan):
-            sealing.take(entries)
-        return sealing.told()
+            finaliser.take(entries)
+        return finaliser.told()
 
 
 def seal_growing(
     folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None], *, may_grow: Callable[[], bool]
 ) -> Recording:
-    """Like `finalise`, for the one journal of a running simulation, which is kept. `may_grow`: see `read_flushes`."""
+    """Like `finalise`, but follows the journal of a running simulation while `may_grow()`, and keeps it."""
     (path,) = _journals(folder)
-    sealing, count = Sealing(folder, plan, follow), 0
+    finaliser, count = Sealing(folder, plan, follow), 0
     for entries in read_flushes(path, event_types(plan), may_grow=may_grow):
-        sealing.take(entries)
+        finaliser.take(entries)
         before, count = count, count + len(entries)
         if before < GUESS_AT <= count:
-            sealing.expect(count, times=plan.duration_ns / max(1, entries[-1][0]))
-    return sealing.told(keep_journals=True)
+            finaliser.expect(count, times=plan.duration_ns / max(1, entries[-1][0]))
+    return finaliser.told(keep_journals=True)
 
 
 def _journals(folder: Path) -> list[Path]:
-    """By name. macOS adds a file `._NAME` for each one to archives and foreign disks."""
+    """A run's journals, sorted by name. Skips the `._NAME` files that macOS adds on archives and foreign disks."""
     return sorted((folder / JOURNALS).glob("[!.]*.msgpack"))
 
 
@@ -174,7 +174,7 @@ def _journal_bytes(folder: Path) -> int:
 
 
 def drop_journals(folder: Path) -> None:
-    """Delete a run's journals, if its record is complete as Parquet."""
+    """Delete a run's journals, if its Parquet files are complete."""
     if tables.written(folder):
         shutil.rmtree(folder / JOURNALS, ignore_errors=True)
 
@@ -205,7 +205,7 @@ def _explained(folder: Path) -> Iterator[None]:
 
 
 def _flushes(folder: Path, plan: Plan) -> Iterable[Sequence[Written]]:
-    """The entries of all hosts in order of time, many at once."""
+    """The entries of all hosts in order of time, in batches."""
     paths = _journals(folder)
     if FABRIC_TABLE[plan.fabric].is_one_process and len(paths) == 1:
         return read_flushes(paths[0], event_types(plan))
@@ -214,13 +214,13 @@ def _flushes(folder: Path, plan: Plan) -> Iterable[Sequence[Written]]:
 
 
 def _merged(folder: Path, plan: Plan) -> Iterable[Entry]:
-    """The entries of all hosts in order of time; those of one moment in the order of the hosts' names."""
+    """The entries of all hosts in order of time; ties are broken by the hosts' names."""
     events = event_types(plan)
     journals = [read_journal(path, events) for path in _journals(folder)]
-    if FABRIC_TABLE[plan.fabric].is_one_process:  # each is in order of time by itself
+    if FABRIC_TABLE[plan.fabric].is_one_process:  # each journal is already sorted by time
         return heapq.merge(*journals, key=lambda entry: entry.time_ns)
     entries = list(chain.from_iterable(journals))
-    entries.sort(key=lambda entry: entry.time_ns)  # stable: what one host wrote at one moment stays in order
+    entries.sort(key=lambda entry: entry.time_ns)  # stable, so a host's simultaneous entries keep their order
     return entries
 
 

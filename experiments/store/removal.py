@@ -14,12 +14,12 @@ from splitbrain.cluster.whole_files import DRAFTS
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import INDEX, LOCK, Entry
 
-ABANDONED_NS = 3600 * 1_000_000_000  # a draft that has not changed for this long belongs to no process
-DRAFT = re.compile(r"\.\d{8}-\d{6}-.+")  # of a run's folder: being made, brought from elsewhere, or removed
+ABANDONED_NS = 3600 * 1_000_000_000  # a draft unchanged for this long has been abandoned
+DRAFT = re.compile(r"\.\d{8}-\d{6}-.+")  # a hidden run folder: being created, unpacked or removed
 
 
 class Unneeded(NamedTuple):
-    """What `gc` would remove, and why."""
+    """A path that `gc` would remove, and why."""
 
     path: Path
     why: str
@@ -30,15 +30,15 @@ class Unneeded(NamedTuple):
 def unneeded(
     store: Path, known: Sequence[Entry], *, older_than_ns: int | None = None, keep: int | None = None
 ) -> list[Unneeded]:
-    """Unneeded runs: those that were cut off, failed or interrupted, and what a killed process left behind.
+    """What `gc` removes: runs that were cut off, failed or interrupted, and drafts left by killed processes.
 
-    Runs with a tag or a note, and those in progress, are always needed.
+    Runs with a tag or a note, and those in progress, are always kept.
 
     Args:
-        older_than_ns: complete runs of this age too.
-        keep: of each experiment and variant, complete runs but for this many of the newest too.
+        older_than_ns: also select complete runs older than this.
+        keep: also select all but this many of the newest complete runs of each experiment and variant.
     """
-    now_ns, found, newer = time.time_ns(), list(_leftovers(store)), dict[tuple[str, str | None], int]()
+    now_ns, garbage, newer = time.time_ns(), list(_leftovers(store)), dict[tuple[str, str | None], int]()
     for entry in reversed(known):
         point = (entry.experiment, entry.variant)
         why = ""
@@ -52,14 +52,14 @@ def unneeded(
                 why = f"{newer[point] - 1} newer of its kind"
         if why and not entry.tags and not entry.note:
             path = store / entry.folder
-            found.append(Unneeded(path, why, entry.run, size_bytes(path)))
-    return found
+            garbage.append(Unneeded(path, why, entry.run, size_bytes(path)))
+    return garbage
 
 
 def _leftovers(store: Path) -> Iterator[Unneeded]:
     """Drafts that a killed process left."""
     try:
-        paths = [Path(one.path) for one in os.scandir(store) if one.name.startswith(".") and one.name != INDEX]
+        paths = [Path(child.path) for child in os.scandir(store) if child.name.startswith(".") and child.name != INDEX]
     except FileNotFoundError:
         return
     paths = [path for path in paths if DRAFT.fullmatch(path.name) or path.name.startswith(f"{INDEX}.")]
@@ -73,7 +73,7 @@ def _leftovers(store: Path) -> Iterator[Unneeded]:
 
 
 def remove(path: Path) -> None:
-    """Remove a run's folder; no reader ever sees a part of it.
+    """Remove a run's folder atomically, or a draft.
 
     Raises: StoreError if the run is in progress, or its files can't be removed.
     """
@@ -81,7 +81,7 @@ def remove(path: Path) -> None:
         path.unlink(missing_ok=True)
         return
     try:
-        with _ours(path):
+        with _holding_lock(path):
             hidden = path if path.name.startswith(".") else path.with_name(f".{path.name}")
             path.rename(hidden)
             shutil.rmtree(hidden)
@@ -90,11 +90,11 @@ def remove(path: Path) -> None:
 
 
 @contextmanager
-def _ours(folder: Path) -> Iterator[None]:
-    """Hold a run's lock, which its driver holds while it runs."""
+def _holding_lock(folder: Path) -> Iterator[None]:
+    """Take a run's lock. Raises StoreError if the run is in progress, since its driver then holds the lock."""
     try:
         descriptor = os.open(folder / LOCK, os.O_RDWR)
-    except FileNotFoundError:  # from a version without one
+    except FileNotFoundError:  # written by a release without lock files
         yield
         return
     try:
@@ -114,8 +114,8 @@ def size_bytes(path: Path) -> int:
 
 
 def size_text(size: int) -> str:
-    """A size as people read it."""
-    for unit, of in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)):
-        if size >= of:
-            return f"{size / of:.3g} {unit}"
+    """Format a number of bytes, such as `1.5 MB`."""
+    for unit, factor in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)):
+        if size >= factor:
+            return f"{size / factor:.3g} {unit}"
     return f"{size} B"

@@ -16,7 +16,7 @@ EACH_SECOND = """
            quantile_disc((return_ns - intended_ns) / 1e6, 0.99) FILTER (answered) AS latency_p99_ms
     FROM source GROUP BY ALL ORDER BY ALL
 """
-"""The query by which DuckDB computes them for a history that is too long to hold."""
+"""Computes the metrics in DuckDB, for a history that does not fit in memory."""
 
 SECOND_COLUMNS = {
     "second": "BIGINT",
@@ -35,18 +35,21 @@ SOURCE = ("intended_ns", "region", "function", "outcome", "answered", "return_ns
 def each_second(history: Mapping[str, Sequence[Any]]) -> dict[str, list[Any]]:
     """Like EACH_SECOND, from a history's columns. It avoids DuckDB, which takes longer to load than a short run."""
     outcomes: dict[tuple[int, str, str], list[str]] = defaultdict(list)
-    latencies: dict[tuple[int, str, str], list[int | None]] = defaultdict(list)  # of those that were answered
+    latencies: dict[tuple[int, str, str], list[int | None]] = defaultdict(list)  # of answered operations
     for intended_ns, region, function, outcome, answered, return_ns in zip(*map(history.get, SOURCE), strict=True):
         group = intended_ns // SECOND_NS, region, function
         outcomes[group].append(outcome)
         if answered:
             latencies[group].append(None if return_ns is None else return_ns - intended_ns)
     rows = []
-    for group, ends in sorted(outcomes.items()):
-        known = sorted(one for one in latencies[group] if one is not None)
-        counts, availability = map(ends.count, ("ok", "fail", "info")), len(latencies[group]) / len(ends)
-        rows.append((*group, *counts, availability, _percentile_ms(known, 50), _percentile_ms(known, 99)))
-    return {name: [row[place] for row in rows] for place, name in enumerate(SECOND_COLUMNS)}
+    for group, group_outcomes in sorted(outcomes.items()):
+        ordered_ns = sorted(latency_ns for latency_ns in latencies[group] if latency_ns is not None)
+        counts, availability = (
+            map(group_outcomes.count, ("ok", "fail", "info")),
+            len(latencies[group]) / len(group_outcomes),
+        )
+        rows.append((*group, *counts, availability, _percentile_ms(ordered_ns, 50), _percentile_ms(ordered_ns, 99)))
+    return {name: [row[index] for row in rows] for index, name in enumerate(SECOND_COLUMNS)}
 
 
 def _percentile_ms(ordered_ns: Sequence[int], percent: int) -> float | None:

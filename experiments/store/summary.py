@@ -1,4 +1,4 @@
-"""`summary.json`: how a run ended, in the words of the command's contract."""
+"""`summary.json`: how a run ended. Its keys are part of the command line's JSON output."""
 
 from typing import Any, Literal
 
@@ -23,7 +23,7 @@ CONTRACT = (
     "wall_s",
     "virtual_s",
 )
-"""What `--json` prints of a run, in this order."""
+"""The keys that `--json` prints for a run, in this order."""
 
 
 class Expected(msgspec.Struct, frozen=True, kw_only=True):
@@ -36,7 +36,7 @@ class Expected(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class GroupExpected(Expected, frozen=True, kw_only=True):
-    """An expectation that several runs were judged by together: those of these variants, or all."""
+    """An expectation evaluated over several runs: those of `variants`, or all if that is empty."""
 
     variants: tuple[str, ...] = ()
 
@@ -48,21 +48,21 @@ class FaultEffect(msgspec.Struct, frozen=True, kw_only=True):
     detail: str  # the nodes or links that it hit
     injected_ns: int
     healed_ns: int | None  # None: not before the end
-    recovery_ns: int  # see `experiments/metrics/recovery.py`, for the next two as well
+    recovery_ns: int  # this and the next two fields are defined in `experiments/metrics/recovery.py`
     open: bool
     asked: bool
-    messages: int  # that it dropped, delayed, duplicated or corrupted
-    operations: int  # that timed out or ended with an error meanwhile
+    messages: int  # messages that it dropped, delayed, duplicated or corrupted
+    operations: int  # operations that timed out or ended with an error while it was active
 
 
 class Effects(msgspec.Struct, frozen=True, kw_only=True):
     """What the faults of a run did."""
 
     injected: int = 0
-    faults: tuple[FaultEffect, ...] = ()  # the first of them
+    faults: tuple[FaultEffect, ...] = ()  # only the first few
     remarks: tuple[str, ...] = ()
-    # Error -> the operations after the warm-up that got it as their reply, and count against availability.
-    errors: dict[str, int] | None = None  # None: an earlier release ran it
+    # For each error that counts against availability, how many operations after the warm-up got it as their reply.
+    errors: dict[str, int] | None = None  # None: stored by an earlier release
 
 
 class Summary(msgspec.Struct, frozen=True, kw_only=True):
@@ -88,7 +88,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     interrupted: bool = False
     failed: str | None = None  # why the fabric failed
     notes: tuple[str, ...] = ()
-    too_small: bool = False  # the machine could not keep up, so the performance figures mean nothing
+    too_small: bool = False  # the machine could not keep up, so the performance metrics are meaningless
     start_s: float | None = None  # until all nodes ran, on Ray
     memory_mb: float | None = None  # of the hosts' processes at the end, on Ray
     effects: Effects | None = None  # None: nothing readable was recorded, or an earlier release ran it

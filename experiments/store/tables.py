@@ -1,4 +1,4 @@
-"""A run as Parquet files: the history, the events and the metrics of each second, one row each.
+"""Writes and reads a run's Parquet files: the history, the events and the metrics of each second.
 
 Values are JSON text, so that any Parquet reader can use them; times are integer nanoseconds since the start.
 """
@@ -63,11 +63,11 @@ SLICE_S = 60  # seconds of the run whose metrics are computed at once
 
 
 class UnreadableTable(Exception):
-    """A Parquet file isn't one, or isn't of a run."""
+    """A file is not valid Parquet, or is not one of a run's tables."""
 
 
 def written(folder: Path) -> bool:
-    """Whether the record is complete as Parquet."""
+    """Whether both the history and the events have been written as Parquet."""
     return (folder / HISTORY).exists() and (folder / EVENTS).exists()
 
 
@@ -107,29 +107,29 @@ def keep(path: Path) -> None:
 
 
 class HistoryParts:
-    """Pairs clients' events into operations and writes them as a stream; it holds no more than HELD."""
+    """Pairs clients' events into operations. Keeps up to HELD in memory, and streams a longer history to its file."""
 
     def __init__(self, folder: Path, topology: Topology) -> None:
         self._folder = folder
         self._topology = topology
         self._joiner = Joiner(WAITING)
         self._held: list[tuple[int, Operation]] = []
-        self._file: ParquetFile | None = None  # None: all are held
+        self._file: ParquetFile | None = None  # None while all operations fit in memory
         self._most_held = HELD
         self._written = 0
         self._in_order = True
 
     def expect(self, times: float) -> None:
-        """The history will be so many times as long as now. If that is too long to hold, writing begins early."""
+        """Predict that the history will grow to `times` its length. If that won't fit in memory, write it early."""
         if len(self._held) * times > HELD:
             self._most_held = PART
 
     def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> None:
-        if given := self._joiner.take(time_ns, node, item):
-            self._add(given)
+        if completed := self._joiner.take(time_ns, node, item):
+            self._add(completed)
 
     def told(self) -> Sequence[Operation]:
-        """See `splitbrain.experiments.recording.History.told`. A long history is on disk when this returns."""
+        """Finish the history and return it, in order of invocation. A long history is on disk when this returns."""
         self._add(self._joiner.rest())
         if self._file is None:
             self._held.sort(key=lambda pair: pair[0])
@@ -145,24 +145,24 @@ class HistoryParts:
         write_seconds(self._folder)
         return LongHistory(self._folder / HISTORY, self._written)
 
-    def _add(self, given: list[tuple[int, Operation]]) -> None:
-        self._held += given
+    def _add(self, completed: list[tuple[int, Operation]]) -> None:
+        self._held += completed
         while len(self._held) > (self._most_held if self._file is None else PART):
             self._file = self._file or ParquetFile(draft(self._folder / HISTORY), {"place": "BIGINT"} | HISTORY_COLUMNS)
             self._write_part(self._file)
 
     def _write_part(self, file: ParquetFile) -> None:
-        """Write some operations; `place` is their place in the history where that is not their row."""
+        """Write a batch of operations; the column `place` has their index in the history if that is not their row."""
         part, self._held = self._held[:PART], self._held[PART:]
         rows = range(self._written, self._written + len(part))
-        places = [None if place == row else place for row, (place, _) in zip(rows, part, strict=True)]
-        self._in_order = self._in_order and not any(place is not None for place in places)
+        indexes = [None if index == row else index for row, (index, _) in zip(rows, part, strict=True)]
+        self._in_order = self._in_order and not any(index is not None for index in indexes)
         self._written += len(part)
-        file.add({"place": places} | history_columns(self._topology, [operation for _, operation in part]))
+        file.add({"place": indexes} | history_columns(self._topology, [operation for _, operation in part]))
 
 
 def _sort(path: Path) -> None:
-    """Put the operations of a file into the order of their places."""
+    """Sort the operations in a file by their index in the history."""
     with small_connection() as connection:
         rows = f"{parquet.NUMBERED_FILE} ORDER BY coalesce(place, file_row_number)"
         query = f"SELECT * EXCLUDE (place, file_row_number) FROM {rows}"
@@ -171,11 +171,13 @@ def _sort(path: Path) -> None:
 
 
 def write_seconds(folder: Path) -> None:
-    """Write the metrics of each second of a long history that is on disk, some seconds at a time."""
+    """Write the metrics of each second of a long history that is on disk, SLICE_S seconds at a time."""
     with small_connection() as connection:
         connection.read_parquet(parquet.exactly(folder / HISTORY), hive_partitioning=False).create_view("history")
-        found = connection.execute("SELECT min(intended_ns) // 1000000000, max(intended_ns) // 1000000000 FROM history")
-        ((first, last),) = found.fetchall()
+        cursor = connection.execute(
+            "SELECT min(intended_ns) // 1000000000, max(intended_ns) // 1000000000 FROM history"
+        )
+        ((first, last),) = cursor.fetchall()
         part = "WITH source AS (SELECT * FROM history WHERE intended_ns >= ? AND intended_ns < ?)"
         begins = range(first, last + 1, SLICE_S)
         values = [[second * SECOND_NS, (second + SLICE_S) * SECOND_NS] for second in begins]
@@ -219,7 +221,7 @@ def names_of(topology: Topology) -> dict[NodeId, str]:
 
 
 def read(folder: Path, events: tuple[type[Event], ...]) -> tuple[list[Entry], Sequence[Operation]]:
-    """All entries except invokes and returns, and the history made of those.
+    """All entries except invokes and returns, and the history.
 
     Raises: UnreadableTable if a file is no Parquet file with the right columns.
     """
@@ -239,20 +241,20 @@ def read_history(folder: Path) -> Sequence[Operation]:
 def end_ns_of(folder: Path) -> int:
     """The time of the last entry, as far as known; 0 without any. Raises UnreadableTable."""
     times_ns = {HISTORY: "greatest(invoke_ns, ended_ns)", EVENTS: "time_ns"}
-    found = [_one_value(folder / file, f"coalesce(max({time_ns}), 0)") for file, time_ns in times_ns.items()]
-    return int(max(found))
+    last_ns = [_one_value(folder / file, f"coalesce(max({time_ns}), 0)") for file, time_ns in times_ns.items()]
+    return int(max(last_ns))
 
 
 def common_events(folder: Path, events: tuple[type[Event], ...]) -> Common | None:
-    """The kinds of events that are too many for a recording to hold; None if it can hold all.
+    """The kinds of events that are too numerous to keep in memory; None if all fit.
 
     Raises: UnreadableTable; KeyError for an event that no actor of the run emits.
     """
     path, kinds = folder / EVENTS, _by_tag(events)
     with _explained(path), connection_for(path) as connection:
         query = f"SELECT kind, count(*) FROM {parquet.FILE} GROUP BY kind ORDER BY kind"
-        found = {kinds[tag]: count for tag, count in connection.execute(query, [parquet.exactly(path)]).fetchall()}
-    if not (common := too_many(found)):
+        counts = {kinds[tag]: count for tag, count in connection.execute(query, [parquet.exactly(path)]).fetchall()}
+    if not (common := too_many(counts)):
         return None
     index = "max((fields->>'index')::BIGINT) FILTER (kind = 'Committed')"
     return Common(common, _one_value(path, index) if Committed in common else None)
@@ -273,13 +275,13 @@ def _by_tag(events: tuple[type[Event], ...]) -> dict[str, type[Event]]:
 def read_events(
     folder: Path, events: tuple[type[Event], ...], *, only: tuple[type[Event], ...] | None = None
 ) -> Iterator[Entry]:
-    """The entries but for invokes and returns, all of them or those of some types, in order.
+    """Yield the entries other than invokes and returns, in order; with `only`, just those of these types.
 
     Raises: UnreadableTable, as soon as something can't be read.
     """
     kinds = _by_tag(events)
-    wanted = None if only is None else [str(kind.__struct_config__.tag) for kind in only]
-    for time_ns, node, kind, fields in _rows(folder / EVENTS, ("time_ns", "node", "kind", "fields"), kinds=wanted):
+    tags = None if only is None else [str(kind.__struct_config__.tag) for kind in only]
+    for time_ns, node, kind, fields in _rows(folder / EVENTS, ("time_ns", "node", "kind", "fields"), kinds=tags):
         yield Entry(time_ns, node, _event(kinds, kind, fields))
 
 
@@ -297,14 +299,14 @@ def history_columns(topology: Topology, history: Sequence[Operation]) -> dict[st
 
 
 def event_columns(topology: Topology, rows: Sequence[Written]) -> dict[str, Any]:
-    """The columns of the file for some events. Kept because earlier releases had it."""
-    found = EventRows(names_of(topology))
-    found.take(rows)
-    return dict(found.values())
+    """The columns of `events.parquet` for some entries. Unused here; kept because it was released."""
+    buffer = EventRows(names_of(topology))
+    buffer.take(rows)
+    return dict(buffer.values())
 
 
 def _event(kinds: dict[str, type[Event]], kind: str, fields: str) -> Event:
-    """Raises KeyError for an event that no actor of the run emits."""
+    """Decode a stored event. Raises KeyError for an event that no actor of the run emits."""
     return msgspec.convert([kind, *from_json(fields).values()], kinds[kind], str_keys=True)
 
 
@@ -327,12 +329,12 @@ def _kind(values: Sequence[Any]) -> str:
 
 
 def json_text(value: Any) -> str | None:
-    """A value as JSON, but texts as they are; None stays None."""
+    """A value as JSON; strings and None are returned unchanged."""
     return value if value is None or isinstance(value, str) else to_json(value)
 
 
 def array(values: Sequence[Any], kind: str) -> Any:
-    """A column for DuckDB; None is NULL."""
+    """A column as a NumPy array for DuckDB; None is NULL."""
     import numpy as np  # imported here: reading a run does not need it
 
     if kind == "VARCHAR":
@@ -345,15 +347,15 @@ def array(values: Sequence[Any], kind: str) -> Any:
 
 
 def write_rows_of(path: Path, rows: "duckdb.DuckDBPyRelation") -> None:
-    """Write what DuckDB found as a Parquet file. Raises OSError, as any other write does, where the disk is full."""
-    import duckdb  # here, as below: a short run needs none of it
+    """Write a DuckDB relation as a Parquet file. Raises OSError, like any other write, if the disk is full."""
+    import duckdb  # lazy, here and below: a short run does not need it
 
     try:
         rows.write_parquet(str(path), compression="zstd", row_group_size=PART, row_group_size_bytes=GROUP)
     except duckdb.IOException as error:
         full = os.strerror(errno.ENOSPC) in str(error)
         raise OSError(
-            errno.ENOSPC if full else errno.EIO, f"{path.name} finds no room" if full else str(error)
+            errno.ENOSPC if full else errno.EIO, f"{path.name}: the disk is full" if full else str(error)
         ) from error
 
 
@@ -362,8 +364,8 @@ def _rows(path: Path, columns: Sequence[str], *, kinds: Sequence[str] | None = N
     names = ", ".join(f'"{name}"' for name in columns)
     where, values = ("", []) if kinds is None else ("WHERE list_contains(?, kind)", [list(kinds)])
     with _explained(path), connection_for(path) as connection:
-        found = connection.execute(f"SELECT {names} FROM {parquet.FILE} {where}", [parquet.exactly(path), *values])
-        while rows := found.fetchmany(ROWS):
+        cursor = connection.execute(f"SELECT {names} FROM {parquet.FILE} {where}", [parquet.exactly(path), *values])
+        while rows := cursor.fetchmany(ROWS):
             yield from rows
 
 

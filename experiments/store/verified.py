@@ -1,4 +1,4 @@
-"""The one way to a run's Parquet files: each is verified before it is read, once in a process.
+"""Verifies a run's Parquet files before they are read, once per process. All readers go through here.
 
 A table that has no checksum, because an earlier release wrote it or its run was cut off, is checked by its content.
 """
@@ -30,7 +30,7 @@ _TIMES_DIFFER = f"SELECT count(*) FROM {parquet.FILE} WHERE return_ns != ended_n
 
 
 def table(folder: Path, name: str, state: str) -> Path | None:
-    """The path of a verified table; None if the run has none, and need not have one in this state.
+    """The path of a verified table; None if the table is absent and the run's state allows that.
 
     Raises: DamagedRun, or StoreError if it can't be read.
     """
@@ -60,23 +60,23 @@ def required_table(run: StoredRun, name: str) -> Path:
 
 
 def lacking(run: StoredRun, file: str) -> StoreError:
-    """The error of a run that has not written one of its tables."""
+    """The error for a run that has not written one of its tables."""
     return StoreError(f"{run.path.name} has no {file}{' yet' if run.summary is None else ''}: it is {run.state}")
 
 
 def verify_record(run: StoredRun) -> None:
-    """Verify a run's tables, or the journals that stand in for them. A lost record would look like an empty one.
+    """Verify a run's tables, or its journals if it has no tables. A lost record would look like an empty one.
 
     Raises: DamagedRun, or StoreError if a file can't be read.
     """
-    gone = [name for name in (HISTORY, EVENTS) if table(run.path, name, run.state) is None]
-    if gone:
+    absent = [name for name in (HISTORY, EVENTS) if table(run.path, name, run.state) is None]
+    if absent:
         checksums.verify_folder(run.path, JOURNALS)
     # The run may have written the table meanwhile, which it does before it deletes the journals.
-    if len(gone) == 1 and not (run.path / JOURNALS).exists() and not (run.path / gone[0]).exists():
-        raise DamagedRun(run.path / gone[0], checksums.MISSING)
+    if len(absent) == 1 and not (run.path / JOURNALS).exists() and not (run.path / absent[0]).exists():
+        raise DamagedRun(run.path / absent[0], checksums.MISSING)
     has_seconds = (run.path / METRICS).exists() and table(run.path, METRICS, run.state) is not None
-    if not gone and not run.origin.checksums:
+    if not absent and not run.origin.checksums:
         _compare_counts(run, has_seconds=has_seconds)
 
 
@@ -95,12 +95,12 @@ def _compare_counts(run: StoredRun, *, has_seconds: bool) -> None:
         ("messages_sent", events, f"SELECT {sent} FROM {parquet.FILE} WHERE kind = 'Traffic'"),
     ):
         stored = run.summary.metrics.get(metric) if run.summary else None
-        if stored is not None and stored != (found := _count(query, path)):
-            raise DamagedRun(run.path, f"{metric} is {stored:.0f} in {SUMMARY}, and {found} by {path.name}")
+        if stored is not None and stored != (recounted := _count(query, path)):
+            raise DamagedRun(run.path, f"{metric} is {stored:.0f} in {SUMMARY}, and {recounted} by {path.name}")
 
 
 def _count(query: str, *paths: Path) -> int:
-    import duckdb  # here: a short run needs none of it
+    import duckdb  # lazy: a short run does not need it
 
     try:
         with connection_for(paths[0]) as connection:

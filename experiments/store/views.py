@@ -1,4 +1,4 @@
-"""The tables of `splitbrain sql`: what each holds, column by column. docs/store.md is made from here."""
+"""The tables of `splitbrain sql`, column by column. docs/store.md is generated from this file."""
 
 from typing import NamedTuple
 
@@ -27,13 +27,13 @@ RUNS = {
     "duration_s": Column("DOUBLE", "as planned"),
     "state": Column("VARCHAR", "complete, running, cut off, interrupted or failed"),
     "ok": Column("BOOLEAN", "whether all checks and expectations held; NULL before the run was judged"),
-    "too_small": Column("BOOLEAN", "the machine could not keep up: its performance figures mean nothing"),
+    "too_small": Column("BOOLEAN", "the machine could not keep up: its performance metrics are meaningless"),
     "commit": Column("VARCHAR", "of splitbrain; ends in -dirty if the tree was changed"),
     "digest": Column("VARCHAR", "of all that happened; equal digests are equal runs; NULL on Ray"),
     "messages": Column("BIGINT", "messages sent"),
     "wall_s": Column("DOUBLE", "how long it took"),
     "virtual_s": Column("DOUBLE", "how long it was in simulated time"),
-    "tags": Column("VARCHAR[]", "list_contains(tags, 'main') asks for one"),
+    "tags": Column("VARCHAR[]", "filter with list_contains(tags, 'main')"),
     "note": Column("VARCHAR", "'' without one"),
     "params": Column("MAP(VARCHAR, VARCHAR)", "the settings that differ from the file's base: params['cluster.nodes']"),
 }
@@ -41,7 +41,7 @@ RUNS = {
 
 METRICS = {
     "run": RUN,
-    "metric": Column("VARCHAR", "with its labels, as elsewhere"),
+    "metric": Column("VARCHAR", "its name with its labels"),
     "name": Column("VARCHAR", "without them"),
     "labels": Column("VARCHAR", "region=eu-west-1,op=write; '' without"),
     "value": Column("DOUBLE", "in the unit that docs/metrics.md gives"),
@@ -55,7 +55,7 @@ VERDICTS = {
 }
 SETTINGS = {
     "run": RUN,
-    "path": Column("VARCHAR", "in the words of a file: system.raft.pre_vote; and machine.*, versions.*"),
+    "path": Column("VARCHAR", "as in an experiment file: system.raft.pre_vote; and machine.*, versions.*"),
     "value": Column("VARCHAR", "as a file would write it"),
 }
 _HISTORY = {
@@ -101,7 +101,7 @@ SECONDS = {
 class View(NamedTuple):
     """A table of `sql`."""
 
-    what: str  # a row is
+    what: str  # completes the sentence "A row is ..."
     columns: dict[str, Column]
 
 

@@ -75,7 +75,7 @@ def test_a_store_that_takes_no_writes_can_be_read(tmp_path: Path, monkeypatch: p
 
 def test_a_table_that_finds_no_room_is_a_write_that_failed_like_any_other() -> None:
     rows = duckdb.sql("SELECT * FROM range(100000)")
-    with pytest.raises(OSError, match="finds no room"):
+    with pytest.raises(OSError, match="the disk is full"):
         tables.write_rows_of(Path("/dev/full"), rows)
 
 

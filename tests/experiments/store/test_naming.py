@@ -109,5 +109,5 @@ def test_an_experiment_whose_name_begins_like_a_run_is_found_each_time(store):
 def test_an_empty_store_says_where_it_is(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in ("@last", "aaaa0001"):
-        with pytest.raises(StoreError, match=rf"{tmp_path}/runs \(runs lie where they were started"):
+        with pytest.raises(StoreError, match=rf"{tmp_path}/runs \(runs are stored where they were started"):
             find_runs(Path("runs"), name)
