@@ -307,6 +307,9 @@ _entry = partial(tuple.__new__, Entry)
 Written: TypeAlias = tuple[int, NodeId, Event]
 """The same as a plain tuple, where there are too many to name their fields."""
 
+Follow: TypeAlias = Callable[[list[Written]], None]
+"""Is given the entries that a journal keeps, as they are flushed."""
+
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
     """The first value of a journal file, and the value before each list."""
@@ -343,7 +346,7 @@ class Journal:
         self.holds_entries = path is None
         self.copy_to: Callable[[bytes], None] | None = None  # gets all that is flushed, whatever is kept
         self.mirror: Callable[[bytes], None] | None = None  # gets what is appended to the file
-        self.follow: Callable[[list[Written]], None] | None = None  # gets what was kept, so that nobody reads it again
+        self.follow: Follow | None = None  # gets what was kept, so that nobody reads it again
         self.pending: list[tuple[int, NodeId, Event]] = []  # always the same list: fast loops append to it directly
         self._path = path
         self._file: BinaryIO | None = None

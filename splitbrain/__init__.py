@@ -21,8 +21,11 @@ from splitbrain.old_names import install
 
 if TYPE_CHECKING:
     from splitbrain import checks, faults, nodes
+    from splitbrain.chaos.fault import NotInjected
     from splitbrain.checking import Checked, check
     from splitbrain.cluster.failures import FabricError
+    from splitbrain.cluster.sim.node_state import NodeState
+    from splitbrain.cluster.sim.pending import Emitted, Pending, StepResult
     from splitbrain.experiments.bad_request import BadRequest
     from splitbrain.experiments.checkers.verdict import Verdict
     from splitbrain.experiments.hunt.found import Found
@@ -38,19 +41,22 @@ if TYPE_CHECKING:
     from splitbrain.experiments.store.summary import Expected, GroupExpected
     from splitbrain.library import hunt, load_run, run
     from splitbrain.results import Run, Runs
+    from splitbrain.simulation import InjectedFault, Simulation, simulate
 else:
     __getattr__, __dir__ = lazy_exports(__name__)
 
 # fmt: off
 __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
     # Functions
-    "run", "hunt", "check", "load_run", "main",
+    "run", "hunt", "check", "simulate", "load_run", "main",
     # Results
     "Runs", "Run", "StoredRun", "Recording", "Expected", "GroupExpected", "JudgedClaim", "Plot",
     "Checked", "Judged", "Verdict",
     "HuntResult", "Found",
+    # Simulations
+    "Simulation", "Pending", "StepResult", "Emitted", "NodeState", "InjectedFault",
     # Errors
-    "InvalidFile", "Problem", "BadRequest", "StoreError", "DamagedRun", "FabricError", "NotRecorded",
+    "InvalidFile", "Problem", "BadRequest", "StoreError", "DamagedRun", "FabricError", "NotRecorded", "NotInjected",
     # Modules
     "nodes", "faults", "checks",
 ]

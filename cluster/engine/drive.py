@@ -265,6 +265,10 @@ class DrivenNode:
         """When each timer that is set fires, in ns of the run."""
         return dict(sorted(self._deadlines.items()))
 
+    def deadline_of(self, name: str, scheduled_ns: int) -> int | None:
+        """When the timer of a wake-up fires; None if it was cancelled, or another wake-up has replaced this one."""
+        return self._deadlines.get(name) if self._scheduled.get(name) == scheduled_ns else None
+
     def timer_due(self, name: str, scheduled_ns: int) -> bool:
         """Whether the timer fires at this wake-up. If it has been postponed, schedule a new wake-up."""
         if self._scheduled.get(name) != scheduled_ns:

@@ -93,6 +93,11 @@ class Machine:
         host.owes_ns += self._model.send.of_ns(size_bytes(message))
         self._wake(host)
 
+    def unsent(self) -> list[Envelope]:
+        """The messages that nodes have sent, and that their hosts have yet to put on the links."""
+        boxes = (box for host in self._hosts for box in (host.leaving, host.outbox))
+        return [envelope for box in boxes for frame in box.values() for envelope in frame]
+
     def syncs(self, node: NodeId) -> None:
         """Add the work for a sync of a node's disk."""
         host = self._host_of[node]

@@ -10,7 +10,7 @@ from typing import Any
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.fabric import FabricResult, NodeFailed, Progress, Setup, unwatched
-from splitbrain.cluster.journal import WITH_MESSAGES, Journal, Written
+from splitbrain.cluster.journal import WITH_MESSAGES, Follow, Journal
 from splitbrain.cluster.sim.checked_loop import CheckedLoop, PlainLoop
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
@@ -25,7 +25,7 @@ def run(
     watch: Callable[[Progress], None],
     *,
     trace: Path | None = None,
-    follow: Callable[[list[Written]], None] | None = None,
+    follow: Follow | None = None,
     **_: Any,
 ) -> FabricResult:
     """Simulate a setup to its end; see `splitbrain.cluster.fabric.Fabric`.
@@ -63,9 +63,7 @@ def result_of(loop: SimLoop, digest: str, *, wall_s: float, interrupted: bool = 
 
 
 @contextmanager
-def open_journals(
-    folder: Path, setup: Setup, follow: Callable[[list[Written]], None] | None
-) -> Iterator[tuple[Journal, Journal | None]]:
+def open_journals(folder: Path, setup: Setup, follow: Follow | None) -> Iterator[tuple[Journal, Journal | None]]:
     """The journal of events in a run's folder, and that of messages if the setup records them; `follow` as in `run`."""
     (folder / "journal").mkdir(parents=True, exist_ok=True)
     with Journal(folder / "journal" / "sim.msgpack", host="sim", origin_ns=0, record=setup.record) as journal:

@@ -2,13 +2,13 @@
 
 import heapq
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Stored
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.drive import DrivenNode
-from splitbrain.cluster.engine.due import CALL, DELIVER, SYNCED
+from splitbrain.cluster.engine.due import CALL, DELIVER, SYNCED, Due
 from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
 from splitbrain.cluster.fabric import Progress, Setup, with_word
@@ -103,6 +103,25 @@ class SimLoop(Loop):
         self._director_due_ns = due_ns
         number = 0 if due_ns > self.now_ns else self.number()
         heapq.heappush(self.heap, (due_ns, number, CALL, NOBODY, NOBODY, None))
+
+    def director_calls(self) -> list[Due]:
+        """The entries of the heap that call the director. Some repeat others or have nothing left to do."""
+        return [due for due in self.heap if due[2] == CALL]
+
+    def bring_calls_forward(self, spared: Collection[Due]) -> None:
+        """Call the director now, ahead of the nodes' entries, with the digest of a run in which that was planned.
+
+        The digest covers each call. In that run every call that was scheduled here for a later time was scheduled for
+        now, so all of them move. Nothing may have happened at this moment, and the director must never have been
+        without a due time.
+
+        Args:
+            spared: the entries from before the time when that run would have known of this moment.
+        """
+        call: Due = (self.now_ns, 0, CALL, NOBODY, NOBODY, None)
+        self.heap[:] = (call if due[2] == CALL and not any(due is old for old in spared) else due for due in self.heap)
+        heapq.heapify(self.heap)
+        self._director_due_ns = self.now_ns
 
     def call_director(self) -> bool:
         """Let the director act. Returns whether it ends the run now."""

@@ -32,6 +32,7 @@ class Simulator:
         self.phase = Phase.WARM_UP if has_warm_up else Phase.WORKLOAD
         self._phase_end_ns = setup.warm_up_ns if has_warm_up else setup.duration_ns
         self._is_stopped = False  # the director has ended the workload early
+        self._is_released = False
         self.is_before_steps = False  # nothing has happened yet at `loop.now_ns`
 
     def start(self, control: Control | None = None) -> None:
@@ -113,7 +114,8 @@ class Simulator:
 
     def release(self) -> None:
         """Release the actors, whose state is of no use after that: a service closes its flows."""
-        for node in self.loop.nodes.values():
+        was_released, self._is_released = self._is_released, True
+        for node in () if was_released else self.loop.nodes.values():
             if hasattr(node, "actor"):  # else its constructor has failed
                 node.end()
 

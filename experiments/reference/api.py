@@ -42,6 +42,9 @@ MEMBERS: dict[str, str] = {
     "InvalidFile": "",
     "DamagedRun": "",
     "IntervalClock": "__init__ now pass_by",
+    "Simulation": "now_ns servers clients leader step run_until run_for pending inspect inject heal finish close",
+    "NodeState": "attributes",
+    "InjectedFault": "is_active heal",
     "StoredRun": "path state",
 }
 """Classes that also have members for splitbrain's own use -> their public members; FIELDS stands for all fields."""

@@ -10,6 +10,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Progress
+from splitbrain.cluster.journal import Follow
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
@@ -55,6 +56,7 @@ def execute(
     metered: bool = False,
     second_core: bool = False,
     group_size: int = 0,
+    simulated: Callable[[Path, Follow], FabricResult] | None = None,
 ) -> Finished:
     """Run one plan and keep what happened in a folder of the store.
 
@@ -68,6 +70,7 @@ def execute(
         metered: pass the run's metrics to `watch` too.
         second_core: let a second process seal and judge a long simulated run. Its recording is not returned then.
         group_size: how many runs the group is to have, so that readers notice lost ones; 0: not known.
+        simulated: in place of the fabric, for a run that is over already: writes its journals into the folder.
 
     Raises: StoreError if the store can't be written to; InvalidFile for an error in a file of the user's own.
     """
@@ -80,27 +83,35 @@ def execute(
     ):
         result, failed = NOTHING, None
         try:
-            known = about(plan, folder.origin) if metered else None
-            result = runner.run_plan(
-                plan, folder.path, watch=watch, address=address, about=known, follow=recorder.follow
-            )
+            if simulated is None:
+                known = about(plan, folder.origin) if metered else None
+                result = runner.run_plan(
+                    plan, folder.path, watch=watch, address=address, about=known, follow=recorder.follow
+                )
+            else:
+                result = simulated(folder.path, recorder.follow)
             result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
-        except FabricError as error:
-            failed = str(error)
         except KeyboardInterrupt:
             pass  # the interrupt came outside the fabric; NOTHING marks the run as interrupted
-        except MemoryError:
-            raise
-        except NodeFailed as error:
-            _raise_mistake(error.__cause__, plan)
-            failed = str(error)
-        except OverflowError as error:  # such as a sum of amounts, or a message's time on a very slow link
-            _raise_mistake(error, plan)
-            failed = f"a number in the run does not fit into 64 bits ({error}); make the file's largest values smaller"
         except Exception as error:
-            _raise_mistake(error, plan)
-            raise
+            if (failed := failure_of(error, plan)) is None:
+                raise
         return _close(folder, plan, result, recorder, failed=failed, watch=watch)
+
+
+def failure_of(error: Exception, plan: Plan) -> str | None:
+    """Why a run has failed, for its summary; None if the error that ended it is no failure of the run.
+
+    Raises: InvalidFile if the error comes from a file of the user's own.
+    """
+    if isinstance(error, FabricError):
+        return str(error)
+    if isinstance(error, MemoryError):
+        return None
+    _raise_mistake(error.__cause__ if isinstance(error, NodeFailed) else error, plan)
+    if isinstance(error, OverflowError):  # such as a sum of amounts, or a message's time on a very slow link
+        return f"a number in the run does not fit into 64 bits ({error}); make the file's largest values smaller"
+    return str(error) if isinstance(error, NodeFailed) else None
 
 
 def _raise_mistake(error: BaseException | None, plan: Plan) -> None:

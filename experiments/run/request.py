@@ -14,6 +14,7 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.decoding import decode_json, decoded
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.plan import plain_text
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run import plan_checks
 from splitbrain.experiments.spec import InvalidFile, Problem, load_spec
@@ -27,7 +28,7 @@ from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.own_code import CODE, use_code
 
-__all__ = ["BadRequest", "Changes", "Wanted", "overrides", "plans_of", "plans_of_mapping"]
+__all__ = ["BadRequest", "Changes", "Wanted", "only_plan", "overrides", "plans_of", "plans_of_mapping"]
 
 WITHOUT_CALM = (
     "only `splitbrain hunt` ends a run without new faults; `run` injects all of them until the end, "
@@ -80,6 +81,31 @@ def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> Wanted:
         tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR
     )
     return Wanted(_of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, "the mapping"), None)
+
+
+def only_plan(found: list[Plan], changes: Changes) -> Plan:
+    """The one plan that the seed and the sets of some changes choose. Raises BadRequest if they leave several."""
+    sets = overrides(changes)
+    found = [plan for plan in found if plan.seed == changes.seed] or found
+    for path, text in sets.items():
+        matching = [plan for plan in found if path not in plan.matrix or plain_text(plan.matrix[path]) == text]
+        if not matching:
+            values = ", ".join(dict.fromkeys(plain_text(plan.matrix[path]) for plan in found))
+            raise BadRequest(f"sets {path}={text}: the experiment's matrix overrides that; choose one of {values}")
+        found = matching
+    if len(found) == 1:
+        return found[0]
+    choices = {"variant=": [plan.variant for plan in found], "seed=": [plan.seed for plan in found]}
+    for path in dict.fromkeys(path for plan in found for path in plan.matrix):
+        choices[f"sets={{{path!r}: ...}}"] = [plain_text(plan.matrix.get(path)) for plan in found]
+    distinct = {how: list(map(str, dict.fromkeys(values))) for how, values in choices.items()}
+    remedies = [f"{how} ({_some(values)})" for how, values in distinct.items() if len(values) > 1]
+    runs = f"{found[0].experiment} is {len(found):,} runs, and a simulation is one"
+    raise BadRequest(f"{runs}; choose by {' and '.join(remedies) or 'listing each seed and value once'}")
+
+
+def _some(values: list[str]) -> str:
+    return ", ".join(values if len(values) <= 12 else (*values[:11], "..."))
 
 
 def _plan_file(target: str, store: Path) -> Path | None:

@@ -50,9 +50,9 @@ def run_plan(
     return load_fabric(plan.fabric)(setup, director, folder, watch, address=address, **options)
 
 
-def controller_of(plan: Plan) -> Controller:
+def controller_of(plan: Plan, kind: type[Controller] = Controller) -> Controller:
     """The controller that carries out the plan's chaos."""
-    return Controller(
+    return kind(
         plan.chaos,
         seed=plan.seed,
         duration_ns=plan.duration_ns,

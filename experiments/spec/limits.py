@@ -135,11 +135,21 @@ def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Find
             yield from _of_block(path, step, length_ns)
 
 
-def _of_system(file: ExperimentFile, system: ChosenSystem, scale: Scale) -> Iterator[Finding]:
+def check_step_limits(
+    path: Path, step: Any, systems: Iterable[tuple[ChosenSystem, int]], length_ns: int
+) -> Iterator[Finding]:
+    """The limits that a valid step with one fault exceeds, outside a file; `systems`: each with its servers."""
+    yield from _of_fault(path, step, length_ns)
+    for system, servers in systems:
+        if ":" not in system.name:
+            yield from _configured(None, system, Scale(servers, length_ns), [(path, step)])
+
+
+def _of_system(file: ExperimentFile | None, system: ChosenSystem, scale: Scale) -> Iterator[Finding]:
     """The first limit that the settings of a system exceed; those after it mostly have the same cause."""
     for here, settings in settings_within(system.path, system.settings):
         for key, message in _exceeded(settings, scale):
-            if not is_idle(file, (*here, key)):
+            if file is None or not is_idle(file, (*here, key)):
                 yield ((*here, key) if key else here), message
                 return
 
@@ -164,7 +174,7 @@ def _too_short(period_ns: int, rounds: int, of: str, most: int) -> str:
 
 
 def _configured(
-    file: ExperimentFile, system: ChosenSystem, scale: Scale, steps: Iterable[tuple[Path, Any]]
+    file: ExperimentFile | None, system: ChosenSystem, scale: Scale, steps: Iterable[tuple[Path, Any]]
 ) -> Iterator[Finding]:
     """The limits that a system exceeds once a `configure` fault has changed one of its settings."""
     for path, step in steps:

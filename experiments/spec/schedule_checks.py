@@ -48,14 +48,7 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
     beginning: set[str] = set()
     for path, step in schedule.steps:
         injections += _injections(step, file.duration)
-        yield from _start(path, step, file.duration)
-        yield from _step(path, step, file.duration, topology)
-        if systems:
-            yield from _unsupported(path, step, systems)
-            if topology is not None:
-                yield from _misdirected(path, step, dict(zip(topology.services, systems, strict=True)), topology)
-        if step.when is None:
-            yield from _sender_without_event(path, step)
+        yield from check_step(path, step, file.duration, topology, systems)
         if step.after is not None:
             yield from _after((*path, "after"), step, names, beginning)
     given = Counter(step.name for _, step in named)
@@ -68,6 +61,20 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
         yield from _condition(("chaos", "steady_state"), schedule.steady.condition)
     for place, text in enumerate(schedule.stop_when):
         yield from _condition(("chaos", "stop_when", place), text)
+
+
+def check_step(
+    path: Path, step: Any, duration_ns: int, topology: Topology | None, systems: tuple[ChosenSystem, ...]
+) -> Iterator[Finding]:
+    """The errors in a top-level step that show without the other steps."""
+    yield from _start(path, step, duration_ns)
+    yield from _step(path, step, duration_ns, topology)
+    if systems:
+        yield from _unsupported(path, step, systems)
+        if topology is not None:
+            yield from _misdirected(path, step, dict(zip(topology.services, systems, strict=True)), topology)
+    if step.when is None:
+        yield from _sender_without_event(path, step)
 
 
 def check_outside(file: ExperimentFile, topology: Topology | None) -> Iterator[Finding]:

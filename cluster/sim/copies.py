@@ -1,0 +1,127 @@
+"""Copies of a node's values that share nothing mutable with the run, so that no caller can change the run by them.
+
+`copy.deepcopy` would follow an actor's node into the whole simulator, and fail at a service's coroutines.
+"""
+
+from array import array
+from collections import defaultdict, deque
+from contextlib import suppress
+from copy import copy, deepcopy
+from enum import Enum
+from functools import cache
+from random import Random
+from types import FunctionType, MappingProxyType, MemberDescriptorType, MethodType, NoneType
+from typing import Any
+
+import msgspec
+
+from splitbrain.actors.flow import Flows, Promise
+from splitbrain.actors.service_engine import ServiceEngine
+
+ATOMS = frozenset((NoneType, bool, int, float, complex, str, bytes, range))
+SELF_CONTAINED = ("datetime", "decimal", "fractions", "ipaddress", "itertools", "numpy", "pathlib", "re", "uuid")
+"""Modules whose objects refer to nothing of a run, and copy themselves."""
+
+
+class NotCopied(msgspec.Struct, frozen=True):
+    """Stands for a value that is part of the running simulator, such as a node, a coroutine or a closure."""
+
+    type_name: str
+
+
+def detached(value: Any, copies: dict[int, Any] | None = None) -> Any:
+    """A deep copy of a value, of the same class. A promise becomes its result, or `NotCopied` while it is open.
+
+    Args:
+        copies: the copies so far, by the address of their originals, which must stay alive meanwhile.
+    """
+    kind = type(value)
+    if kind in ATOMS or isinstance(value, type | Enum):
+        return value
+    copies = {} if copies is None else copies
+    if id(value) not in copies:
+        copies[id(value)] = _copy(value, copies)
+    return copies[id(value)]
+
+
+def attributes_of(value: Any) -> dict[str, Any]:
+    """What an object holds in its slots and its dict. No property is evaluated."""
+    held = {}
+    for name, slot in _slots(type(value)):
+        with suppress(AttributeError):
+            held[name] = slot.__get__(value)
+    with suppress(AttributeError):
+        held |= object.__getattribute__(value, "__dict__")
+    return held
+
+
+def _copy(value: Any, copies: dict[int, Any]) -> Any:
+    kind = type(value)
+    if isinstance(value, Promise):
+        return detached(value.value, copies) if value.done else NotCopied(kind.__name__)
+    if isinstance(value, Flows | ServiceEngine) or kind.__module__.startswith("splitbrain.cluster.engine"):
+        return NotCopied(kind.__name__)
+    if isinstance(value, MethodType):
+        owner = detached(value.__self__, copies)
+        return owner if isinstance(owner, NotCopied) else MethodType(value.__func__, owner)
+    if isinstance(value, FunctionType):
+        return NotCopied(kind.__name__) if value.__closure__ or value.__defaults__ else value
+    if isinstance(value, tuple | frozenset):
+        base: Any = tuple if isinstance(value, tuple) else frozenset
+        return base.__new__(kind, [detached(item, copies) for item in value])
+    if isinstance(value, MappingProxyType):
+        return {detached(key, copies): detached(item, copies) for key, item in value.items()}
+    try:
+        if isinstance(value, Random | array | bytearray | int | float | str) or _is_self_contained(kind):
+            return deepcopy(value)
+        copied = copies[id(value)] = _empty(value)
+    except TypeError:  # such as a generator or a lock
+        return NotCopied(kind.__name__)
+    _fill(copied, value, copies)
+    return copied
+
+
+def _is_self_contained(kind: type) -> bool:
+    return kind.__module__.partition(".")[0] in SELF_CONTAINED
+
+
+def _empty(value: Any) -> Any:
+    """An instance of the same class, made without its constructor. Raises TypeError for most built-in classes."""
+    kind: Any = type(value)
+    if isinstance(value, msgspec.Struct):
+        return copy(value)
+    for base in (defaultdict, deque, dict, list, set):
+        if isinstance(value, base):
+            empty = kind.__new__(kind)
+            if isinstance(value, deque):
+                deque.__init__(empty, (), value.maxlen)
+            return empty
+    return object.__new__(kind)
+
+
+def _fill(copied: Any, value: Any, copies: dict[int, Any]) -> None:
+    """Give a new instance copies of the items and attributes of its original."""
+    if isinstance(value, msgspec.Struct):
+        for name in value.__struct_fields__:
+            msgspec.structs.force_setattr(copied, name, detached(getattr(value, name), copies))
+        return
+    slots = dict(_slots(type(value)))
+    for name, item in attributes_of(value).items():
+        if name in slots:
+            with suppress(AttributeError, TypeError):  # a built-in class has it, and it is read-only
+                slots[name].__set__(copied, detached(item, copies))
+        else:
+            vars(copied)[name] = detached(item, copies)
+    if isinstance(value, dict):
+        for key, item in value.items():
+            copied[detached(key, copies)] = detached(item, copies)
+    elif isinstance(value, list | deque):
+        copied.extend([detached(item, copies) for item in value])
+    elif isinstance(value, set):
+        copied.update([detached(item, copies) for item in value])
+
+
+@cache
+def _slots(kind: type) -> tuple[tuple[str, MemberDescriptorType], ...]:
+    members = (member for base in reversed(kind.__mro__) for member in vars(base).items())
+    return tuple((name, slot) for name, slot in members if isinstance(slot, MemberDescriptorType))

@@ -1,0 +1,127 @@
+"""Turns a fault that a caller injects into a step of the plan, with the checks that a file's steps get."""
+
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import msgspec
+
+from splitbrain.actors.settings import file_key, settings_from, targets_in
+from splitbrain.chaos.cluster_view import ClusterView
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.schedule import Step, every_step, fault_of
+from splitbrain.chaos.targets import HOTTEST, Aim
+from splitbrain.cluster.control import Control
+from splitbrain.cluster.own_class import short_name
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.schedule import plan_of
+from splitbrain.experiments.spec.beside import beside
+from splitbrain.experiments.spec.condition_checks import never_true
+from splitbrain.experiments.spec.document import tree_of
+from splitbrain.experiments.spec.file_model import Unreadable
+from splitbrain.experiments.spec.fitted import Schedule
+from splitbrain.experiments.spec.limits import check_step_limits
+from splitbrain.experiments.spec.parts import ChosenSystem
+from splitbrain.experiments.spec.problem import Finding, InvalidFile
+from splitbrain.experiments.spec.schedule import step_model
+from splitbrain.experiments.spec.schedule_checks import check_step
+
+STEP_KEYS = ("for", "until", "name", "max_affected", "allow_empty", "with")
+"""The keys of a step that a caller may give. All other keys are the fault's."""
+
+
+def written_step(fault: str, target: object, keys: Mapping[str, Any]) -> dict[str, Any]:
+    """A step without its time, as a file would write it. Raises BadRequest.
+
+    Args:
+        fault: its name, or path/to/file.py:ClassName.
+        target: the value of the fault's first key; None: there is none.
+        keys: an underscore at the end of one is dropped, because Python has no argument called `for`.
+    """
+    if not isinstance(fault, str):
+        raise BadRequest(f"{fault!r} is no name of a fault; write one such as 'crash', or 'path/to/file.py:ClassName'")
+    if fault not in FAULTS and ":" not in fault:
+        raise BadRequest(f"there is no fault {fault!r}; {did_you_mean(fault, FAULTS)}")
+    given = {key.removesuffix("_"): value for key, value in keys.items()}
+    if "duration" in given and fault in FAULTS:
+        raise BadRequest(f"{fault} has no key 'duration'; write for_={given['duration']!r}, as `for` in a file")
+    step = {key: value for key, value in given.items() if key in STEP_KEYS}
+    settings = {key: value for key, value in given.items() if key not in STEP_KEYS}
+    if target is not None:
+        key = _first_key(fault)
+        if key in settings:
+            raise BadRequest(f"{short_name(fault)} got {key} twice: {target!r} and {key}={settings[key]!r}; drop one")
+        settings[key] = target
+    if fault in FAULTS:
+        return {fault: settings, **step}
+    return {**step, "fault": fault, "with": {**step.get("with", {}), **settings}}
+
+
+def _first_key(fault: str) -> str:
+    """The key that a value without one is for: `isolate` of a partition, `nodes` of most faults."""
+    fields = FAULTS[fault].__struct_fields__ if fault in FAULTS else ("nodes",)
+    if not fields:
+        raise BadRequest(f"{fault} takes no target; leave it out")
+    return "nodes" if "nodes" in fields else file_key(fields[0])
+
+
+def planned_step(written: Mapping[str, Any], plan: Plan, *, now_ns: int, folder: Path) -> Step:
+    """The step that a plan gets for a fault which begins now. Raises InvalidFile, with the messages of a file.
+
+    Args:
+        folder: where a user-defined fault's file is looked for first.
+    """
+    tree = beside(tree_of({**written, "at": f"{now_ns}ns"}, "<simulation>"), folder)
+    try:
+        step = step_model().model_validate(tree.plain())
+    except Unreadable as error:
+        raise InvalidFile(tree.problem(mistake.path, mistake.message) for mistake in error.mistakes) from None
+    if problems := [tree.problem(path, message) for path, message in _findings(step, plan)]:
+        raise InvalidFile(problems)
+    return plan_of(step, key=str(len(plan.chaos)), servers=len(plan.cluster.regions), seed=plan.seed)
+
+
+def _findings(step: Any, plan: Plan) -> Iterator[Finding]:
+    systems = tuple(map(_system, (part.system for part in plan.parts)))
+    findings = [
+        *check_step((), step, plan.duration_ns, plan_actors.topology_of(plan), systems),
+        *never_true(Schedule([((), step)], None, [], [], []), systems),
+    ]
+    sized = zip(systems, (part.servers for part in plan.parts), strict=True)
+    yield from findings or check_step_limits((), step, sized, plan.duration_ns)
+    if step.name and any(other.label == step.name for other in every_step(plan.chaos)):
+        yield ("name",), f"two steps are called {step.name}"
+
+
+def _system(system: Any) -> ChosenSystem:
+    kind = plan_actors.class_of(system)
+    return ChosenSystem(system.name, kind, settings_from(system.settings, kind.settings_type), ())
+
+
+def hottest_words(step: Step) -> list[tuple[str, str]]:
+    """The targets of a step that name the hottest server, each with its field."""
+    fault = fault_of(step)
+    assert fault is not None
+    return [(field, word) for field, word in targets_in(fault) if HOTTEST in word.split()]
+
+
+def with_hottest_named(step: Step, control: Control, view: ClusterView) -> Step:
+    """The step with the name of the server that is the hottest now. Raises NobodyToHit.
+
+    A controller counts events only if its schedule has that target from the start, and counting can move other steps.
+    """
+
+    def named(value: Any, word: str, name: str) -> Any:
+        if isinstance(value, str):
+            return word.replace(HOTTEST, name, 1) if value == word else value
+        return type(value)(named(item, word, name) for item in value)
+
+    settings = dict(step.settings)
+    for field, word in hottest_words(step):
+        (node,) = Aim(control, view, Random(0))((word[word.index(HOTTEST) :],))
+        settings[field] = named(settings[field], word, control.topology.name(node))
+    return msgspec.structs.replace(step, settings=settings)

@@ -1,0 +1,55 @@
+"""Keeps the user's Python files of a simulation as they were at its start, through all later calls."""
+
+import sys
+import threading
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from types import ModuleType
+
+import msgspec
+
+from splitbrain.cluster.own_class import PREFIX, Source
+from splitbrain.cluster.own_imports import OwnImports
+from splitbrain.cluster.own_modules import in_place_of_files
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.store.own_code import OwnCode, code_of
+
+_LOCK = threading.RLock()  # which text a path stands for is global
+
+
+class PinnedCode:
+    """A simulation outlives the call that made it. Meanwhile its files may be edited, or loaded in another version."""
+
+    def __init__(self) -> None:
+        self._imports = OwnImports()
+        self._files: dict[str, Source] = {}
+        self._sources: dict[str, Source] = {}  # of the modules that the files import, by name
+        self._modules: dict[str, ModuleType] = {}  # loaded from both
+        self._has_copies = False
+
+    def use_copies(self, modules: dict[str, Source]) -> None:
+        """Import these modules from the copies of a stored run, also those that only a handler imports."""
+        self._sources |= modules
+        self._has_copies = bool(modules)
+
+    def pin(self, plan: Plan) -> None:
+        """Keep the files that a plan names, as they are loaded now. Call it inside `loading`."""
+        if (encoded := code_of(msgspec.json.encode(plan))) is None:
+            return
+        code = msgspec.json.decode(encoded, type=OwnCode)
+        self._files |= {source.path: source for source in code.files}
+        self._sources = code.modules | self._sources
+        for name, module in list(sys.modules.items()):
+            if name in self._sources or (name.startswith(PREFIX) and vars(module).get("__source__") in code.files):
+                self._modules[name] = module
+
+    @contextmanager
+    def loading(self) -> Iterator[None]:
+        """Inside this, loading a class of the plan gives the one that runs."""
+        with _LOCK, self._imports, in_place_of_files(list(self._files.values()), self._sources):
+            sys.modules.update(self._modules)
+            yield
+
+    def running(self) -> AbstractContextManager[None]:
+        """Inside this, handlers can import the modules beside their files. It costs less than `loading`."""
+        return self.loading() if self._has_copies else self._imports if self._files else nullcontext()
