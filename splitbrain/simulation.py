@@ -11,6 +11,7 @@ from splitbrain.chaos.fault import NotInjected
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import NEVER_NS
 from splitbrain.cluster.fabric import FabricError, unwatched
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.journal import FaultInjected, FaultSkipped
 from splitbrain.cluster.sim.node_state import NodeState
 from splitbrain.cluster.sim.pending import Pending, StepResult
@@ -49,7 +50,7 @@ def simulate(
     Raises: as `run`; BadRequest if that is several runs.
     """
     assigned = tuple(f"{path}={value}" for path, value in (sets or {}).items())
-    changes = Changes(fabric="sim", seed=seed, sets=assigned, duration=duration, variant=variant)
+    changes = Changes(fabric=SIMULATOR, seed=seed, sets=assigned, duration=duration, variant=variant)
     is_mapping, code = isinstance(experiment, Mapping), PinnedCode()
     stored = None if isinstance(experiment, Mapping) else folder_of(experiment, Path(store))
     with code.loading(), running_code_of(stored, current=current_code):
@@ -211,6 +212,7 @@ class Simulation:
         Raises: as `run`, also the error of an earlier step again.
         """
         run = self._open()
+        self._detach_states()
         if not isinstance(run.error, Exception):  # else `execute` stores the failed run, and the error is raised below
             self._intact()
             with suppress(Exception), self._advancing():

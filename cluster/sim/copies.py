@@ -19,7 +19,7 @@ from splitbrain.actors.flow import Flows, Promise
 from splitbrain.actors.service_engine import ServiceEngine
 
 ATOMS = frozenset((NoneType, bool, int, float, complex, str, bytes, range))
-SELF_CONTAINED = ("datetime", "decimal", "fractions", "ipaddress", "itertools", "numpy", "pathlib", "re", "uuid")
+SELF_CONTAINED = ("datetime", "decimal", "fractions", "ipaddress", "numpy", "pathlib", "re", "uuid")
 """Modules whose objects refer to nothing of a run, and copy themselves."""
 
 

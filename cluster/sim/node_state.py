@@ -53,7 +53,8 @@ class NodeState:
             raise AttributeError(f"{self.name} is down, so it has no {name!r}; check `up` first")
         if hasattr(type(self._actor), name):  # a property, a method or a constant of its class
             self.detach()
-            return getattr(self._actor, name)
+            value = getattr(self._actor, name)
+            return value if callable(value) else detached(value)
         known = get_close_matches(name, self._names(), n=1) or self._names()
         raise AttributeError(f"{self.name} has no attribute {name!r}; it has {', '.join(known) or 'none'}")
 

@@ -3,4 +3,5 @@
 request  turns a command's target into plans       runner        builds a plan's actors and chaos, and calls the fabric
 batch    many plans, in processes or on Ray        sweep         a resumable grid over parameters
 twice    checks that a run is deterministic        crash_points  reruns a plan with a crash at each disk write
+trial    a run in memory, for hunts and `tip`      stepped_run   the run behind `splitbrain.simulate`
 """

@@ -16,12 +16,13 @@ from splitbrain.cluster.control import Control
 from splitbrain.cluster.own_class import short_name
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan import PartPlan, Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.plan.schedule import plan_of
 from splitbrain.experiments.spec.beside import beside
 from splitbrain.experiments.spec.condition_checks import never_true
 from splitbrain.experiments.spec.document import tree_of
+from splitbrain.experiments.spec.fault_support import FaultSupport
 from splitbrain.experiments.spec.file_model import Unreadable
 from splitbrain.experiments.spec.fitted import Schedule
 from splitbrain.experiments.spec.limits import check_step_limits
@@ -86,18 +87,22 @@ def planned_step(written: Mapping[str, Any], plan: Plan, *, now_ns: int, folder:
 
 
 def _findings(step: Any, plan: Plan) -> Iterator[Finding]:
-    systems = tuple(map(_system, (part.system for part in plan.parts)))
+    by_service, topology = {part.name: _system(part.system) for part in plan.parts}, plan_actors.topology_of(plan)
+    systems = tuple(by_service.values())
     findings = [
-        *check_step((), step, plan.duration_ns, plan_actors.topology_of(plan), systems),
+        *check_step((), step, plan.duration_ns, topology, systems),
         *never_true(Schedule([((), step)], None, [], [], []), systems),
     ]
-    sized = zip(systems, (part.servers for part in plan.parts), strict=True)
-    yield from findings or check_step_limits((), step, sized, plan.duration_ns)
+    yield from findings
+    if not findings:
+        sized = zip(systems, (part.servers for part in plan.parts), strict=True)
+        yield from check_step_limits((), step, sized, plan.duration_ns)
+        yield from FaultSupport(plan.fabric, by_service, topology).refusals((), step)
     if step.name and any(other.label == step.name for other in every_step(plan.chaos)):
         yield ("name",), f"two steps are called {step.name}"
 
 
-def _system(system: Any) -> ChosenSystem:
+def _system(system: PartPlan) -> ChosenSystem:
     kind = plan_actors.class_of(system)
     return ChosenSystem(system.name, kind, settings_from(system.settings, kind.settings_type), ())
 

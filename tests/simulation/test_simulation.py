@@ -34,6 +34,9 @@ from tally_limits import MOST
 
 
 class Tally(Service):
+    supported_faults = ("crash",)
+    seen = []
+
     def start(self):
         self.name, self.calls, self.gate = "tally", [], self.promise()
         self.note = lambda: self.calls.clear()
@@ -177,7 +180,8 @@ def test_a_service_shows_attributes_and_properties_and_nothing_that_leads_into_t
     assert (state.name, state.attributes["name"], state.total) == ("n1", "tally", 3)
     assert (state.gate, state.note) == (NotCopied("Named"), NotCopied("function"))
     state.calls.clear()
-    assert sim.inspect("n1").total == 3
+    state.seen.append(1)
+    assert (sim.inspect("n1").total, sim.inspect("n1").seen) == (3, [])
     with pytest.raises(AttributeError, match="n1 has no attribute 'cals'; it has calls"):
         _ = state.cals
 
@@ -244,6 +248,11 @@ def test_a_mistake_has_the_message_that_it_has_in_a_file_and_changes_nothing(fau
     with pytest.raises(InvalidFile) as injected:
         sim.inject(fault, **keys)
     assert (str(injected.value), sim.now_ns) == (str(in_a_file.value), 0)
+
+
+def test_a_fault_that_the_system_does_not_support_is_refused() -> None:
+    with pytest.raises(InvalidFile, match="Tally does not support pause: it supports crash"):
+        splitbrain.simulate(OWN).pause("n1")
 
 
 def test_a_fault_that_hits_nobody_or_too_many_raises_and_is_recorded_as_in_a_file() -> None:
