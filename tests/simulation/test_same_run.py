@@ -30,6 +30,7 @@ EXPERIMENTS: dict[str, dict[str, Any]] = {
     "raft, stopped": RAFT | {"chaos": {"steps": FAULTS, "stop_when": ["commit >= 60"]}},
     "raft, stopped in the warm-up": RAFT | {"chaos": {"stop_when": ["leader elected"]}},
     "raft, shared cores": RAFT | {"cluster": {"nodes": 3, "capacity": "machine.yaml"}},
+    "raft, final phase": RAFT | {"final": {"wait": "100ms", "timeout": "500ms"}},
     "dynamo": BASE | {"cluster": {"nodes": 4}, "system": "dynamo"},
     "multi-raft": BASE | {"cluster": {"nodes": 4, "cpu": {"message": "1ms"}}, "system": {"multi-raft": {"groups": 3}}},
     "services": BASE
