@@ -110,12 +110,12 @@ def entries_of(setup: Setup, folder: Path) -> list[Entry]:
 
 def node_run(cases: Sequence[Case], fabric: str, seed: int) -> tuple[Setup, tuple[Step, ...]]:
     """The setup and schedule with one prober per fault. The target of a region fault is in a region of its own."""
-    from splitbrain.cluster.live.load_factor import patient  # imported late: the simulator does not need Ray
+    from splitbrain.cluster.live.load_factor import scaled_by_load  # imported late: the simulator does not need Ray
 
     alone = cases[0] in ALONE
     apart_ns, last_ns = 0, LAST_NS
     if not alone and fabric == "ray":
-        busy = min(MOST_BUSY, patient(1.0))
+        busy = min(MOST_BUSY, scaled_by_load(1.0))
         apart_ns, last_ns = int(APART_NS * busy), int((PROCESS_LAST_NS + BUSY_NS * max(0, len(cases) - 3)) * busy)
     last_heal_ns = INJECT_NS + apart_ns * len(cases) + last_ns
     regions = (HERE, *(THERE if "region" in case.settings else HERE for case in cases), HERE)  # the last is the spare

@@ -22,17 +22,17 @@ import ray
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, TESTED_RAY, lean_start
-from splitbrain.cluster.live.load_factor import patient
+from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.process_state import restoring_process
 from splitbrain.cluster.live.ray_internals import private, replaced
-from splitbrain.cluster.live.reaper import MARK, dismiss, set_guardian
+from splitbrain.cluster.live.reaper import MARK, dismiss, start_reaper
 from splitbrain.cluster.live.socket import LOOPBACK
 
 OUR_PACKAGE = str(Path(__file__).parents[2])
 """The package that is uploaded to a joined cluster, so that its workers run this code and not an installed copy."""
 JOB = "RAY_JOB_CONFIG_JSON_ENV_VAR"  # set by `ray job submit` for the driver that it starts
 
-KNOCK_TIMEOUT_S = 5.0
+PROBE_TIMEOUT_S = 5.0
 PERHAPS_A_TOKEN = (
     "if it asks for a token, set RAY_AUTH_MODE=token here, and RAY_AUTH_TOKEN_PATH to the token's file; "
     "if not, RAY_AUTH_MODE=disabled"
@@ -116,7 +116,7 @@ def _started_here() -> Iterator[None]:
     mark = secrets.token_hex(4)
     folder = _short_temporary_folder() / f"sb-{mark}"
     with contextlib.ExitStack() as stack:
-        stack.callback(dismiss, set_guardian(mark, str(folder)))
+        stack.callback(dismiss, start_reaper(mark, str(folder)))
         try:
             with _on_loopback(), _environment({MARK: mark, **AS_ANY_PROCESS, **AGENTS_WATCH_A_PIPE}):
                 folder.mkdir(mode=0o700)
@@ -187,7 +187,7 @@ class PatientTime:
     """
 
     def __init__(self) -> None:
-        self._slower = patient(1.0)
+        self._slower = scaled_by_load(1.0)
 
     def monotonic(self) -> float:
         """Seconds; only differences are meaningful."""
@@ -286,4 +286,4 @@ def _probe_address(address: str) -> None:
     """Raise OSError if nothing listens at HOST:PORT: Ray would retry silently for minutes."""
     host, _, port = address.removeprefix("ray://").rpartition(":")
     if host and port.isdecimal():
-        socket.create_connection((host.strip("[]"), int(port)), timeout=KNOCK_TIMEOUT_S).close()
+        socket.create_connection((host.strip("[]"), int(port)), timeout=PROBE_TIMEOUT_S).close()

@@ -21,9 +21,9 @@ from splitbrain.cluster.journal_reader import event_union
 from splitbrain.cluster.live.control import LiveControl
 from splitbrain.cluster.live.event_forwarder import COPIED, COPY_HEADER
 from splitbrain.cluster.live.fleet import CALL_TIMEOUT_S, Fleet
-from splitbrain.cluster.live.host import Ending
+from splitbrain.cluster.live.host import HostReport
 from splitbrain.cluster.live.host_plan import Home
-from splitbrain.cluster.live.load_factor import patient
+from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.losses import Losses
 from splitbrain.cluster.live.payload import Payload, unpack
 from splitbrain.cluster.live.placement import survey
@@ -33,7 +33,7 @@ from splitbrain.cluster.own_class import frame_in_own
 HEAD_START_NS = 150_000_000  # from "all hosts are ready" to the start of the run
 MEASURE_CLOCKS_EVERY_NS = 5_000_000_000
 COPIES_TIMEOUT_S = 5.0
-LOOK_EVERY_NS = 100_000_000  # how often to check for hosts that exited unexpectedly
+POLL_EVERY_NS = 100_000_000  # how often to check for hosts that exited unexpectedly
 
 
 class Finish(NamedTuple):
@@ -116,7 +116,7 @@ class RunCoordinator:
         """End the run, early if need be: heal everything, close all journals, end all hosts."""
         self._stop_early = True
         self._waker.wake()
-        self._over.wait(patient(CALL_TIMEOUT_S))
+        self._over.wait(scaled_by_load(CALL_TIMEOUT_S))
         self._measure_clocks()
         endings = self._fleet.finish()
         self._await_copies(endings)
@@ -130,9 +130,9 @@ class RunCoordinator:
             notes=(*self._notes, *self._losses.finish()),
         )
 
-    def _await_copies(self, endings: dict[str, Ending]) -> None:
+    def _await_copies(self, endings: dict[str, HostReport]) -> None:
         """Receive the rest of the remote hosts' files, since the originals are deleted when those hosts end."""
-        deadline_s = time.monotonic() + patient(COPIES_TIMEOUT_S)
+        deadline_s = time.monotonic() + scaled_by_load(COPIES_TIMEOUT_S)
         while True:
             self._observe()
             missing = [
@@ -184,7 +184,7 @@ class RunCoordinator:
                 self._losses.look()
                 if now_ns >= self._clock_ns:
                     self._measure_clocks()
-                next_check_ns = now_ns + LOOK_EVERY_NS
+                next_check_ns = now_ns + POLL_EVERY_NS
             until_ns = min(end_ns, next_check_ns, end_ns if due_ns is None else due_ns)
             self._waker.wait(self._inbox, max(0.0, (until_ns - self._now_ns()) / 1e9))
 
@@ -238,4 +238,4 @@ def _in_one_line(error: Exception) -> str:
     return f"{f'{frame.filename}:{frame.lineno}: ' if frame else ''}{type(error).__name__}: {error}"
 
 
-ConductorActor = ray.remote(RunCoordinator)
+CoordinatorActor = ray.remote(RunCoordinator)

@@ -14,7 +14,7 @@ from splitbrain.cluster.live.socket import Outbox
 
 LINGER_MS = 5000
 PIECE_BYTES = 1 << 20  # most bytes of a file in one frame
-TELL_LATER_EVERY_NS = 100_000_000
+FORWARD_EVERY_NS = 100_000_000
 ONLY_COUNTED: frozenset[type[Event]] = frozenset((Invoke, Return, Traffic))
 """Events that are only counted during a run; they are sent ten times a second, unless all events are watched."""
 COPY_HEADER = Struct("<IIB")
@@ -69,7 +69,7 @@ class EventForwarder:
         """
         if self._at_once or (self._later and now_ns >= self._later_ns):
             self._send_all()
-            self._later_ns = now_ns + TELL_LATER_EVERY_NS
+            self._later_ns = now_ns + FORWARD_EVERY_NS
         return self._later_ns if self._later else None
 
     def _send_all(self) -> None:

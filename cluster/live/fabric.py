@@ -11,8 +11,8 @@ from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import FabricError, FabricResult, Progress, Setup
 from splitbrain.cluster.live.cluster_start import last_line, ray_cluster
-from splitbrain.cluster.live.coordinator import ConductorActor, Finish
-from splitbrain.cluster.live.load_factor import patient
+from splitbrain.cluster.live.coordinator import CoordinatorActor, Finish
+from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.memory import refuse_too_large
 from splitbrain.cluster.live.payload import pack
 
@@ -89,7 +89,7 @@ def _too_small(finish: Finish) -> tuple[str, ...]:
 
 def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart: bool) -> Any:
     here = NodeAffinitySchedulingStrategy(ray.get_runtime_context().get_node_id(), soft=False)
-    options = ConductorActor.options(
+    options = CoordinatorActor.options(
         name=f"{setup.name}/conductor",
         num_cpus=0,
         max_restarts=0,
@@ -97,7 +97,7 @@ def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart:
         scheduling_strategy=here,  # the run's folder is on this machine
     )
     coordinator = options.remote(pack((setup, director)), folder, apart=apart)
-    began_s, patience_s = time.monotonic(), patient(START_TIMEOUT_S)
+    began_s, patience_s = time.monotonic(), scaled_by_load(START_TIMEOUT_S)
     try:
         hosts = ray.get(coordinator.host_count.remote(), timeout=patience_s)
         patience_s += hosts * (time.monotonic() - began_s)  # each host may take as long as the coordinator did
@@ -119,7 +119,7 @@ def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart:
 
 def _call(reference: Any) -> Any:
     try:
-        return ray.get(reference, timeout=patient(CALL_TIMEOUT_S))
+        return ray.get(reference, timeout=scaled_by_load(CALL_TIMEOUT_S))
     except ray.exceptions.RayError as error:
         raise FabricError(f"the coordinator of the run does not answer: {last_line(error)}") from error
 
@@ -127,7 +127,7 @@ def _call(reference: Any) -> Any:
 def _finish(coordinator: Any) -> tuple[Finish, str | None]:
     """End the run's actors. Returns the coordinator's report and any error, since raising could hide an earlier one."""
     try:
-        return ray.get(coordinator.finish.remote(), timeout=patient(CALL_TIMEOUT_S)), None
+        return ray.get(coordinator.finish.remote(), timeout=scaled_by_load(CALL_TIMEOUT_S)), None
     except ray.exceptions.RayError as error:
         return NOTHING, f"the run could not be ended in order: {last_line(error)}"
     except KeyboardInterrupt:

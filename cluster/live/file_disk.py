@@ -202,7 +202,7 @@ class FileDisk:
             self._wake()
 
 
-class Found(NamedTuple):
+class LogRecord(NamedTuple):
     """A record and its byte range in a log."""
 
     node: NodeId
@@ -211,7 +211,7 @@ class Found(NamedTuple):
     end: int
 
 
-def _survivors(data: bytes, marks: Mapping[NodeId, int], draw: Random) -> list[Found]:
+def _survivors(data: bytes, marks: Mapping[NodeId, int], draw: Random) -> list[LogRecord]:
     """The records that survive a crash: for each node all durable ones, and a random prefix of the rest."""
     records = list(_intact_records(data))
     unsynced = Counter(record.node for record in records if record.end > marks.get(record.node, 0))
@@ -226,7 +226,7 @@ def _survivors(data: bytes, marks: Mapping[NodeId, int], draw: Random) -> list[F
     return kept
 
 
-def _intact_records(data: bytes) -> Iterator[Found]:
+def _intact_records(data: bytes) -> Iterator[LogRecord]:
     """The records up to the first torn one, or up to the preallocated zeros."""
     offset = 0
     while offset + _FRAME.size <= len(data):
@@ -236,7 +236,7 @@ def _intact_records(data: bytes) -> Iterator[Found]:
         if not length or len(payload) < length or zlib.crc32(payload) != checksum:
             return
         node, record = msgspec.msgpack.decode(payload)
-        yield Found(node, tuple(map(tuple, record)), begin, offset)
+        yield LogRecord(node, tuple(map(tuple, record)), begin, offset)
 
 
 def void(count: int) -> Record:

@@ -27,11 +27,11 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fabric import FabricError, Setup
 from splitbrain.cluster.live.cluster_start import last_line
 from splitbrain.cluster.live.event_forwarder import Watched
-from splitbrain.cluster.live.host import Ending, HostActor
+from splitbrain.cluster.live.host import HostActor, HostReport
 from splitbrain.cluster.live.host_monitor import HostMonitor
 from splitbrain.cluster.live.host_plan import Home, HostPlan
 from splitbrain.cluster.live.host_slot import HostSlot
-from splitbrain.cluster.live.load_factor import patient
+from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.offset import Offset, offset_of
 from splitbrain.cluster.live.payload import Payload, pack
 from splitbrain.cluster.live.placement import Layout, options_of
@@ -40,7 +40,7 @@ from splitbrain.cluster.live.spares import Spares
 
 START_TIMEOUT_S = 60.0
 CALL_TIMEOUT_S = 20.0
-LOOK_EVERY_S = 0.2  # how often to check for silent hosts while waiting for a call
+POLL_EVERY_S = 0.2  # how often to check for silent hosts while waiting for a call
 
 
 class Fleet:
@@ -134,7 +134,7 @@ class Fleet:
         for slot in self.slots.values():
             self._wait_for(slot, slot.lane.submit(lambda: None), self.patience_s)
 
-    def finish(self) -> dict[str, Ending]:
+    def finish(self) -> dict[str, HostReport]:
         """Stop all loops cleanly. Returns the final reports of the hosts that could be reached."""
         self.settle()
         for slot in self.slots.values():
@@ -296,16 +296,16 @@ class Fleet:
 
     def _wait_for_answers(self, pending: dict[Any, HostSlot]) -> None:
         """Wait until all hosts that can be reached have answered."""
-        deadline_s = time.monotonic() + patient(CALL_TIMEOUT_S)
+        deadline_s = time.monotonic() + scaled_by_load(CALL_TIMEOUT_S)
         while pending and time.monotonic() < deadline_s:
-            _, waiting = ray.wait(list(pending), num_returns=len(pending), timeout=LOOK_EVERY_S)
+            _, waiting = ray.wait(list(pending), num_returns=len(pending), timeout=POLL_EVERY_S)
             silent = self.lookout.silent()
             pending = {reference: pending[reference] for reference in waiting if pending[reference].name not in silent}
 
     def _wait_for(self, slot: HostSlot, future: "Future[None]", timeout_s: float) -> bool:
         """Wait for a task in a host's lane, unless the host can't be reached. Returns False if it took too long."""
         deadline_s = time.monotonic() + timeout_s
-        while not wait([future], LOOK_EVERY_S).done:
+        while not wait([future], POLL_EVERY_S).done:
             if self.is_out_of_reach(slot):
                 return True
             if time.monotonic() > deadline_s:

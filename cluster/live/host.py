@@ -34,7 +34,7 @@ from splitbrain.cluster.own_class import frame_in_own
 CATCH_UP_S, LOOK_EVERY_S = 5.0, 0.1
 
 
-class Settled(NamedTuple):
+class HostInfo(NamedTuple):
     """The location and addresses of a host's process."""
 
     address: str  # of its inbox
@@ -44,7 +44,7 @@ class Settled(NamedTuple):
     pid: int  # on that machine
 
 
-class Ending(NamedTuple):
+class HostReport(NamedTuple):
     """A host's final report."""
 
     traffic: Traffic  # of its last second
@@ -64,7 +64,7 @@ class Host:
         self._calls = InOrder()
         self._begun = False
 
-    def settle(self, plan: HostPlan, starts: dict[NodeId, int]) -> Settled:
+    def settle(self, plan: HostPlan, starts: dict[NodeId, int]) -> HostInfo:
         """Set up this process as a host. `starts`: the nodes to start, and how often each has been started before."""
         setup = self._setup
         context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
@@ -82,7 +82,7 @@ class Host:
         self._ip = ray.util.get_node_ip_address()
         self._loop.starts = starts
         clock = None if self._clock is None else self._clock.address
-        return Settled(self._loop.inbox.address, clock, self._ray_node, self._ip, os.getpid())
+        return HostInfo(self._loop.inbox.address, clock, self._ray_node, self._ip, os.getpid())
 
     def act(self, number: int, method: str, arguments: tuple[Any, ...]) -> None:
         """Call one of the methods below, in the order of `number`. Returns once the loop has executed the call.
@@ -191,14 +191,14 @@ class Host:
             error.add_note(f"{frame.filename}:{frame.lineno}: {frame.name}: {type(error).__name__}: {error}")
         raise error
 
-    def finish(self) -> Ending:
+    def finish(self) -> HostReport:
         """End the loop; its journal is complete when this returns."""
         memory_bytes = _memory_bytes()
         self._loop.command(self._loop.stop)
         self._loop.over.wait()
         if self._far:
             leave(self._loop.folder)  # the coordinator has copies of all files
-        return Ending(self._loop.last_traffic, memory_bytes, self._loop.forwarder.copied)
+        return HostReport(self._loop.last_traffic, memory_bytes, self._loop.forwarder.copied)
 
 
 def _memory_bytes() -> int:

@@ -28,8 +28,8 @@ from splitbrain.cluster.live.durable_loop import DurableLoop
 from splitbrain.cluster.live.event_forwarder import JOURNAL, MESSAGES, EventForwarder, Watched
 from splitbrain.cluster.live.file_disk import FileDisk, images
 from splitbrain.cluster.live.host_plan import HostPlan, far_folder
-from splitbrain.cluster.live.low_latency import be_punctual
-from splitbrain.cluster.live.remote_folder import lodge
+from splitbrain.cluster.live.low_latency import tune_for_latency
+from splitbrain.cluster.live.remote_folder import hold_folder
 from splitbrain.cluster.live.socket import LARGEST_BYTES, LOOPBACK, Inbox, Outbox, Waker
 from splitbrain.cluster.models.codec import Codec, Envelope, MalformedFrame
 from splitbrain.cluster.streams import stream
@@ -37,7 +37,7 @@ from splitbrain.cluster.streams import stream
 NEVER_AUTOMATICALLY = 1 << 62
 ADMITTED = 256  # most messages admitted per turn, so that other hosts get work while this one handles the rest
 TURN_ENTRIES = ADMITTED + 64  # most entries handled between two polls of the inbox
-TELL_TRAFFIC_EVERY_NS = 1_000_000_000
+RECORD_TRAFFIC_EVERY_NS = 1_000_000_000
 BEFORE_ALL_NS = -1  # before any time of a run, which starts at 0
 
 
@@ -67,7 +67,7 @@ class HostLoop(DurableLoop):
         self.starts: dict[NodeId, int] = {}  # which nodes to start, and how often each was started before
         self.folder = far_folder(setup) if far else plan.folder
         if far:
-            lodge(self.folder, plan.name)
+            hold_folder(self.folder, plan.name)
         self.forwarder = EventForwarder(plan, watched, far=far)
         self.inbox = Inbox(context, plan.keys, ip)
         self.failure: BaseException | None = None
@@ -85,7 +85,7 @@ class HostLoop(DurableLoop):
         self._lag = Buckets(bits=4)  # lag weighted by entries, since a second without CPU delays many
         self._bytes = self._malformed = 0
         self._reported = self.last_traffic = Traffic(0, 0, 0, 0)
-        self._record_traffic_ns = TELL_TRAFFIC_EVERY_NS
+        self._record_traffic_ns = RECORD_TRAFFIC_EVERY_NS
         self._running = self._woken = True
         self._due_ns = 0
         self._served_late_ns = 0  # while handling the end of a modelled CPU's work: how late that is
@@ -178,7 +178,7 @@ class HostLoop(DurableLoop):
         self._take_commands()  # the other hosts' addresses, before the first message leaves
         for kind, head in heads:
             self.forwarder.copy(kind, head)
-        be_punctual()
+        tune_for_latency()
         time.sleep(max(0, (origin_ns - time.monotonic_ns()) / 1e9))
         self.now_ns = max(0, time.monotonic_ns() - origin_ns)
         self._reported = Traffic(
@@ -352,7 +352,7 @@ class HostLoop(DurableLoop):
         )
         self.publish(NOBODY, self.last_traffic)
         self._reported = total
-        self._record_traffic_ns = self.now_ns + TELL_TRAFFIC_EVERY_NS
+        self._record_traffic_ns = self.now_ns + RECORD_TRAFFIC_EVERY_NS
 
     # what differs from the simulator
 

@@ -14,14 +14,14 @@ from splitbrain.cluster.journal import HostClock
 from splitbrain.cluster.live.offset import PINGS, ClockProbe, Offset
 from splitbrain.cluster.live.socket import Keys
 
-ASK_EVERY_NS = 250 * MS
+PING_EVERY_NS = 250 * MS
 ANSWER_WITHIN_NS = 1000 * MS
 """After this the ping is repeated over a new connection, since TCP would retransmit with ever longer backoff."""
 AWAY_AFTER_NS = 4 * SECOND  # silence that counts as an outage; a busy machine answers late, but not this late
 SILENT_AFTER_NS = 800 * MS  # after this the fleet no longer waits for a host
 
 
-class Watched:
+class MonitoredHost:
     """The monitor's state for one host."""
 
     def __init__(self, address: str, first: Offset, bound_ns: int) -> None:
@@ -53,7 +53,7 @@ class HostMonitor:
     def __init__(self, keys: Keys) -> None:
         self._keys = keys
         self._context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
-        self._watched: dict[str, Watched] = {}  # by host; copied on write, since another thread reads it
+        self._watched: dict[str, MonitoredHost] = {}  # by host; copied on write, since another thread reads it
         self._bounds_ns: dict[str, int] = {}  # over all processes of a host
         self._lock = threading.Lock()
         self._started = False
@@ -61,7 +61,7 @@ class HostMonitor:
     def attend(self, host: str, address: str, first: Offset) -> None:
         """Watch a host's new process from now on."""
         with self._lock:
-            self._watched = {**self._watched, host: Watched(address, first, self._bounds_ns.get(host, 0))}
+            self._watched = {**self._watched, host: MonitoredHost(address, first, self._bounds_ns.get(host, 0))}
             if not self._started:
                 threading.Thread(target=self._watch, name="host monitor", daemon=True).start()
                 self._started = True
@@ -100,17 +100,17 @@ class HostMonitor:
         return [HostClock(host, state.offset_ns, state.bound_ns) for host, state in self._watched.items()]
 
     def _watch(self) -> None:
-        probes: dict[Watched, ClockProbe] = {}
+        probes: dict[MonitoredHost, ClockProbe] = {}
         while True:
             watched = self._watched.values()
             for gone in [state for state in probes if state not in watched]:
                 probes.pop(gone).close()
             for state in watched:
                 self._send_ping(state, probes)
-                state.quiet_ns += ASK_EVERY_NS
-            self._take_answers(probes, until_ns=time.monotonic_ns() + ASK_EVERY_NS)
+                state.quiet_ns += PING_EVERY_NS
+            self._take_answers(probes, until_ns=time.monotonic_ns() + PING_EVERY_NS)
 
-    def _send_ping(self, state: Watched, probes: dict[Watched, ClockProbe]) -> None:
+    def _send_ping(self, state: MonitoredHost, probes: dict[MonitoredHost, ClockProbe]) -> None:
         probe = probes.get(state)
         if probe is not None and probe.asked_ns is not None:
             if time.monotonic_ns() - probe.asked_ns < ANSWER_WITHIN_NS:
@@ -121,7 +121,7 @@ class HostMonitor:
             probe = probes[state] = ClockProbe(self._context, self._keys, state.address)
         probe.ask()
 
-    def _take_answers(self, probes: dict[Watched, ClockProbe], *, until_ns: int) -> None:
+    def _take_answers(self, probes: dict[MonitoredHost, ClockProbe], *, until_ns: int) -> None:
         poller = zmq.Poller()
         state_of = {probe.socket: state for state, probe in probes.items()}
         for socket in state_of:

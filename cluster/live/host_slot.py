@@ -5,21 +5,21 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from splitbrain.actors.message import NodeId
-from splitbrain.cluster.live.host import Settled
+from splitbrain.cluster.live.host import HostInfo
 from splitbrain.cluster.live.offset import Offset
-from splitbrain.cluster.live.placement import Place
+from splitbrain.cluster.live.placement import HostPlacement
 
 
 class HostSlot:
     """A host as the coordinator sees it: its nodes, and its current process if it has one."""
 
-    def __init__(self, name: str, place: Place) -> None:
+    def __init__(self, name: str, place: HostPlacement) -> None:
         self.name = name
         self.place = place
         self.up: set[NodeId] = set()
         self.life = -1  # the incarnation: 0 for its first process
         self.actor: Any = None  # None while it is down
-        self.settled: Settled | None = None  # location of the current process, or of the last one while it is down
+        self.settled: HostInfo | None = None  # location of the current process, or of the last one while it is down
         self.offset = Offset(0, 0)  # of the clock of the process's machine
         self.lost = False  # it exited unexpectedly and stays down
         self.watch: Any = None  # a Ray call that returns when the process's loop ends
@@ -32,7 +32,7 @@ class HostSlot:
         """Its name for users, with its machine if that is not the coordinator's."""
         return f"{self.name} on {self.settled.ip}" if self.settled is not None and self.settled.clock else self.name
 
-    def move_in(self, actor: Any, settled: Settled) -> None:
+    def move_in(self, actor: Any, settled: HostInfo) -> None:
         """Make a new process the current one."""
         with self._lock:
             self._calls = 0

@@ -19,7 +19,7 @@ SCHED_SETATTR = {"x86_64": 314, "aarch64": 274}  # number of the system call, wh
 _ATTRIBUTES = Struct("<IIQiIQQQ")  # size, policy, flags, nice, priority, runtime, deadline, period
 
 
-def be_punctual() -> None:
+def tune_for_latency() -> None:
     """Tune the calling thread's timers and the process's garbage collector; call it once everything is set up.
 
     Linux may end a wait up to 50 us late, to coalesce wake-ups; with the smallest timer slack `select` is some 20 us

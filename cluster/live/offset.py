@@ -17,7 +17,7 @@ from splitbrain.cluster.live.socket import Keys, new_keys
 PINGS = 20
 CLOCK_BYTES = 8
 PATIENCE_MS = 2000
-FORSAKEN_AFTER_MS = 60_000  # without a ping; the coordinator sends several a second
+ORPHANED_AFTER_MS = 60_000  # without a ping; the coordinator sends several a second
 
 Clock = Callable[[], int]
 
@@ -59,7 +59,7 @@ class ClockServer:
                 missed = " ".join(self._misses()).encode()
                 self._socket.send(self._clock().to_bytes(CLOCK_BYTES, "little") + missed)
                 if self._forsaken is not None:
-                    self._socket.setsockopt(zmq.RCVTIMEO, FORSAKEN_AFTER_MS)
+                    self._socket.setsockopt(zmq.RCVTIMEO, ORPHANED_AFTER_MS)
         except zmq.ContextTerminated:
             self._socket.close()
         except zmq.Again:

@@ -14,10 +14,10 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.live.socket import LOOPBACK
 from splitbrain.cluster.models.hosts import pack_hosts
 
-A_LITTLE = 0.001  # amount requested of a region's resource, which only selects the Ray node
+RESOURCE_SHARE = 0.001  # amount requested of a region's resource, which only selects the Ray node
 
 
-class Place(NamedTuple):
+class HostPlacement(NamedTuple):
     """One host: its nodes, and the resources that it requests of Ray."""
 
     nodes: tuple[NodeId, ...]
@@ -27,7 +27,7 @@ class Place(NamedTuple):
 class Layout(NamedTuple):
     """The placement of a run's hosts."""
 
-    places: dict[str, Place]  # by host
+    places: dict[str, HostPlacement]  # by host
     ip: str | None  # the address that all sockets bind to; None: each machine's address
     notes: tuple[str, ...] = ()
 
@@ -51,7 +51,7 @@ def lay_out(setup: Setup, offered: set[str], *, ray_nodes: int, alone: bool) -> 
     places = {}
     for name, nodes in pack_hosts(setup.topology, setup.density, by_region=bool(offered)).items():
         resource = f"region_{regions[nodes[0]]}"
-        places[name] = Place(nodes, {resource: A_LITTLE} if resource in offered else {})
+        places[name] = HostPlacement(nodes, {resource: RESOURCE_SHARE} if resource in offered else {})
     missing = [region for region in dict.fromkeys(regions) if f"region_{region}" not in offered]
     notes: tuple[str, ...] = ()
     if ray_nodes > 1 and missing:
@@ -60,6 +60,6 @@ def lay_out(setup: Setup, offered: set[str], *, ray_nodes: int, alone: bool) -> 
     return Layout(places, LOOPBACK if alone else None, notes)
 
 
-def options_of(place: Place) -> dict[str, Any]:
+def options_of(place: HostPlacement) -> dict[str, Any]:
     """The options of a host's Ray actor."""
     return {"resources": place.resources} if place.resources else {}

@@ -16,14 +16,14 @@ import sys
 import time
 
 MARK = "SPLITBRAIN_RAY"
-FAREWELL = b"all in order"
+CLEAN_EXIT = b"all in order"
 GRACE_S = 1.0
 PATIENCE_S = 8.0
-LOOK_EVERY_S = 0.1
+POLL_EVERY_S = 0.1
 PROC = "/proc"
 
 
-def set_guardian(mark: str, folder: str) -> "subprocess.Popen[bytes]":
+def start_reaper(mark: str, folder: str) -> "subprocess.Popen[bytes]":
     """Start a reaper for the processes with this mark. It acts when its `stdin` is closed, and then exits."""
     return subprocess.Popen(
         [sys.executable, "-ISE", __file__, mark, folder],
@@ -37,7 +37,7 @@ def set_guardian(mark: str, folder: str) -> "subprocess.Popen[bytes]":
 
 def dismiss(guardian: "subprocess.Popen[bytes]") -> None:
     """Signal a clean shutdown to the reaper, and wait until it has cleaned up."""
-    guardian.communicate(FAREWELL)
+    guardian.communicate(CLEAN_EXIT)
 
 
 def processes_of(mark: str, folder: str) -> list[int]:
@@ -86,7 +86,7 @@ def main() -> None:
     """Wait for the end of standard input, then clean up."""
     mark, folder = sys.argv[1:]
     driver = os.getppid()  # it logs into the folder too, but must not be killed
-    is_clean_exit = sys.stdin.buffer.read() == FAREWELL
+    is_clean_exit = sys.stdin.buffer.read() == CLEAN_EXIT
     began_s = time.monotonic()
     while (age_s := time.monotonic() - began_s) < PATIENCE_S:
         remaining = [pid for pid in processes_of(mark, folder) if pid != driver]
@@ -97,7 +97,7 @@ def main() -> None:
                 os.kill(pid, signal.SIGKILL)
             except ProcessLookupError:
                 continue
-        time.sleep(LOOK_EVERY_S)
+        time.sleep(POLL_EVERY_S)
     shutil.rmtree(folder, ignore_errors=True)
 
 

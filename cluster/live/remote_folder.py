@@ -21,7 +21,7 @@ GRACE_S = 60.0  # time for a killed host's replacement to start
 OVER = "over"
 
 
-def lodge(folder: Path, host: str) -> None:
+def hold_folder(folder: Path, host: str) -> None:
     """Hold a run's folder until this process ends, and kill any earlier process of the same host.
 
     That process should be gone already, but the kill may not have reached a machine that was cut off.

@@ -16,13 +16,13 @@ from splitbrain.cluster.engine.invariant_checker import InvariantChecker
 from splitbrain.cluster.engine.turns import KINDS, key_of
 from splitbrain.cluster.journal import NOBODY, Steered
 from splitbrain.cluster.live.host_loop import HostLoop
-from splitbrain.cluster.live.load_factor import patient
+from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 
-PATIENCE_NS = 5_000_000_000  # how long a turn waits for its message or sync, on an idle machine
-IMPATIENCE_NS = 100_000_000  # the same after a missed turn, whose consequences will be missing too
+TURN_TIMEOUT_NS = 5_000_000_000  # how long a turn waits for its message or sync, on an idle machine
+SHORT_TURN_TIMEOUT_NS = 100_000_000  # the same after a missed turn, whose consequences will be missing too
 MOST_MISSED = 20  # after more missed turns than this, the rest of the script is skipped
-LOOK_EVERY_S = 0.05
+POLL_EVERY_S = 0.05
 TURNS_AT_ONCE = 256  # most turns handled between two polls of the inbox
 
 
@@ -42,7 +42,7 @@ class SteeredLoop(HostLoop):
         )  # entries that have arrived, by key, in order of arrival
         self._since_ns: int | None = None  # since when the loop has waited for the next turn
         self._wants_end = False
-        self._patience_ns = patient(PATIENCE_NS)
+        self._patience_ns = scaled_by_load(TURN_TIMEOUT_NS)
         self._inspector = InvariantChecker(self.setup.topology, self.publish)
 
     def _begin(self, origin_ns: int) -> None:
@@ -156,7 +156,7 @@ class SteeredLoop(HostLoop):
             return False
         if self._since_ns is None:
             self._since_ns = real_ns
-        return real_ns - self._since_ns < (IMPATIENCE_NS if self._missed else self._patience_ns)
+        return real_ns - self._since_ns < (SHORT_TURN_TIMEOUT_NS if self._missed else self._patience_ns)
 
     def _who(self, turn: Turn) -> str:
         return self.setup.topology.name(turn.node) if turn.node >= 0 else "all"
@@ -165,10 +165,10 @@ class SteeredLoop(HostLoop):
         """Wait until something comes, or until the next turn's time."""
         if not self._running:
             return True
-        wait_s = LOOK_EVERY_S
+        wait_s = POLL_EVERY_S
         if self._turns and self._since_ns is None:
             wait_s = (self._turns[0].time_ns + self.origin_ns - time.monotonic_ns()) / 1e9
-        return wait_s <= 0 or self._waker.wait(self.inbox, min(wait_s, LOOK_EVERY_S))
+        return wait_s <= 0 or self._waker.wait(self.inbox, min(wait_s, POLL_EVERY_S))
 
     def _end(self) -> None:
         self.publish(

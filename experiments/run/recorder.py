@@ -12,7 +12,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.second_process import Outcome, SecondProcess, can_fork
 from splitbrain.experiments.store import finalise
-from splitbrain.experiments.store.recorded import Sealing
+from splitbrain.experiments.store.recorded import Finaliser
 
 FORK_AFTER = 10_000  # entries; a run with fewer is over before a second process has paid off
 
@@ -28,7 +28,7 @@ class RunRecorder:
         self._first: list[Written] | None = [] if second_core else None  # entries, until the run is known to be long
         self._second: SecondProcess | None = None
         self._onlookers: StreamingCheckers | None = None
-        self._sealing: Sealing | None = None  # None: it has not seen everything
+        self._sealing: Finaliser | None = None  # None: it has not seen everything
         self._failed = False
         self.took_s = 0.0  # of the run's time
 
@@ -51,7 +51,7 @@ class RunRecorder:
         try:
             if sealing is None:
                 self._onlookers = StreamingCheckers(self._plan)
-                sealing = Sealing(self._folder, self._plan, self._onlookers.follow)
+                sealing = Finaliser(self._folder, self._plan, self._onlookers.follow)
             sealing.take(entries)
         except Exception:
             self._sealing = None

@@ -22,7 +22,7 @@ from splitbrain.experiments.run.collecting import release_last_run
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.store.folder import JOURNALS
 from splitbrain.experiments.store.own_code import CODE
-from splitbrain.experiments.store.recorded import seal_growing
+from splitbrain.experiments.store.recorded import finalise_growing
 from splitbrain.experiments.store.summary import Effects
 
 POLL_S = 0.005  # between looks at a journal that has nothing new
@@ -81,7 +81,7 @@ class SecondProcess:
         tempfile.tempdir = str(folder / JOURNALS)  # this process is killed in the end, and that folder is removed
         import_module("numpy")  # while there is time; most metrics need it
         onlookers = StreamingCheckers(plan)
-        recording = seal_growing(folder, plan, onlookers.follow, may_grow=self._may_grow)
+        recording = finalise_growing(folder, plan, onlookers.follow, may_grow=self._may_grow)
         return Outcome(judge_run(plan, recording, known=onlookers.verdicts()), effects_of(plan, recording))
 
     def _may_grow(self) -> bool:

@@ -37,7 +37,7 @@ from splitbrain.experiments.store.own_code import OwnCode
 from splitbrain.experiments.store.tables import EVENTS
 
 MAX_TEXT = 1_000_000  # most bytes read from a source file outside the run, or from a decompressed one
-SEALED = re.compile(
+COMPRESSED_SOURCE = re.compile(
     r'^CODE = """([^"]*)"""\nexec\(compile\(zlib', re.MULTILINE
 )  # the compressed source of a mystery's servers
 DEPTH = 6  # most nested tuples in a field of an event whose class is unknown
@@ -71,7 +71,7 @@ def derived(folder: Path, plan: Plan, code: OwnCode | None) -> OwnClasses:
 def _file_text(path: str, code: OwnCode | None) -> str:
     copies = {} if code is None else dict(code.files)
     text = copies[path] if path in copies else _text_of(Path(path)) or ""
-    if compressed := SEALED.search(text):
+    if compressed := COMPRESSED_SOURCE.search(text):
         with suppress(ValueError, zlib.error):
             return zlib.decompressobj().decompress(base64.b64decode(compressed[1]), MAX_TEXT).decode()
     return text

@@ -25,7 +25,7 @@ from splitbrain.experiments.store.description import SUMMARY, decoded, read_desc
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.store.naming import some
-from splitbrain.experiments.store.record_files import RecordFiles, Warn, told_apart
+from splitbrain.experiments.store.record_files import RecordFiles, Warn, with_unique_ids
 from splitbrain.experiments.store.views import EXAMPLES, METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
 
 FILES = {"history": tables.HISTORY, "events": tables.EVENTS, "seconds": tables.METRICS}
@@ -43,7 +43,7 @@ NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 POLL_S = 0.05
 MAX_DEPTH = 256  # of a query's brackets; DuckDB's time grows with the cube of a list's depth
 T = TypeVar("T")
-LOOKS_AROUND = re.compile(
+LISTS_TABLES = re.compile(
     r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE
 )  # queries that list the tables
 
@@ -52,7 +52,7 @@ class QueryError(Exception):
     """A query that DuckDB refuses, or that is not a SELECT. The message says what is wrong and what exists."""
 
 
-class Subject(NamedTuple):
+class QueryScope(NamedTuple):
     """The store and the runs that a query reads."""
 
     store: Path
@@ -96,7 +96,7 @@ def query(
 
 
 FORMULA = r"'^[=+\-@\t\r]'"
-STEERING = r"'[\x00-\x08\x0b-\x1f]'"
+CONTROL_CHARACTERS = r"'[\x00-\x08\x0b-\x1f]'"
 
 
 def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> str:
@@ -107,7 +107,7 @@ def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: War
     selected, changed = [], []
     for number, (name, kind, *_) in enumerate(connection.execute(f"DESCRIBE {sql}").fetchall(), 1):
         is_formula = f"regexp_matches(#{number}, {FORMULA}) AND TRY_CAST(#{number} AS DOUBLE) IS NULL"
-        has_control = f"regexp_matches(#{number}::VARCHAR, {STEERING})"
+        has_control = f"regexp_matches(#{number}::VARCHAR, {CONTROL_CHARACTERS})"
         plain = f"if({is_formula}, chr(39) || #{number}, #{number})" if kind == "VARCHAR" else f"#{number}::VARCHAR"
         guarded = f"if({has_control}, to_json(#{number})::VARCHAR, {plain})"
         selected.append(f"{guarded if 'VARCHAR' in kind else f'#{number}'} AS {_name(name)}")
@@ -175,11 +175,11 @@ def _run_query(
     rows = entries(store) if runs is None else runs
     for broken in (entry for entry in rows if entry.state == "unreadable"):
         left_out(broken.problem)
-    readable = told_apart([entry for entry in rows if entry.state != "unreadable"], warn)
+    readable = with_unique_ids([entry for entry in rows if entry.state != "unreadable"], warn)
     files = RecordFiles(store.resolve(), readable, left_out)
     while True:
         try:
-            with _sandboxed(sql, Subject(store, readable, files, left_out), may_write) as connection:
+            with _sandboxed(sql, QueryScope(store, readable, files, left_out), may_write) as connection:
                 result = _interruptibly(execute, connection)
                 break
         except QueryError as error:
@@ -206,7 +206,7 @@ def _interruptibly(execute: Callable[[duckdb.DuckDBPyConnection], T], connection
 
 
 @contextmanager
-def _sandboxed(sql: str, subject: Subject, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
+def _sandboxed(sql: str, subject: QueryScope, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
     """A connection with the query's tables and no access to anything else. DuckDB's errors become QueryError."""
     with duckdb.connect(config={"temp_directory": ""}) as connection:
         if [str(statement.type) for statement in _statements(connection, sql)] != ["StatementType.SELECT"]:
@@ -243,9 +243,11 @@ def _explained(error: duckdb.Error) -> str:
     return text
 
 
-def _create_tables(connection: duckdb.DuckDBPyConnection, subject: Subject, sql: str, may_write: Path | None) -> None:
+def _create_tables(
+    connection: duckdb.DuckDBPyConnection, subject: QueryScope, sql: str, may_write: Path | None
+) -> None:
     """Create the tables that a query names, then turn off external access and lock the configuration."""
-    words = set(VIEWS) if LOOKS_AROUND.search(sql) else {word.lower() for word in re.findall(r"\w+", sql)}
+    words = set(VIEWS) if LISTS_TABLES.search(sql) else {word.lower() for word in re.findall(r"\w+", sql)}
     for name, make in TABLES.items():
         if name in words:
             _table(connection, name, *make(subject))
@@ -301,7 +303,7 @@ def _view(connection: duckdb.DuckDBPyConnection, name: str, paths: dict[str, str
     )
 
 
-def _runs(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _runs(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
     """The rows of `runs`, with a column for each metric."""
     runs = subject.runs
     columns: dict[str, list[Any]] = {
@@ -337,7 +339,7 @@ class _Summary(msgspec.Struct):
     expect: list[_Expected] = []
 
 
-def _summaries(subject: Subject) -> Iterator[tuple[str, _Summary]]:
+def _summaries(subject: QueryScope) -> Iterator[tuple[str, _Summary]]:
     for entry in subject.runs:
         folder = subject.store / entry.folder
         try:
@@ -347,7 +349,7 @@ def _summaries(subject: Subject) -> Iterator[tuple[str, _Summary]]:
             subject.warn(str(error))
 
 
-def _metrics(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _metrics(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
     rows = []
     for run, summary in _summaries(subject):
         for metric, value in summary.metrics.items():
@@ -356,7 +358,7 @@ def _metrics(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
     return _as_columns(METRICS, rows)
 
 
-def _verdicts(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _verdicts(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
     rows = []
     for run, summary in _summaries(subject):
         rows += [
@@ -368,7 +370,7 @@ def _verdicts(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
     return _as_columns(VERDICTS, rows)
 
 
-def _settings(subject: Subject) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _settings(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
     from splitbrain.experiments.plan.parameters import parameters_of
     from splitbrain.experiments.store.folder import open_run
 
@@ -389,7 +391,7 @@ def _as_columns(view: dict[str, Any], rows: Sequence[tuple[Any, ...]]) -> tuple[
     return kinds, {name: [row[index] for row in rows] for index, name in enumerate(kinds)}
 
 
-Maker = Callable[[Subject], tuple[dict[str, str], dict[str, list[Any]]]]
+Maker = Callable[[QueryScope], tuple[dict[str, str], dict[str, list[Any]]]]
 TABLES: dict[str, Maker] = {"runs": _runs, "metrics": _metrics, "verdicts": _verdicts, "settings": _settings}
 
 

@@ -63,7 +63,7 @@ def why_unreadable(path: str) -> str:
     return ""
 
 
-def told_apart(runs: Iterable[Entry], warn: Warn) -> list[Entry]:
+def with_unique_ids(runs: Iterable[Entry], warn: Warn) -> list[Entry]:
     """The runs with unique ids: a folder that was copied within its store gets its name as the id."""
     first: dict[str, Entry] = {}
     for entry in sorted(

@@ -25,7 +25,7 @@ from splitbrain.experiments.store.folder import JOURNALS, StoredRun, open_run
 from splitbrain.experiments.store.verified import verify_record
 
 AT_ONCE = 4_096  # entries per batch
-LOOKS_EVERY = 64  # batches of entries between checks of the journals' size
+CHECK_SIZE_EVERY = 64  # batches of entries between checks of the journals' size
 GUESS_AT = 20_000  # entries after which the total of a run in progress is estimated
 MANY_ENTRIES = 500_000  # a run with this many entries usually has more events than fit in memory
 MANY_BYTES = 8_000_000  # so does a run with this many bytes of journals
@@ -82,7 +82,7 @@ def tabled(stored: StoredRun) -> Iterator[StoredRun]:
         yield msgspec.structs.replace(stored, path=Path(spare))
 
 
-class Sealing:
+class Finaliser:
     """Turns journal entries into a recording and Parquet files, during a run or afterwards."""
 
     def __init__(self, folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None] = lambda _: None) -> None:
@@ -98,7 +98,7 @@ class Sealing:
 
     def take(self, entries: Sequence[Written]) -> None:
         """Add the next batch of entries, from all hosts in order of time."""
-        if self._taken % LOOKS_EVERY == 0 and _journal_bytes(self._folder) >= MANY_BYTES:
+        if self._taken % CHECK_SIZE_EVERY == 0 and _journal_bytes(self._folder) >= MANY_BYTES:
             self._recorder.hold_less()
         self._taken += 1
         self._events.take(entries)
@@ -144,18 +144,18 @@ def finalise(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], Non
     Raises: StoreError if the journals can't be read; they are then kept.
     """
     with _explained(folder):
-        finaliser = Sealing(folder, plan, follow)
+        finaliser = Finaliser(folder, plan, follow)
         for entries in _flushes(folder, plan):
             finaliser.take(entries)
         return finaliser.told()
 
 
-def seal_growing(
+def finalise_growing(
     folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], None], *, may_grow: Callable[[], bool]
 ) -> Recording:
     """Like `finalise`, but follows the journal of a running simulation while `may_grow()`, and keeps it."""
     (path,) = _journals(folder)
-    finaliser, count = Sealing(folder, plan, follow), 0
+    finaliser, count = Finaliser(folder, plan, follow), 0
     for entries in read_flushes(path, event_types(plan), may_grow=may_grow):
         finaliser.take(entries)
         before, count = count, count + len(entries)

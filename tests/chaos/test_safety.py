@@ -24,7 +24,7 @@ CACHES = {".hypothesis", ".pytest_cache", "__pycache__"}  # which other tests wr
 
 
 def hosts_of_runs() -> set[str]:
-    """The processes of any run's hosts and conductor, as their titles say."""
+    """The processes of any run's hosts and coordinator, as their titles say."""
     found = set()
     for entry in Path("/proc").iterdir():
         if entry.name.isdecimal():
@@ -32,7 +32,7 @@ def hosts_of_runs() -> set[str]:
                 title = (entry / "cmdline").read_bytes().split(b"\0")[0].decode(errors="replace")
             except OSError:
                 continue
-            if title.startswith(("ray::Host", "ray::Conductor")) and _is_ours(entry):
+            if title.startswith(("ray::Host", "ray::RunCoordinator")) and _is_ours(entry):
                 found.add(entry.name)
     return found
 

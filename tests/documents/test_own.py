@@ -53,7 +53,7 @@ def test_its_store_is_broken_by_the_class_that_the_page_for_teachers_has(folder:
 
 @pytest.mark.ray
 def test_its_system_runs_and_its_fault_bites_on_ray(ray_session: None, folder: Path) -> None:
-    """The hosts' processes and the conductor's are sent the user's files."""
+    """The hosts' processes and the coordinator's are sent the user's files."""
     patient = {"workload.register.timeout": "20s", "chaos.0.at": "3s"}
     runs = splitbrain.run(
         folder / "store.yaml", fabric="ray", duration="5s", variant="durable", sets=patient, store=folder / "runs"

@@ -71,9 +71,9 @@ class TestBeforeARun:
 
     def test_an_actor_that_cannot_be_placed(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         """Ray itself would wait for ever: no node of the cluster has what the actor asks for."""
-        nowhere: Any = fabric.ConductorActor.options(resources={"nowhere": 1})
+        nowhere: Any = fabric.CoordinatorActor.options(resources={"nowhere": 1})
         monkeypatch.setattr(fabric, "START_TIMEOUT_S", 1.5)
-        monkeypatch.setattr(fabric.ConductorActor, "options", lambda **_: nowhere)
+        monkeypatch.setattr(fabric.CoordinatorActor, "options", lambda **_: nowhere)
         with pytest.raises(FabricError, match=r"no host within .* no room .*ray status.* fewer nodes"):
             run(setup_of(Beacon), tmp_path)
 

@@ -20,10 +20,10 @@ from random import Random
 import splitbrain.cluster.live.coordinator
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.live.file_disk import FileDisk
-from splitbrain.cluster.live.low_latency import be_punctual
+from splitbrain.cluster.live.low_latency import tune_for_latency
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Outbox, Waker, listen, new_keys
 
-be_punctual()
+tune_for_latency()
 assert cores() >= 1
 waker = Waker()
 disk = FileDisk(Path(sys.argv[1]), "h", sync=True, wake=waker.wake)

@@ -105,11 +105,11 @@ def test_an_interrupt_heals_closes_and_leaves_no_process(driver: Driver) -> None
 def test_processes_listen_here_only_and_die_with_a_killed_driver(driver: Driver) -> None:
     """And what was journalled until then can be read."""
     processes = processes_marked(driver.mark)
-    assert len(processes) >= 6, "Ray's own, the conductor, hosts"
+    assert len(processes) >= 6, "Ray's own, the coordinator, hosts"
     dashboards = [line for line in processes.values() if "dashboard/dashboard.py" in line]
     assert all("--minimal" in line and "--disable-frontend" in line for line in dashboards), "no page is served"
     inboxes = [name for name in unix_names(processes) if name.startswith("@splitbrain-")]
-    assert len(inboxes) >= 4, "one each of the conductor and the hosts"
+    assert len(inboxes) >= 4, "one each of the coordinator and the hosts"
     assert {address for address, _ in listening_addresses(processes)} <= {LOOPBACK}
     os.kill(driver.process.pid, signal.SIGKILL)
     gone(driver)

@@ -25,7 +25,7 @@ def init(monkeypatch, tmp_path):
     monkeypatch.setattr(ray, "shutdown", Mock())
     monkeypatch.setattr(ray, "init", Mock())
     monkeypatch.setattr(cluster_start, "_short_temporary_folder", lambda: tmp_path)
-    monkeypatch.setattr(cluster_start, "set_guardian", Mock())
+    monkeypatch.setattr(cluster_start, "start_reaper", Mock())
     monkeypatch.setattr(lean_start, "fork_server", Mock(side_effect=AssertionError("a lean start")))
     monkeypatch.setattr(lean_start, "TESTED_RAY", "another")
     return ray.init

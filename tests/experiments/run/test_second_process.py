@@ -93,7 +93,7 @@ def die(*_, **__):
 @pytest.mark.parametrize("failure", [refuse, die])
 @pytest.mark.parametrize(
     ("owner", "step"),
-    [(recorded.Sealing, "take"), (tables.EventParts, "write"), (second_process, "effects_of")],
+    [(recorded.Finaliser, "take"), (tables.EventParts, "write"), (second_process, "effects_of")],
     ids=["while the run goes on", "between the tables", "after the tables"],
 )
 def test_nothing_is_lost_if_it_fails(tmp_path, monkeypatch, capfd, owner, step, failure):

@@ -61,12 +61,12 @@ class Running:
         self._process = process
 
     def told(self) -> list[Entry]:
-        """What its conductor has recorded so far."""
+        """What its coordinator has recorded so far."""
         journals = self._head.path(STORE).glob("*/journal/conductor.msgpack")
         return [entry for path in journals for entry in read_journal(path, ())]
 
     def until(self, told: Callable[[Entry], bool]) -> Entry:
-        """Wait for something in the conductor's record."""
+        """Wait for something in the coordinator's record."""
         give_up_s = time.monotonic() + PATIENCE_S
         while (found := next(filter(told, self.told()), None)) is None:
             assert self._process.poll() is None, self._process.communicate()
@@ -117,7 +117,7 @@ class Machines:
         self._succeed([self._raylet(0, "--head --port=6379 --include-dashboard=false --no-monitor")])
         self._succeed([self._raylet(number, f"--address={self.head.ip}:6379") for number in (1, 2)])
         for host in self.hosts[1:]:
-            for module in ("host", "tasks"):
+            for module in ("hosts/host", "tasks"):
                 host.path(f"{CHECKOUT}/cluster/live/{module}.py").write_text("raise ImportError('another version')")
 
     def _raylet(self, number: int, role: str) -> "subprocess.Popen[str]":
@@ -140,7 +140,7 @@ class Machines:
 
     def left(self) -> list[str]:
         """What runs have left on the machines, but for their record: folders and processes."""
-        look = "ls -d /tmp/splitbrain-[0-9]*; ps -eo args | grep -E '^ray::(Host|Conductor)'"
+        look = "ls -d /tmp/splitbrain-[0-9]*; ps -eo args | grep -E '^ray::(Host|RunCoordinator)'"
         return [line for host in self.hosts for line in host.run(look).stdout.splitlines()]
 
     def wait_until_nothing_is_left(self) -> None:

@@ -26,7 +26,7 @@ sys.stdout.buffer.write(pickle.dumps(pack(unpack(pickle.loads(sys.stdin.buffer.r
 
 
 def test_files_of_the_users_own_come_with_what_they_imported_from_their_folder(tmp_path: Path) -> None:
-    """There is no such folder where they are unpacked: by the conductor, and then by a host."""
+    """There is no such folder where they are unpacked: by the coordinator, and then by a host."""
     (tmp_path / "near_it").mkdir()
     files = {
         "own.py": OWN,

@@ -9,7 +9,7 @@ import pytest
 
 SCHEDULE = Path("/proc/self/sched")
 ASK = (
-    "from splitbrain.cluster.live.low_latency import be_punctual; be_punctual(); print(open('/proc/self/sched').read())"
+    "from splitbrain.cluster.live.low_latency import tune_for_latency; tune_for_latency(); print(open('/proc/self/sched').read())"
 )
 
 

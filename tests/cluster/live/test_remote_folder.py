@@ -11,8 +11,8 @@ from support.waiting import PATIENCE_S, until
 LIVE = """
 import sys
 from pathlib import Path
-from splitbrain.cluster.live.remote_folder import leave, lodge
-lodge(Path(sys.argv[1]), sys.argv[2])
+from splitbrain.cluster.live.remote_folder import hold_folder, leave
+hold_folder(Path(sys.argv[1]), sys.argv[2])
 print("here", flush=True)
 if sys.stdin.readline():
     leave(Path(sys.argv[1]))

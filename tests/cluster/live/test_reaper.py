@@ -1,4 +1,4 @@
-"""The guardian ends what a driver left, and neither the driver nor anybody else."""
+"""The reaper ends what a driver left, and neither the driver nor anybody else."""
 
 import os
 import shutil
@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from support.waiting import PATIENCE_S
 
-from splitbrain.cluster.live import reaper as guardians
-from splitbrain.cluster.live.reaper import MARK, dismiss, processes_of, set_guardian
+from splitbrain.cluster.live import reaper as reaper_module
+from splitbrain.cluster.live.reaper import MARK, dismiss, processes_of, start_reaper
 
 
 @pytest.fixture
@@ -36,12 +36,12 @@ def test_it_kills_what_carries_the_mark_or_logs_into_the_folder_and_nothing_else
     """The driver itself, here this test, logs into the folder as well, and lives on."""
     folder = tmp_path / "sb"
     folder.mkdir()
-    guardian = set_guardian("m1", str(folder))
+    reaper = start_reaper("m1", str(folder))
     marked, logging = sleeper({MARK: "m1"}), sleeper(log=folder / "a.log")
     other, innocent = sleeper({MARK: "m2"}), sleeper()
     with (folder / "driver.log").open("wb"):
         time.sleep(0.5)
-        dismiss(guardian)
+        dismiss(reaper)
     assert marked.wait(PATIENCE_S) < 0
     assert logging.wait(PATIENCE_S) < 0
     assert (other.poll(), innocent.poll()) == (None, None)
@@ -57,7 +57,7 @@ def test_without_proc_it_asks_ps(
     tmp_path: Path, sleeper: Callable[..., "subprocess.Popen[bytes]"], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """As on macOS."""
-    monkeypatch.setattr(guardians, "PROC", str(tmp_path / "none"))
+    monkeypatch.setattr(reaper_module, "PROC", str(tmp_path / "none"))
     marked, other = sleeper({MARK: "m3"}), sleeper({MARK: "m4"})
     named = subprocess.Popen([sys.executable, "-c", "import time; time.sleep(60)", tmp_path / "sb" / "session"])
     try:
