@@ -60,15 +60,15 @@ class Codec:
     def decode(self, frame: bytes | memoryview) -> list[Envelope]:
         """Decode a frame to envelopes. Raises MalformedFrame."""
         try:
-            letters: list[Envelope] = self._decode(frame)
+            envelopes: list[Envelope] = self._decode(frame)
             if self._decoders:
-                letters = [
+                envelopes = [
                     (due_ns, source, target, self._decoders[self._kinds[target]](raw))
-                    for due_ns, source, target, raw in letters
+                    for due_ns, source, target, raw in envelopes
                 ]
         except (ValueError, RecursionError) as error:  # msgspec's errors, and a name that is not UTF-8
             raise MalformedFrame(str(error)) from error
-        return letters
+        return envelopes
 
 
 def _union(kinds: Iterable[type[Message]]) -> Any:
