@@ -117,11 +117,11 @@ class Commands(click.Group):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """See `click.Group.resolve_command`; the error for an unknown command names a similar one."""
+        """Resolve a command. The error for an unknown one suggests a similar name."""
         if args[0] not in COMMANDS and not args[0].startswith("-"):
-            near = get_close_matches(args[0], COMMANDS, n=1)
-            there = f"did you mean {near[0]}?" if near else f"there are {', '.join(COMMANDS)}"
-            raise click.UsageError(f"no command {args[0]!r}; {there}", ctx)
+            similar = get_close_matches(args[0], COMMANDS, n=1)
+            advice = f"did you mean {similar[0]}?" if similar else f"there are {', '.join(COMMANDS)}"
+            raise click.UsageError(f"no command {args[0]!r}; {advice}", ctx)
         return super().resolve_command(ctx, args)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -154,11 +154,11 @@ def cli() -> None:
 
 
 def repeat_lost_interrupt(unraisable: "sys.UnraisableHookArgs") -> None:
-    """Python discards an exception in a finalizer or a weak reference's callback. If it was Ctrl-C, send that again."""
+    """Send SIGINT again if Python discarded a KeyboardInterrupt raised in a finalizer or weakref callback."""
     if not isinstance(unraisable.exc_value, KeyboardInterrupt):
         sys.__unraisablehook__(unraisable)
         return
-    timer = threading.Timer(REPEAT_AFTER_S, os.kill, (os.getpid(), signal.SIGINT))  # at once it would be raised in here
+    timer = threading.Timer(REPEAT_AFTER_S, os.kill, (os.getpid(), signal.SIGINT))  # delayed, or it is lost here too
     timer.daemon = True
     timer.start()
 

@@ -1,4 +1,4 @@
-"""`splitbrain bench`: figures of splitbrain itself on this machine."""
+"""`splitbrain bench`: benchmarks of splitbrain itself on this machine."""
 
 import sys
 from importlib import import_module
@@ -36,21 +36,21 @@ def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int 
         raise BadRequest(f"{WITH_PEERS[name]} is not installed: in a checkout, pip install '.[bench]'")
     if budget is not None and name not in WITH_BUDGET:
         raise BadRequest(f"bench {name} takes as long as it takes; --budget goes with {', '.join(WITH_BUDGET)}")
-    of_hunt = {key: value for key, value in (("runs", runs), ("first", seed)) if value is not None}
-    if of_hunt and name != "hunt":
+    hunt_options = {key: value for key, value in (("runs", runs), ("first", seed)) if value is not None}
+    if hunt_options and name != "hunt":
         raise BadRequest(f"--runs and --seed go with bench hunt, not with bench {name}")
     if runs is not None and budget is not None:
         raise BadRequest("--runs and --budget both set a limit; give only one of them")
     module, _, function = (SCALES if scale else BENCHES)[name].partition(":")
-    options: dict[str, Any] = {"peers": True} if peers else {**of_hunt}
+    options: dict[str, Any] = {"peers": True} if peers else {**hunt_options}
     if budget is not None:
         options["budget_s"] = seconds(budget)
-    figures = getattr(import_module(module), function)(lambda line: stderr.print(str(line), soft_wrap=True), **options)
+    results = getattr(import_module(module), function)(lambda line: stderr.print(str(line), soft_wrap=True), **options)
 
     def view(out: Console) -> None:
         table = plain_table("figure", name, right=1)
-        for figure, value in figures.items():
-            table.add_row(figure, f"{value:,.0f}" if abs(value) >= 1000 else f"{value:.4g}")
+        for metric, value in results.items():
+            table.add_row(metric, f"{value:,.0f}" if abs(value) >= 1000 else f"{value:.4g}")
         out.print(table)
 
-    return Answer({"bench": name, "figures": figures, "machine": machine()}, view)
+    return Answer({"bench": name, "figures": results, "machine": machine()}, view)

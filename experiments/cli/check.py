@@ -70,7 +70,7 @@ GRACE_S = 0.4  # extra time in which a checker can report how far it got
 @current_code_option
 @store_option
 @answering
-def check(target: str, store: Path, svg: Path | None, *, trust: bool, **asked: Any) -> Answer:
+def check(target: str, store: Path, svg: Path | None, *, trust: bool, **flags: Any) -> Answer:
     """Judge a recorded run again, or the history in a file.
 
     RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is judged by what it recorded.
@@ -79,33 +79,33 @@ def check(target: str, store: Path, svg: Path | None, *, trust: bool, **asked: A
     of Jepsen's store. It needs a --model.
     """
     file = history_file(Path(target))
-    if file is not None or asked["model"] is not None:
-        return _judge_history(target, partial(_read, file, target, store, asked), svg, asked)
+    if file is not None or flags["model"] is not None:
+        return _judge_history(target, partial(_read, file, target, store, flags), svg, flags)
     for option in ("format_name", "initial", "failed", "independent", "consistency"):
-        if asked[option] is not None:
+        if flags[option] is not None:
             raise BadRequest(f"--{option.removesuffix('_name')} goes with the history in a file; {target} is a run")
-    return _judge_run(target, store, bound_ns(asked["within"]), trust=trust)
+    return _judge_run(target, store, bound_ns(flags["within"]), trust=trust)
 
 
 def _read(file: Path | None, target: str, store: Path, given: dict[str, Any], options: Options) -> Read:
-    """The history in a file, or else that of a run."""
+    """Read the history from a file, or from a stored run if `file` is None."""
     if file is None:
         return read_recording(load_recording(run_named(target, store).path), options)
     return read_file(file, str(file), Reading(*(given[name] for name in Reading._fields)), options)
 
 
-def _judge_history(target: str, reader: Callable[[Options], Read], svg: Path | None, asked: dict[str, Any]) -> Answer:
+def _judge_history(target: str, reader: Callable[[Options], Read], svg: Path | None, flags: dict[str, Any]) -> Answer:
     """Check a history against a model."""
-    model = asked["model"]
+    model = flags["model"]
     if model is None:
         raise BadRequest(f"{target} is a file; name the model that it must follow: --model {'|'.join(models())}")
-    initial = UNSAID if asked["initial"] is None else value_of(asked["initial"])
-    limit_s = None if asked["timeout"] is None else seconds(asked["timeout"])
+    initial = UNSAID if flags["initial"] is None else value_of(flags["initial"])
+    limit_s = None if flags["timeout"] is None else seconds(flags["timeout"])
     options = Options(
         initial=initial,
         timeout_s=TIMEOUT_S if limit_s is None else limit_s,
-        consistency=asked["consistency"],
-        within_ns=bound_ns(asked["within"]),
+        consistency=flags["consistency"],
+        within_ns=bound_ns(flags["within"]),
     )
     began = time.perf_counter()
     read = Read(columns_of([]), options, Skipped([], 0))
@@ -118,8 +118,8 @@ def _judge_history(target: str, reader: Callable[[Options], Read], svg: Path | N
                 read = read._replace(options=read.options._replace(timeout_s=max(0.0, limit_s - read_s)))
             verdict = judge_by_name(read, model, target)
     except TimeUp:
-        done = "its end was read" if read_s is None else "there was a verdict"
-        verdict = Verdict(valid="unknown", checked=0, reason=f"time was up before {done}; --timeout gives more")
+        stage = "its end was read" if read_s is None else "there was a verdict"
+        verdict = Verdict(valid="unknown", checked=0, reason=f"time was up before {stage}; --timeout gives more")
     wall_s = round(time.perf_counter() - began, 3)
     if svg is not None:
         _draw(svg, verdict, f"{target}: {model}")
@@ -140,15 +140,15 @@ def notes_of(skipped: Skipped) -> dict[str, Any]:
 
 
 def _draw(path: Path, verdict: Verdict, title: str) -> None:
-    """The first anomaly as a picture. Raises BadRequest if the file can't be written."""
-    found = verdict.evidence.get("anomalies", [])
-    first = found[0] if isinstance(found, list) and found else None
-    drawn = (
+    """Write an SVG picture of the first anomaly. Raises BadRequest if the file can't be written."""
+    anomalies = verdict.evidence.get("anomalies", [])
+    first = anomalies[0] if isinstance(anomalies, list) and anomalies else None
+    svg = (
         svg_picture(first["window"], first["operation"]["operation"], title=title)
         if first
         else svg_picture(verdict.evidence.get("window", []), title=title)
     )
-    write_lines(path, [drawn])
+    write_lines(path, [svg])
 
 
 def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict, skipped: Skipped) -> None:
@@ -168,21 +168,25 @@ def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict,
         out.print(verdict.reason, soft_wrap=True)
     if "keeps" in verdict.evidence:
         _view_levels(out, verdict)
-    found = verdict.evidence.get("anomalies")
-    if isinstance(found, list) and found:
+    anomalies = verdict.evidence.get("anomalies")
+    if isinstance(anomalies, list) and anomalies:
         out.print()
-        out.print(found[0]["picture"], soft_wrap=True)
-        places = [f"{one['name']} in line {one['line']}" for one in found[0]["window"] if "line" in one]
-        if places:
+        out.print(anomalies[0]["picture"], soft_wrap=True)
+        locations = [
+            f"{operation['name']} in line {operation['line']}"
+            for operation in anomalies[0]["window"]
+            if "line" in operation
+        ]
+        if locations:
             out.print()
-            out.print(", ".join(places), soft_wrap=True)
+            out.print(", ".join(locations), soft_wrap=True)
     counts = verdict.evidence.get("counts", {})  # the evidence lists only the first cases
-    for name, cases in found.items() if isinstance(found, dict) else ():
+    for name, cases in anomalies.items() if isinstance(anomalies, dict) else ():
         out.print(f"  {name}: {counts.get(name) or len(cases):,}", soft_wrap=True)
 
 
 def _view_levels(out: Console, verdict: Verdict) -> None:
-    """The strongest level that holds, and the transactions that break the next one."""
+    """Print the strongest isolation level that holds, and the transactions that violate the next one."""
     if not verdict.reason:
         out.print()
         out.print(verdict.evidence["ladder"], soft_wrap=True)
@@ -190,7 +194,11 @@ def _view_levels(out: Console, verdict: Verdict) -> None:
         out.print()
         out.print(verdict.evidence["picture"], soft_wrap=True)
         out.print()
-        lines = [f"{one['name']} in line {one['line']}" for one in verdict.evidence["window"] if "line" in one]
+        lines = [
+            f"{transaction['name']} in line {transaction['line']}"
+            for transaction in verdict.evidence["window"]
+            if "line" in transaction
+        ]
         if lines:
             out.print(", ".join(lines), soft_wrap=True)
 

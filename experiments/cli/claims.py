@@ -1,4 +1,4 @@
-"""`splitbrain claims`: what texts say, beside what was measured."""
+"""`splitbrain claims`: test claims from the literature against measured runs."""
 
 import re
 import signal
@@ -58,39 +58,39 @@ def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, repor
     splitbrain claims --report course
     splitbrain claims --json > claims.json
     """
-    wanted = _named(only)
+    selected = _selected(only)
     if report is not None:
-        _make(report)  # before runs of minutes
-    for number in (signal.SIGINT, signal.SIGTERM):  # also where a shell starts us with interrupts ignored
+        _make_folder(report)  # fail now, not after minutes of runs
+    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
-    found, interrupted = dict[Claim, dict[str, list[Runs]]](), False
+    runs_by_claim, interrupted = dict[Claim, dict[str, list[Runs]]](), False
     lost = defaultdict[Claim, list[Lost]](list)
     try:
         for name in FABRICS[fabric]:
-            for claim, groups, missing in _runs(wanted, Scope(name, seed, full), store):
-                found.setdefault(claim, {})[name] = groups
+            for claim, groups, missing in _runs(selected, Scope(name, seed, full), store):
+                runs_by_claim.setdefault(claim, {})[name] = groups
                 lost[claim] += missing
     except KeyboardInterrupt:
         interrupted = True
-    rows = [judge_row(claim, by_fabric, lost[claim]) for claim, by_fabric in found.items()]
+    rows = [judge_row(claim, by_fabric, lost[claim]) for claim, by_fabric in runs_by_claim.items()]
     if report is not None:
-        _write_course(rows, {claim.id: runs[FABRICS[fabric][0]][0] for claim, runs in found.items()}, report)
-    return _answer(rows, total=len(wanted), interrupted=interrupted)
+        _write_course(rows, {claim.id: runs[FABRICS[fabric][0]][0] for claim, runs in runs_by_claim.items()}, report)
+    return _answer(rows, total=len(selected), interrupted=interrupted)
 
 
 def _answer(rows: Sequence[JudgedRow], *, total: int, interrupted: bool) -> Answer:
     ok = all(row.ok for row in rows) and not interrupted
     document, code = {"claims": [document_of(row) for row in rows], "ok": ok}, OK if ok else NOT_OK
-    if lost := [one for row in rows for one in row.lost]:
+    if lost := [run for row in rows for run in row.lost]:
         document |= {"error": f"runs lost: {len(lost)}; the first: {lost[0]}", "problems": []}
-        no_room = any(isinstance(one.error, StoreError) or fault_of_the_machine(one.error) for one in lost)
-        code = BAD_INPUT if no_room else FABRIC_FAILED
+        is_resource_error = any(isinstance(run.error, StoreError) or fault_of_the_machine(run.error) for run in lost)
+        code = BAD_INPUT if is_resource_error else FABRIC_FAILED
     if interrupted:
         document["error"], code = "interrupted; the same call goes on from here", INTERRUPTED
     return Answer(document, lambda out: print_rows(out, rows, total=total), code)
 
 
-def _make(folder: Path) -> None:
+def _make_folder(folder: Path) -> None:
     """Make a folder. Raises BadRequest if that can't be done."""
     try:
         folder.mkdir(parents=True, exist_ok=True)
@@ -99,36 +99,36 @@ def _make(folder: Path) -> None:
 
 
 def _write_course(rows: Sequence[JudgedRow], runs: Mapping[str, Runs], folder: Path) -> None:
-    from splitbrain.experiments.claims.course import write_course  # here: only pages need it
+    from splitbrain.experiments.claims.course import write_course  # lazy: only --report needs it
 
     try:
-        index = write_course(rows, {claim: stored(those) for claim, those in runs.items()}, folder)
+        index = write_course(rows, {claim: stored(claim_runs) for claim, claim_runs in runs.items()}, folder)
     except OSError as error:
         raise BadRequest(f"{folder} can't be written: {error.strerror or error}") from error
     click.echo(f"course: {index}", err=True)
 
 
-def _named(only: str | None) -> list[Claim]:
-    """The claims that are asked for, by number, experiment, or a word of what they say. Raises BadRequest."""
+def _selected(only: str | None) -> list[Claim]:
+    """The claims that `--only` selects, by number, experiment or a word of their text. Raises BadRequest."""
     if only is None:
         return list(CLAIMS)
     words = [word.strip() for word in only.split(",") if word.strip()]
-    asked = [claim for word in words for claim in _about(word)]
-    if not asked:
+    selected = [claim for word in words for claim in _matching(word)]
+    if not selected:
         raise BadRequest("--only: name a claim, such as C03 or stampede; `splitbrain list claims` shows them all")
-    return list(dict.fromkeys(asked))
+    return list(dict.fromkeys(selected))
 
 
-def _about(word: str) -> list[Claim]:
-    """The claims that a word of `--only` stands for. Raises BadRequest if there is none."""
+def _matching(word: str) -> list[Claim]:
+    """The claims that match one word of `--only`. Raises BadRequest if there is none."""
     number = re.fullmatch(r"[Cc]?0*(\d+)", word)
     if number is not None:
-        found = [claim for claim in CLAIMS if claim.id == f"C{int(number[1]):02}"]
+        matches = [claim for claim in CLAIMS if claim.id == f"C{int(number[1]):02}"]
     else:
-        found = [claim for claim in CLAIMS if word.lower() in f"{claim.says} {claim.experiment}".lower()]
-    if not found:
+        matches = [claim for claim in CLAIMS if word.lower() in f"{claim.says} {claim.experiment}".lower()]
+    if not matches:
         raise BadRequest(f"there is no claim {word!r}; `splitbrain list claims` shows them all")
-    return found
+    return matches
 
 
 def _runs(claims: Sequence[Claim], scope: Scope, store: Path) -> Iterator[tuple[Claim, list[Runs], list[Lost]]]:
@@ -137,30 +137,30 @@ def _runs(claims: Sequence[Claim], scope: Scope, store: Path) -> Iterator[tuple[
         for claim in claims:
             groups, lost = [], list[Lost]()
             for name, plans in plans_for(claim, scope).items():
-                known = finished(plans, store)
-                done = [plan for plan, _ in known]
+                stored_runs = finished(plans, store)
+                done = [plan for plan, _ in stored_runs]
                 missing = [plan for plan in plans if plan not in done]
-                if missing:  # Ray takes seconds to start: the first run that needs it starts it for all
+                if missing:  # Ray takes seconds to start, so all runs share one session
                     sessions.enter_context(fabric_session(scope.fabric, None))
-                progress = _progress(claim, name, len(plans), len(known))
-                groups.append(known + run(missing, store, progress, partial(_note_lost, claim, lost)))
+                progress = _progress(claim, name, len(plans), len(stored_runs))
+                groups.append(stored_runs + run(missing, store, progress, partial(_note_lost, claim, lost)))
             yield claim, groups, lost
 
 
-def _note_lost(claim: Claim, lost: list[Lost], one: Lost) -> None:
-    """Keep a lost run, and name it at once."""
-    lost.append(one)
-    console(sys.stderr).print(f"{claim.id} lost: {one}", soft_wrap=True)
+def _note_lost(claim: Claim, lost: list[Lost], run: Lost) -> None:
+    """Record a lost run, and print it at once."""
+    lost.append(run)
+    console(sys.stderr).print(f"{claim.id} lost: {run}", soft_wrap=True)
 
 
-def _progress(claim: Claim, name: str, total: int, known: int) -> Callable[[Plan, Summary], None]:
+def _progress(claim: Claim, name: str, total: int, reused: int) -> Callable[[Plan, Summary], None]:
     """A callback that prints a line after each run."""
-    done, errors = known, console(sys.stderr)
+    done, errors = reused, console(sys.stderr)
 
     def print_line(plan: Plan, summary: Summary) -> None:
         nonlocal done
         done += 1
-        what = f"{claim.id} {name} on {plan.fabric} [{done}/{total}]"
-        errors.print(f"{what} {plan.variant or ''} seed {plan.seed}: {summary.wall_s:.1f} s", soft_wrap=True)
+        prefix = f"{claim.id} {name} on {plan.fabric} [{done}/{total}]"
+        errors.print(f"{prefix} {plan.variant or ''} seed {plan.seed}: {summary.wall_s:.1f} s", soft_wrap=True)
 
     return print_line

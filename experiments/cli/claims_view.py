@@ -38,7 +38,7 @@ def print_rows(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
     for row in rows:
         if not row.ok:
             out.print(Text(f"{row.id} is not ok: {row.because}"), soft_wrap=True)
-    if any(one.headline for row in rows for found in row.statements.values() for one in found):
+    if any(statement.headline for row in rows for on_fabric in row.statements.values() for statement in on_fabric):
         out.print("* decides the verdict of the headline")
     judged = sum(row.verdict != "unjudged" and not row.lost for row in rows)
     out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} with the expected verdict")
@@ -54,23 +54,25 @@ def _statements(statements: Sequence[Mapping[str, JudgedClaim]]) -> Table:
     grid = Table.grid(padding=(0, 1, 0, 0))
     grid.add_column(width=VERDICT_WIDTH, no_wrap=True)
     grid.add_column(overflow="fold")
-    for same in statements:
-        first = next(iter(same.values()))
-        word = combined(one.verdict for one in same.values())
-        style = STYLES[word] if all(one.as_declared for one in same.values()) else "red"
+    for by_fabric in statements:
+        first = next(iter(by_fabric.values()))
+        word = combined(statement.verdict for statement in by_fabric.values())
+        style = STYLES[word] if all(statement.as_declared for statement in by_fabric.values()) else "red"
         grid.add_row(Text(f"{word} *" if first.headline else word, style=style), Text(first.says))
-        for line in (_measurement(same), *notes(first)):
+        for line in (_measurement(by_fabric), *notes(first)):
             grid.add_row("", Text(line, style="dim"))
     return grid
 
 
-def _measurement(same: Mapping[str, JudgedClaim]) -> str:
+def _measurement(by_fabric: Mapping[str, JudgedClaim]) -> str:
     """One statement on each fabric, as `median latency: 91 ms on sim, 93 ms on ray; holds if 100ms or less`."""
-    first = next(iter(same.values()))
-    differ = len({one.verdict for one in same.values()}) > 1
+    first = next(iter(by_fabric.values()))
+    differ = len({statement.verdict for statement in by_fabric.values()}) > 1
     values = [
-        measured_text(one) + (f" on {fabric}" if len(same) > 1 else "") + (f" ({one.verdict})" if differ else "")
-        for fabric, one in same.items()
+        measured_text(statement)
+        + (f" on {fabric}" if len(by_fabric) > 1 else "")
+        + (f" ({statement.verdict})" if differ else "")
+        for fabric, statement in by_fabric.items()
     ]
     measured = ": ".join(filter(None, (subject_text(first), ", ".join(values))))
     return "; holds if ".join(filter(None, (measured, condition_text(first))))

@@ -92,12 +92,12 @@ def _lost(store: Path, names: Sequence[str], sides: Sequence[Runs]) -> list[str]
 
 
 def _sides(store: Path, names: Sequence[str], *, group_by: str | None, baseline: str | None) -> list[Runs]:
-    """The sides that were asked for, the baseline first."""
+    """The sides to compare, with the baseline first."""
     named = [Runs(name, find_runs(store, name)) for name in names]
     if group_by is not None:
         named = named or [Runs("@last-group", find_runs(store, "@last-group"))]
-        together = {run.path: run for side in named for run in side.runs}
-        named, split = grouped(together.values(), group_by), True
+        by_path = {run.path: run for side in named for run in side.runs}
+        named, split = grouped(by_path.values(), group_by), True
     else:
         points = by_point(named[0].runs) if len(named) == 1 else []
         split = len(points) > 1 and (baseline is None or baseline in {point.name for point in points})
@@ -114,14 +114,18 @@ def _with_baseline(store: Path, named: Sequence[Runs], baseline: str, *, split: 
         return [*first, *(side for side in named if side not in first)]
     if split:
         raise BadRequest(
-            f"--baseline {baseline}: no side is called so; {did_you_mean(baseline, [one.name for one in named])}"
+            f"--baseline {baseline}: no side is called so; {did_you_mean(baseline, [side.name for side in named])}"
         )
     kinds = {(run.plan.experiment, run.plan.fabric) for side in named for run in side.runs}
     taken = {run.path for side in named for run in side.runs}
-    found = [run for run in find_runs(store, baseline) if run.path not in taken]
-    alike = [run for run in found if (run.plan.experiment, run.plan.fabric) in kinds]
+    candidates = [run for run in find_runs(store, baseline) if run.path not in taken]
+    alike = [run for run in candidates if (run.plan.experiment, run.plan.fabric) in kinds]
     if not alike:
-        of = ", ".join(sorted({run.plan.experiment for run in found}))
-        why = f"it holds {of}, and no run to hold these against" if of else "it names the same runs; name others too"
-        raise BadRequest(f"--baseline {baseline}: {why}")
+        experiments = ", ".join(sorted({run.plan.experiment for run in candidates}))
+        reason = (
+            f"it holds {experiments}, and no run to hold these against"
+            if experiments
+            else "it names the same runs; name others too"
+        )
+        raise BadRequest(f"--baseline {baseline}: {reason}")
     return [Runs(baseline, alike), *named]

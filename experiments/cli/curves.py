@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 WIDTH = 48
-LEAST = 3  # points that make a curve
+LEAST = 3  # the minimum number of points of a curve
 DRAWN = ("throughput_ops_s", "latency_p50_ms")
 _NUMBERED = re.compile(r"(.*(?==)|[^\d=]*?)[-=]?(\d+(?:\.\d+)?)")
 """`nodes-3`, `batch16`, `r1-w1 nodes=3`; in `r1-w1` the digits belong to a name."""
@@ -20,10 +20,10 @@ class Curve(NamedTuple):
 
 
 def curves(figures: Mapping[str, Mapping[str, float]]) -> Iterator[Curve]:
-    """The curves in the figures of several points.
+    """Find the curves among the metrics of several variants or matrix points.
 
     Args:
-        figures: name of the point -> its metrics. Points whose names differ in a number at their end belong together.
+        figures: name of the point -> its metrics. Names that differ only in a trailing number form one curve.
     """
     families: dict[str, list[tuple[float, Mapping[str, float]]]] = {}
     for name, metrics in figures.items():
@@ -32,9 +32,9 @@ def curves(figures: Mapping[str, Mapping[str, float]]) -> Iterator[Curve]:
             families.setdefault(match[1], []).append((float(match[2]), metrics))
     for over, points in families.items():
         for metric in DRAWN:
-            there = sorted((number, metrics[metric]) for number, metrics in points if metric in metrics)
-            if len(there) >= LEAST:
-                yield Curve(metric, over, tuple(there))
+            values = sorted((number, metrics[metric]) for number, metrics in points if metric in metrics)
+            if len(values) >= LEAST:
+                yield Curve(metric, over, tuple(values))
 
 
 def lines(curve: Curve) -> Iterator[str]:

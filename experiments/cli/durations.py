@@ -5,7 +5,7 @@ from splitbrain.experiments.spec.quantities import duration_ns
 
 
 def option_ns(option: str, text: str, advice: str = "") -> int:
-    """The value of an option in ns. Raises BadRequest, which ends with the advice, if it is not a duration."""
+    """Parse a duration option into ns. Raises BadRequest, with `advice` appended, if it is not a duration."""
     try:
         return duration_ns(text)
     except ValueError as error:

@@ -29,13 +29,13 @@ def explain(term: str) -> Answer:
     splitbrain explain linearizable
     splitbrain explain unanswered
     """
-    found = explained(term) or glossary.find(term)
-    if not found and "." in term:  # a path, as --set takes it
-        found = glossary.find(term.rpartition(".")[2])
-    if not found:
-        found = next(filter(None, map(glossary.find, glossary.other_numbers(term))), [])
-        term = found[0].name if found else term
-    if not found:
+    entries = explained(term) or glossary.find(term)
+    if not entries and "." in term:  # a path, as --set takes it
+        entries = glossary.find(term.rpartition(".")[2])
+    if not entries:
+        entries = next(filter(None, map(glossary.find, glossary.other_numbers(term))), [])
+        term = entries[0].name if entries else term
+    if not entries:
         advice = did_you_mean(term, glossary.names())
         if not advice.startswith("did you mean"):  # the first few of a thousand names are no help
             advice = "`splitbrain list terms` and `splitbrain list keys` show the words that are explained"
@@ -46,11 +46,11 @@ def explain(term: str) -> Answer:
     shown_by = list(islice(glossary.shown_by(term), None if asked_for_json() else MOST_SHOWN))
 
     def view(out: Console) -> None:
-        for one in found:
-            out.print(f"{one.name} ({one.kind})", style="bold")
+        for entry in entries:
+            out.print(f"{entry.name} ({entry.kind})", style="bold")
             out.print()
-            out.print(running(one.paragraph), soft_wrap=not out.is_terminal)
-            if rows := one.rows():
+            out.print(running(entry.paragraph), soft_wrap=not out.is_terminal)
+            if rows := entry.rows():
                 out.print()
                 table = plain_table("setting", "default", "what it is")
                 for row in map(glossary.brief, rows):
@@ -60,7 +60,7 @@ def explain(term: str) -> Answer:
         for path in shown_by:
             out.print(f"see it: splitbrain run {Path(path).stem}", soft_wrap=True)
 
-    return Answer({"terms": [document(one) for one in found], "shown_by": shown_by}, view)
+    return Answer({"terms": [document(entry) for entry in entries], "shown_by": shown_by}, view)
 
 
 def _purpose(row: glossary.SettingRow) -> str:
@@ -71,7 +71,7 @@ def _purpose(row: glossary.SettingRow) -> str:
 
 
 def running(text: str) -> str:
-    """A docstring with the lines of each paragraph joined, so that it fits any terminal; lists and examples stay."""
+    """Unwrap a docstring's paragraphs so that they fit any terminal. Lists and examples keep their line breaks."""
     parts = text.split("\n\n")
     is_listed = [re.search(r"^(\s|[-*] )", part, re.MULTILINE) for part in parts]
     return "\n\n".join(
@@ -81,7 +81,7 @@ def running(text: str) -> str:
 
 def document(term: glossary.Term) -> dict[str, Any]:
     """A term as JSON."""
-    found: dict[str, Any] = {"kind": term.kind, "name": term.name, "line": term.line, "paragraph": term.paragraph}
+    fields: dict[str, Any] = {"kind": term.kind, "name": term.name, "line": term.line, "paragraph": term.paragraph}
     if term.settings is not None or term.keys:
-        found["settings"] = [row._asdict() for row in term.rows()]
-    return found
+        fields["settings"] = [row._asdict() for row in term.rows()]
+    return fields

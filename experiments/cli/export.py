@@ -65,7 +65,7 @@ def export(
 
 
 def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
-    """One run's history, line by line."""
+    """Export one run's history as EDN or JSON Lines."""
     stored = find_run(store, run)
     recording = load_recording(stored.path)
     history, omissions = recording.history, Omissions(lost_runs([stored], run))
@@ -86,7 +86,7 @@ def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
 
 
 def _select(table: str | None, sql: str | None) -> str:
-    """The query behind a table."""
+    """The SQL query for `--table` or `--sql`."""
     if table and sql:
         raise BadRequest("--table names a table and --sql gives a query: use only one of them")
     if table is not None and table not in VIEWS:
@@ -97,40 +97,40 @@ def _select(table: str | None, sql: str | None) -> str:
 def _table(
     store: Path, names: Sequence[str], form: Literal["csv", "parquet"], *, select: str, out: Path | None
 ) -> Answer:
-    """A table of the runs that are named, none of which may be damaged; or of all that can be read."""
+    """Export a table of the named runs, none of which may be damaged; without names, of all readable runs."""
     omissions = Omissions()
-    known = _named(store, names, omissions) if names else entries(store)
+    selected = _named(store, names, omissions) if names else entries(store)
     if out is None:
         raise BadRequest(f"--to {form} needs a file: --out FILE")
     left_out: list[str] = []
     try:
         with writing(out):
             refuse = _refuse if names else left_out.append
-            count = write(store, select, out, form=form, runs=known, warn=omissions.warn, left_out=refuse)
+            count = write(store, select, out, form=form, runs=selected, warn=omissions.warn, left_out=refuse)
     except QueryError as error:
         raise BadRequest(str(error)) from error
 
     def view(console: Console) -> None:
         console.print(f"{count:,} rows in {out}", soft_wrap=True)
 
-    runs = [entry.run for entry in known if entry.state != "unreadable"]
+    runs = [entry.run for entry in selected if entry.state != "unreadable"]
     document = {"runs": runs, "format": form, "rows": count, "file": str(out), **omissions.document()}
     return incomplete(Answer(document, view), left_out)
 
 
 def _named(store: Path, names: Sequence[str], omissions: Omissions) -> list[Entry]:
     """The store's rows of the runs with these names. Raises BadRequest for a run in another store."""
-    known, wanted = entries(store), set()
-    present = {entry.run for entry in known}
+    all_entries, selected = entries(store), set()
+    present = {entry.run for entry in all_entries}
     for name in names:
         runs = find_runs(store, name)
         for run in runs:
             if run.origin.run not in present:
                 raise BadRequest(f"{name} is not in the store {store}; add --store {run.path.parent}")
-            wanted.add(run.origin.run)
+            selected.add(run.origin.run)
         for line in lost_runs(runs, name):
             omissions.warn(line)
-    return [entry for entry in known if entry.run in wanted]
+    return [entry for entry in all_entries if entry.run in selected]
 
 
 def _refuse(problem: str) -> None:

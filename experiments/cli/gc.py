@@ -33,40 +33,48 @@ def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> A
     splitbrain gc --older-than 30d --yes
     splitbrain gc --keep 20 --yes
     """
-    found = unneeded(store, entries(store), older_than_ns=_age_ns(older_than), keep=keep)
-    removed, stayed = [], []
-    for one in found if yes else ():
+    candidates = unneeded(store, entries(store), older_than_ns=_age_ns(older_than), keep=keep)
+    removed, errors = [], []
+    for candidate in candidates if yes else ():
         try:
-            remove(one.path)
-            removed.append(one)
+            remove(candidate.path)
+            removed.append(candidate)
         except StoreError as error:  # another process has begun to use it, or its files are another user's
-            stayed.append(str(error))
+            errors.append(str(error))
 
     def view(out: Console) -> None:
         table = plain_table("what", "why", "size", right=2)
-        for one in found[:SHOWN]:
-            table.add_row(one.path.name, one.why, size_text(one.size_bytes))
-        if found:
+        for candidate in candidates[:SHOWN]:
+            table.add_row(candidate.path.name, candidate.why, size_text(candidate.size_bytes))
+        if candidates:
             out.print(table)
-        if len(found) > SHOWN:
-            out.print(f"and {len(found) - SHOWN} more")
-        size = size_text(sum(one.size_bytes for one in (removed if yes else found)))
+        if len(candidates) > SHOWN:
+            out.print(f"and {len(candidates) - SHOWN} more")
+        size = size_text(sum(candidate.size_bytes for candidate in (removed if yes else candidates)))
         if yes:
             out.print(f"removed {len(removed)}, {size}")
         else:
-            out.print(f"would remove {len(found)}, {size}: add --yes" if found else "there is nothing to remove")
-        for reason in stayed:
+            out.print(
+                f"would remove {len(candidates)}, {size}: add --yes" if candidates else "there is nothing to remove"
+            )
+        for reason in errors:
             out.print(f"stayed: {reason}", soft_wrap=True)
 
     document = {
         "unneeded": [
-            {"name": one.path.name, "run": one.run or None, "why": one.why, "bytes": one.size_bytes} for one in found
+            {
+                "name": candidate.path.name,
+                "run": candidate.run or None,
+                "why": candidate.why,
+                "bytes": candidate.size_bytes,
+            }
+            for candidate in candidates
         ],
-        "removed": [one.path.name for one in removed],
-        "stayed": stayed,
+        "removed": [candidate.path.name for candidate in removed],
+        "stayed": errors,
         "dry_run": not yes,
     }
-    return Answer(document, view, NOT_OK if stayed else OK)
+    return Answer(document, view, NOT_OK if errors else OK)
 
 
 def _age_ns(text: str | None) -> int | None:

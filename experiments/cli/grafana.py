@@ -55,8 +55,8 @@ def push(run: str, url: str, token: str | None, prometheus_url: str, store: Path
     stored = find_runs(store, run)
     omissions = Omissions(lost_runs(stored, run))
     experiments: dict[str, list[tuple[StoredRun, Recording]]] = {}
-    for one in stored:  # the runs of a tag may alternate between experiments
-        experiments.setdefault(one.plan.experiment, []).append((one, load_recording(one.path)))
+    for stored_run in stored:  # the runs of a tag may alternate between experiments
+        experiments.setdefault(stored_run.plan.experiment, []).append((stored_run, load_recording(stored_run.path)))
     try:
         server = Grafana(url, token)
         version = server.version()
@@ -68,8 +68,10 @@ def push(run: str, url: str, token: str | None, prometheus_url: str, store: Path
     document: dict[str, Any] = {"version": version, "dashboards": dashboards, **omissions.document()}
 
     def view(console: Console) -> None:
-        for one in dashboards:
-            console.print(f"{one['url']}  {one['runs']} run(s), {one['faults']} fault(s)", soft_wrap=True)
+        for dashboard in dashboards:
+            console.print(
+                f"{dashboard['url']}  {dashboard['runs']} run(s), {dashboard['faults']} fault(s)", soft_wrap=True
+            )
 
     return Answer(document, view)
 
@@ -86,25 +88,25 @@ def _push(server: Grafana, runs: list[tuple[StoredRun, Recording]], omissions: O
     """Push the runs of one experiment."""
     starts_ns = [stored.origin.created_ns for stored, _ in runs]
     ends_ns = [stored.origin.created_ns + recording.end_ns for stored, recording in runs]
-    whole = made.dashboard(
+    dashboard = made.dashboard(
         [stored.plan for stored, _ in runs],
         from_ms=min(starts_ns) // 1_000_000,
         to_ms=max(ends_ns) // 1_000_000,
         panels=panels_with({family for run in runs for family in _families(*run, omissions)}),
     )
-    address = server.put_dashboard(whole)
+    address = server.put_dashboard(dashboard)
     faults = 0
     for stored, recording in runs:
         windows = [
             made.annotation(
                 fault,
                 stored.origin.run,
-                whole["uid"],
+                dashboard["uid"],
                 start_ns=stored.origin.created_ns,
                 end_ns=recording.end_ns,
             )
             for fault in recording.faults
         ]
         faults += len(windows)
-        server.put_annotations(whole["uid"], stored.origin.run, windows)
-    return {"uid": whole["uid"], "url": address, "runs": len(runs), "faults": faults}
+        server.put_annotations(dashboard["uid"], stored.origin.run, windows)
+    return {"uid": dashboard["uid"], "url": address, "runs": len(runs), "faults": faults}

@@ -12,7 +12,7 @@ from splitbrain.experiments.store.summary import GroupExpected
 
 
 class Together(NamedTuple):
-    """The judgement on the runs of a group as a whole."""
+    """The result of judging a group's runs as a whole."""
 
     expected: Sequence[GroupExpected]
     claims: Sequence[JudgedClaim]
@@ -23,16 +23,16 @@ def judged_together(done: Sequence[Finished], *, whole: bool) -> Together:
     """Judge the runs of a group as a whole. An incomplete group is never ok."""
     if not whole:
         return Together((), (), ok=False)
-    judged = [(one.plan, one.summary) for one in done]
+    judged = [(run.plan, run.summary) for run in done]
     expected, claims = judge_group(judged), judge_claims(judged)
-    ok = all(one.summary.ok for one in done) and all(line.holds is True for line in expected)
+    ok = all(run.summary.ok for run in done) and all(line.holds is True for line in expected)
     return Together(expected, claims, ok and all(claim.as_declared for claim in claims))
 
 
 def group_document(done: Sequence[Finished], group: str, together: Together) -> dict[str, Any]:
     """What `--json` prints of a group."""
     return {
-        "runs": [one.summary.contract() for one in done],
+        "runs": [run.summary.contract() for run in done],
         "group": group,
         "expect": msgspec.to_builtins(together.expected),
         "claims": msgspec.to_builtins(together.claims),

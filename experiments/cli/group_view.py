@@ -44,22 +44,22 @@ def print_group(out: Console, done: Sequence[Finished], group: str, together: To
     """Print the results of a group: its runs, its variants, what is expected of them, and what broke."""
     group_view(out, done, expected=together.expected)
     print_claims(out, together.claims)
-    good = sum(one.summary.ok for one in done)
-    apart = "" if together.ok or good < total else ", but not together"
-    valid = [name for name in done[0].summary.verdicts if all(_is_valid(one, name) for one in done)] if done else []
+    ok_count = sum(run.summary.ok for run in done)
+    group_note = "" if together.ok or ok_count < total else ", but not together"
+    valid = [name for name in done[0].summary.verdicts if all(_is_valid(run, name) for run in done)] if done else []
     checks = f"; valid in all: {', '.join(valid)}" if valid else ""
-    out.print(f"{good} of {total} runs ok{_interrupted(done)}{apart}{checks}", soft_wrap=True)
+    out.print(f"{ok_count} of {total} runs ok{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
     print_broken_of(out, done, group)
 
 
 def _interrupted(done: Sequence[Finished]) -> str:
-    """Words that follow the number of runs that are ok, so that interrupted ones are not taken for failures."""
-    count = sum(one.summary.interrupted for one in done)
+    """A suffix for the count of ok runs, so that interrupted runs are not mistaken for failures."""
+    count = sum(run.summary.interrupted for run in done)
     return f", {count} interrupted" if count else ""
 
 
-def _is_valid(one: Finished, checker: str) -> bool:
-    return checker in one.summary.verdicts and one.summary.verdicts[checker].valid is True
+def _is_valid(run: Finished, checker: str) -> bool:
+    return checker in run.summary.verdicts and run.summary.verdicts[checker].valid is True
 
 
 def group_view(out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected]) -> None:
@@ -68,14 +68,14 @@ def group_view(out: Console, done: Sequence[Finished], *, expected: Sequence[Gro
     out.print()
     columns = side_by_side(done)
     if len(columns) > 1:
-        metrics = metrics_named((one.plan, one.summary.metrics) for one in done)
+        metrics = metrics_named((run.plan, run.summary.metrics) for run in done)
         table = _columns(columns, metrics)
         out.print(table if natural_width(out, table) <= out.width else _rows(columns, metrics))
         out.print()
         _print_curves(out, columns)
         _print_surfaces(out, done)
-        print_models(out, {name: [one.summary.verdicts for one in runs] for name, runs in columns.items()})
-        print_staleness(out, {name: [one.summary.metrics for one in runs] for name, runs in columns.items()})
+        print_models(out, {name: [run.summary.verdicts for run in runs] for name, runs in columns.items()})
+        print_staleness(out, {name: [run.summary.metrics for run in runs] for name, runs in columns.items()})
     if expected:
         out.print(verdicts_table({}, expected, {}))
         out.print()
@@ -83,53 +83,53 @@ def group_view(out: Console, done: Sequence[Finished], *, expected: Sequence[Gro
 
 def print_broken_of(out: Console, done: Sequence[Finished], group: str) -> None:
     """Print what broke by variant, the command that repeats the first such run, and the one that opens a page."""
-    broken = [one for one in done if all_broken(one.summary)]
+    broken = [run for run in done if all_broken(run.summary)]
     if broken:
         out.print()
         out.print(_outcomes(done))
         out.print()
-        first = min(broken, key=lambda one: one.summary.ok)
+        first = min(broken, key=lambda run: run.summary.ok)
         out.print(replay_of(first.path, fabric=first.plan.fabric, repeats=is_repeatable(first.plan)), soft_wrap=True)
-    for store in {one.path.parent for one in done}:
-        elsewhere = "" if is_default_store(store) else f" --store {shlex.quote(near(store))}"
-        out.print(f"look:   splitbrain report {group} --open{elsewhere}", soft_wrap=True)
+    for store in {run.path.parent for run in done}:
+        store_option = "" if is_default_store(store) else f" --store {shlex.quote(near(store))}"
+        out.print(f"look:   splitbrain report {group} --open{store_option}", soft_wrap=True)
 
 
 def _outcomes(done: Sequence[Finished]) -> TextTable:
     """A row for each variant: the number of its runs that are ok, and what broke in how many, with the first reason."""
     columns = side_by_side(done)
-    rows = [(name, runs, broken_lines([one.summary for one in runs])) for name, runs in columns.items()]
+    rows = [(name, runs, broken_lines([run.summary for run in runs])) for name, runs in columns.items()]
     if len(rows) > BROKEN_SHOWN:
         rows.sort(key=lambda row: not row[2])  # if rows must be left out, drop the ok ones first
     table = plain_table("variant", "runs ok", "what broke")
     for name, runs, broken in rows[:BROKEN_SHOWN]:
-        good = sum(one.summary.ok for one in runs)
-        style = RED if good < len(runs) else YELLOW if broken else GREEN
-        table.add_row(name, Text(f"{good} of {len(runs)}{_interrupted(runs)}", style=style), "\n".join(broken))
+        ok_count = sum(run.summary.ok for run in runs)
+        style = RED if ok_count < len(runs) else YELLOW if broken else GREEN
+        table.add_row(name, Text(f"{ok_count} of {len(runs)}{_interrupted(runs)}", style=style), "\n".join(broken))
     if len(rows) > BROKEN_SHOWN:
         table.add_row("...", "", f"and {len(rows) - BROKEN_SHOWN} more")
     return table
 
 
 def _print_curves(out: Console, columns: dict[str, list[Finished]]) -> None:
-    """Variants that differ in a number make a curve, of medians over the seeds."""
-    figures = {
+    """Plot the medians over the seeds for variants that differ in a number."""
+    medians = {
         name: {
             metric: median(values)
             for metric in DRAWN
-            if (values := [one.summary.metrics[metric] for one in runs if metric in one.summary.metrics])
+            if (values := [run.summary.metrics[metric] for run in runs if metric in run.summary.metrics])
         }
         for name, runs in columns.items()
     }
-    for curve in curves(figures):
+    for curve in curves(medians):
         for line in lines(curve):
             out.print(line, soft_wrap=True, highlight=False)
         out.print()
 
 
 def _print_surfaces(out: Console, done: Sequence[Finished]) -> None:
-    """Metrics over a matrix of two settings, with a star for each claimed figure that a median has reached."""
-    for surface in surfaces([(one.plan, one.summary) for one in done]):
+    """Print metrics over a matrix of two settings, with a star for each claimed value that a median reaches."""
+    for surface in surfaces([(run.plan, run.summary) for run in done]):
         rows, columns = surface.values(0), surface.values(1)
         table = plain_table(surface.title, *(f"{last_word(surface.axes[1])} {column}" for column in columns), right=1)
         for row in rows:
@@ -137,40 +137,40 @@ def _print_surfaces(out: Console, done: Sequence[Finished]) -> None:
             table.add_row(f"{last_word(surface.axes[0])} {row}", *cells)
         out.print(table)
         if surface.figures:
-            lines = " and ".join(str(figure(surface.metric, one)) for one in surface.figures)
+            lines = " and ".join(str(figure(surface.metric, claimed)) for claimed in surface.figures)
             out.print(f"a star for each figure of the text that it reaches: {lines}", soft_wrap=True, highlight=False)
         out.print()
 
 
 def side_by_side(done: Sequence[Finished]) -> dict[str, list[Finished]]:
-    """The runs by variant and place in the matrix, under a short name."""
+    """Group runs by variant and matrix point, keyed by a short name."""
     columns: dict[str, list[Finished]] = {}
-    for one in done:
-        columns.setdefault(point_name(one.plan), []).append(one)
+    for run in done:
+        columns.setdefault(point_name(run.plan), []).append(run)
     return columns
 
 
 def _runs(done: Sequence[Finished]) -> TextTable:
     """A row for each run, with those of its checks that are not valid."""
-    doubts = [_not_valid(one) for one in done]
-    last = ("not valid",) if any(doubts) else ()
+    not_valid = [_not_valid(run) for run in done]
+    last = ("not valid",) if any(not_valid) else ()
     table = plain_table("run", "variant", "fabric", "seed", "", "available", "uptime", "p50 ms", "p99 ms", *last)
     table.columns[4].no_wrap = True
     for column in table.columns[5:9]:
         column.justify, column.no_wrap = "right", True
-    for one, doubt in list(zip(done, doubts, strict=True))[:RUNS_SHOWN]:
-        summary, metrics = one.summary, one.summary.metrics
-        figures = (cell(name, metrics.get(name)) for name in SHOWN)
-        named = (summary.run, point_name(one.plan), summary.fabric, str(summary.seed), ended(summary))
-        table.add_row(*named, *figures, *((doubt,) if last else ()))
+    for run, checks in list(zip(done, not_valid, strict=True))[:RUNS_SHOWN]:
+        summary, metrics = run.summary, run.summary.metrics
+        cells = (cell(name, metrics.get(name)) for name in SHOWN)
+        identity = (summary.run, point_name(run.plan), summary.fabric, str(summary.seed), ended(summary))
+        table.add_row(*identity, *cells, *((checks,) if last else ()))
     if len(done) > RUNS_SHOWN:
         table.add_row("...", f"and {len(done) - RUNS_SHOWN} more")
     return table
 
 
-def _not_valid(one: Finished) -> str:
+def _not_valid(run: Finished) -> str:
     """The checks of a run that are invalid or unknown."""
-    verdicts = one.summary.verdicts.items()
+    verdicts = run.summary.verdicts.items()
     return ", ".join(f"{name} {word(verdict.valid).plain}" for name, verdict in verdicts if verdict.valid is not True)
 
 
@@ -197,5 +197,5 @@ def _median_of(columns: Mapping[str, Sequence[Finished]]) -> str:
 
 def _median(metric: str, runs: Sequence[Finished]) -> str:
     """A metric's median over runs that have it."""
-    values = [one.summary.metrics[metric] for one in runs if metric in one.summary.metrics]
+    values = [run.summary.metrics[metric] for run in runs if metric in run.summary.metrics]
     return cell(metric, median(values) if values else None)

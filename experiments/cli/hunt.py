@@ -37,7 +37,7 @@ from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import load_spec
 
 TOLD_EVERY_S = 5.0
-SHOWN = 5  # of a kind
+SHOWN = 5  # findings or lost runs that are listed
 
 
 @click.command("hunt")
@@ -154,22 +154,22 @@ def _document(outcome: Outcome) -> dict[str, Any]:
 
 
 def _view(out: Console, outcome: Outcome) -> None:
-    word = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
-    word += f", {len(outcome.lost):,} lost" if outcome.lost else ""
+    status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
+    status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
-    out.print(f"{runs}, {outcome.runs_s:.1f} a second, {faults}: {word}")
-    for one in outcome.found[:SHOWN]:
+    out.print(f"{runs}, {outcome.runs_s:.1f} a second, {faults}: {status}")
+    for finding in outcome.found[:SHOWN]:
         out.print()
-        out.print(f"seed {one.seed}, run {one.runs:,}: {one.violation} is violated", soft_wrap=True)
-        out.print(f"  {one.reason}", soft_wrap=True)
-        before, tried = counted(one.faults_before, "fault"), counted(one.shrink_runs, "run")
-        shrunk = f"shrunk from {before} to {one.faults_after} in {tried}"
-        out.print(f"  {shrunk}" if one.shrink_runs else f"  {before}, not shrunk")
-        if one.note:
-            out.print(f"  {one.note}", soft_wrap=True)
-        out.print(f"  explained at the top of {near(Path(one.file))}", soft_wrap=True)
-        again = "replay: splitbrain replay" if one.is_repeatable else "rerun:  splitbrain run"
-        out.print(f"  {again} {near(Path(one.file))}", soft_wrap=True)
+        out.print(f"seed {finding.seed}, run {finding.runs:,}: {finding.violation} is violated", soft_wrap=True)
+        out.print(f"  {finding.reason}", soft_wrap=True)
+        before, tried = counted(finding.faults_before, "fault"), counted(finding.shrink_runs, "run")
+        shrunk = f"shrunk from {before} to {finding.faults_after} in {tried}"
+        out.print(f"  {shrunk}" if finding.shrink_runs else f"  {before}, not shrunk")
+        if finding.note:
+            out.print(f"  {finding.note}", soft_wrap=True)
+        out.print(f"  explained at the top of {near(Path(finding.file))}", soft_wrap=True)
+        again = "replay: splitbrain replay" if finding.is_repeatable else "rerun:  splitbrain run"
+        out.print(f"  {again} {near(Path(finding.file))}", soft_wrap=True)
     if len(outcome.found) > SHOWN:
         out.print(
             f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}", soft_wrap=True

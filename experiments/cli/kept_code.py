@@ -1,4 +1,4 @@
-"""For the commands that execute the Python files of a stored run."""
+"""The `--current-code` option, for commands that execute the Python files of a stored run."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -8,7 +8,7 @@ import click
 
 from splitbrain.experiments.run.kept_code import folder_of, running_code_of
 
-CURRENT = "splitbrain.current_code"  # its key in the context of click
+CURRENT = "splitbrain.current_code"  # the option's key in click's context
 
 
 def current_code_option(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -23,6 +23,6 @@ def current_code_option(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def use_kept_code(target: str | Path, store: Path) -> None:
-    """If the target is a stored run, name its Python files, and load classes from them until the command ends."""
+    """If the target is a stored run, list its Python files and load classes from them until the command ends."""
     context = click.get_current_context()
     context.with_resource(running_code_of(folder_of(target, store), current=context.meta.get(CURRENT, False)))

@@ -93,37 +93,37 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
     splitbrain list groups
     splitbrain list faults
     """
-    asked = Wanted(**wanted)
+    filters = Wanted(**wanted)
     if what not in ("runs", "groups"):
-        if asked != Wanted() or sort or limit:
+        if filters != Wanted() or sort or limit:
             raise BadRequest(f"filters, --sort and --limit are for runs; `splitbrain list {what}` takes none")
-        return _known(what)
-    known = entries(store)
-    problems = [entry.problem for entry in known if entry.state == "unreadable"]
+        return _list_builtins(what)
+    all_entries = entries(store)
+    problems = [entry.problem for entry in all_entries if entry.state == "unreadable"]
     for problem in problems:
         click.echo(one_line(problem), err=True)
     left_out = {"left_out": problems} if problems else {}
-    readable = [entry for entry in known if entry.state != "unreadable"]
-    found = _sorted(list(_chosen(store, readable[::-1], asked)), sort)
-    if what == "groups" and found:
-        groups = groups_of(found, limit)
+    readable = [entry for entry in all_entries if entry.state != "unreadable"]
+    matches = _sorted(list(_filtered(store, readable[::-1], filters)), sort)
+    if what == "groups" and matches:
+        groups = groups_of(matches, limit)
         return groups._replace(document=groups.document | left_out)
-    found = found[:limit]
+    matches = matches[:limit]
 
     def view(out: Console) -> None:
-        if found:
-            _print(out, found)
-            if out.is_terminal and len({entry.group for entry in found}) < len(found):
+        if matches:
+            _print(out, matches)
+            if out.is_terminal and len({entry.group for entry in matches}) < len(matches):
                 out.print("runs by group: splitbrain list groups")
         elif readable:
             out.print(f"none of the {len(readable):,} runs in {store} matches", soft_wrap=True)
         else:
             out.print(f"no runs in {looked_in(store)}; `splitbrain run FILE` makes one", soft_wrap=True)
 
-    return Answer({what: [row(store, entry) for entry in found], **left_out}, view)
+    return Answer({what: [row(store, entry) for entry in matches], **left_out}, view)
 
 
-def _known(what: str) -> Answer:
+def _list_builtins(what: str) -> Answer:
     """List the built-in names of one kind, each with a one-line description."""
     from splitbrain.experiments.claims.terms import claims
     from splitbrain.experiments.reference import glossary
@@ -163,47 +163,49 @@ def row(store: Path, entry: Entry) -> dict[str, Any]:
     }
 
 
-def _chosen(store: Path, known: Sequence[Entry], wanted: Wanted) -> Iterator[Entry]:
+def _filtered(store: Path, candidates: Sequence[Entry], filters: Wanted) -> Iterator[Entry]:
     """The runs that match the filters, in the order given."""
-    after_ns = 0 if wanted.since is None else _moment_ns(wanted.since)
-    group = _group(store, wanted.group) if wanted.group is not None else None
-    named = {name: getattr(wanted, name) for name in ("experiment", "variant", "fabric", "state")}
+    after_ns = 0 if filters.since is None else _moment_ns(filters.since)
+    group = _group(store, filters.group) if filters.group is not None else None
+    named = {name: getattr(filters, name) for name in ("experiment", "variant", "fabric", "state")}
     for name in ("experiment", "variant"):
-        values = {str(getattr(entry, name)) for entry in known}
-        if named[name] is not None and known and named[name] not in values:
+        values = {str(getattr(entry, name)) for entry in candidates}
+        if named[name] is not None and candidates and named[name] not in values:
             raise BadRequest(
                 f"--{name} {named[name]}: no run has this {name}; {did_you_mean(named[name], sorted(values))}"
             )
-    where = None if wanted.where is None else _where(store, known, wanted.where)
-    for entry in known:
-        same = all(value in (None, getattr(entry, name)) for name, value in named.items())
-        same = same and group in (None, entry.group) and wanted.ok in (None, entry.ok)
-        same = same and set(wanted.tags) <= set(entry.tags) and entry.created_ns >= after_ns
-        if same and (where is None or entry.folder in where):
+    where = None if filters.where is None else _where(store, candidates, filters.where)
+    for entry in candidates:
+        matches = all(value in (None, getattr(entry, name)) for name, value in named.items())
+        matches = matches and group in (None, entry.group) and filters.ok in (None, entry.ok)
+        matches = matches and set(filters.tags) <= set(entry.tags) and entry.created_ns >= after_ns
+        if matches and (where is None or entry.folder in where):
             yield entry
 
 
 def _group(store: Path, name: str) -> str:
     from splitbrain.experiments.store.naming import group_entries
 
-    found = group_entries(store, name)
-    if not found:
+    members = group_entries(store, name)
+    if not members:
         raise BadRequest(f"--group {name}: there is no such group; `splitbrain list groups` shows them")
-    return found[0].group
+    return members[0].group
 
 
-def _where(store: Path, known: Sequence[Entry], condition: str) -> set[str]:
+def _where(store: Path, candidates: Sequence[Entry], condition: str) -> set[str]:
     """The folders of the runs that match an SQL condition."""
     from splitbrain.experiments.store.query import QueryError, query
 
     try:
-        return {folder for (folder,) in query(store, f"SELECT folder FROM runs WHERE ({condition}\n)", runs=known).rows}
+        return {
+            folder for (folder,) in query(store, f"SELECT folder FROM runs WHERE ({condition}\n)", runs=candidates).rows
+        }
     except QueryError as error:
         raise BadRequest(f"--where {condition}: {error}") from error
 
 
 def _moment_ns(text: str) -> int:
-    """A time ago such as 2h, or a local date with or without a time, in ns since 1970."""
+    """Parse an age such as 2h, or a local date with or without a time, into ns since 1970."""
     from splitbrain.experiments.spec.quantities import duration_ns
 
     for form in ("%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"):
@@ -217,19 +219,19 @@ def _moment_ns(text: str) -> int:
         raise BadRequest(f"--since {text}: write a time ago such as 2h or 7d, or a date such as 2026-11-25") from error
 
 
-def _sorted(found: list[Entry], column: str | None) -> list[Entry]:
-    """The runs by a column or a metric; those without a value come last."""
+def _sorted(runs: list[Entry], column: str | None) -> list[Entry]:
+    """Sort runs by a column or a metric; those without a value come last."""
     if column is None:
-        return found
+        return runs
     name, greatest_first = column.removeprefix("-"), column.startswith("-")
     name = {"when": "created_ns", "created": "created_ns"}.get(name, name)
-    values = [(_value(entry, name), entry) for entry in found]
-    if found and all(value is None for value, _ in values) and name not in Entry.__struct_fields__:
-        known = dict.fromkeys((*Entry.__struct_fields__, *(metric for entry in found for metric in entry.metrics)))
-        raise BadRequest(f"--sort {column}: no run has such a column or metric; {did_you_mean(name, known)}")
-    having = [(value, entry) for value, entry in values if value is not None]
-    having.sort(key=lambda pair: pair[0], reverse=greatest_first)
-    return [entry for _, entry in having] + [entry for value, entry in values if value is None]
+    values = [(_value(entry, name), entry) for entry in runs]
+    if runs and all(value is None for value, _ in values) and name not in Entry.__struct_fields__:
+        columns = dict.fromkeys((*Entry.__struct_fields__, *(metric for entry in runs for metric in entry.metrics)))
+        raise BadRequest(f"--sort {column}: no run has such a column or metric; {did_you_mean(name, columns)}")
+    with_value = [(value, entry) for value, entry in values if value is not None]
+    with_value.sort(key=lambda pair: pair[0], reverse=greatest_first)
+    return [entry for _, entry in with_value] + [entry for value, entry in values if value is None]
 
 
 def _value(entry: Entry, name: str) -> Any:
@@ -237,13 +239,13 @@ def _value(entry: Entry, name: str) -> Any:
     return str(value) if isinstance(value, dict) else value
 
 
-def _print(out: Console, found: Sequence[Entry]) -> None:
+def _print(out: Console, runs: Sequence[Entry]) -> None:
     """Print one line per run. Formatted here, because rich takes seconds to lay out 10,000 rows."""
-    rows = [tuple(map(one_line, _cells(entry))) for entry in found]
+    rows = [tuple(map(one_line, _cells(entry))) for entry in runs]
     head = ("run", "when", "experiment", "on", "seed", "", "avail", "p99 ms", "tags")
-    shown = len(head) if any(cells[-1] for cells in rows) else len(head) - 1  # without tags, names get their room
+    shown = len(head) if any(cells[-1] for cells in rows) else len(head) - 1  # omit an empty tags column
     rows = [cells[:shown] for cells in rows]
-    widths = [max(len(head[place]), *(len(cells[place]) for cells in rows)) for place in range(shown)]
+    widths = [max(len(head[column]), *(len(cells[column]) for cells in rows)) for column in range(shown)]
     if out.is_terminal or os.environ.get("COLUMNS"):
         rest = sum(widths[:2]) + sum(widths[3:]) + 2 * (shown - 1)
         widths[2] = max(NARROWEST, min(widths[2], out.width - rest))
@@ -272,13 +274,13 @@ def _cells(entry: Entry) -> tuple[str, ...]:
 
 def _line(cells: Sequence[str], widths: Sequence[int]) -> str:
     parts = []
-    for place, (cell, width) in enumerate(zip(cells, widths, strict=True)):
+    for column, (cell, width) in enumerate(zip(cells, widths, strict=True)):
         text = cell if len(cell) <= width else _cut(cell, width)
-        parts.append(text.rjust(width) if place in (4, 6, 7) else text.ljust(width))
+        parts.append(text.rjust(width) if column in (4, 6, 7) else text.ljust(width))
     return "  ".join(parts).rstrip()
 
 
 def _cut(text: str, width: int) -> str:
-    """A text with its middle left out: variants of an experiment differ in their ends."""
+    """Shorten a text in the middle, because the variants of an experiment differ at the end."""
     end = (width - 1) // 2
     return f"{text[: width - 1 - end]}…{text[len(text) - end :]}"

@@ -34,7 +34,7 @@ class LiveView:
         self._bars = timeline.bars(plan) if plan is not None else []
         self._waiting = list(timeline.waiting(plan)) if plan is not None else []
         self._progress: Progress | None = None
-        self._mark = (0, 0)  # time and answers at the last point
+        self._last_point = (0, 0)  # time and number of responses at the last point
         self._rates: deque[float] = deque(maxlen=KEPT)
         self._p50_ms: deque[float] = deque(maxlen=KEPT)
         self._p99_ms: deque[float] = deque(maxlen=KEPT)
@@ -42,11 +42,11 @@ class LiveView:
     def update(self, progress: Progress) -> None:
         """Record a progress report."""
         self._progress = progress
-        since_ns, answered = self._mark
+        since_ns, answered = self._last_point
         if progress.now_ns <= since_ns:
             return
         self._rates.append((progress.answered - answered) * SECOND / (progress.now_ns - since_ns))
-        self._mark = (progress.now_ns, progress.answered)
+        self._last_point = (progress.now_ns, progress.answered)
         if progress.recent_p50_ns is not None and progress.recent_p99_ns is not None:
             self._p50_ms.append(progress.recent_p50_ns / 1e6)
             self._p99_ms.append(progress.recent_p99_ns / 1e6)
@@ -62,8 +62,8 @@ class LiveView:
         scene = progress.told
         if isinstance(scene, Scene) and scene.nodes:
             parts.insert(len(top), self._cluster(scene, width, height - len(top) - len(bottom) - 2))
-        drawn = console.render_lines(Group(*parts), options.update(height=None), pad=False)
-        for line in drawn[: height - 1]:  # very small terminals lose the last lines
+        lines = console.render_lines(Group(*parts), options.update(height=None), pad=False)
+        for line in lines[: height - 1]:  # very small terminals lose the last lines
             yield from line
             yield Segment.line()
 
@@ -152,8 +152,8 @@ class LiveView:
 
 def _legend(scene: Scene) -> Text:
     """The legend for the link symbols that are in use."""
-    there = set(scene.links.values())
-    signs = (f"{sign} {state}" for state, (sign, _) in LINK_SIGNS.items() if state in there)
+    in_use = set(scene.links.values())
+    signs = (f"{sign} {state}" for state, (sign, _) in LINK_SIGNS.items() if state in in_use)
     return Text(", ".join(signs), style="dim")
 
 

@@ -70,22 +70,22 @@ def mystery_command(
     def report(line: str) -> None:
         stderr.print(line, soft_wrap=True)
 
-    asks = hint is not None or answer is not None or reveal
-    if what is None and asks and Path(FACTS).is_file():  # called inside a folder that was handed out
+    is_follow_up = hint is not None or answer is not None or reveal
+    if what is None and is_follow_up and Path(FACTS).is_file():  # called inside a folder that was handed out
         folder = Path()
     elif what is not None and what.is_dir():
         folder = what
     elif what is not None or mutant is not None:
         folder = out or Path("mystery")
-        refuse_taken(folder)  # before a hunt of minutes
+        refuse_taken(folder)  # fail now, not after minutes of hunting
         hand_out(failing_run_of(what, mutant, store, report), folder, suspects=LEVELS[level])
-    elif asks and out is None and (last := _shown_last(store / "mysteries")) is not None:
+    elif is_follow_up and out is None and (last := _shown_last(store / "mysteries")) is not None:
         folder = last
     else:
         folder = out or store / "mysteries" / f"{level}-{seed}"
         if not folder.exists():
             _make(folder, failing_run(seed, report, level=level), level)
-        if out is None and not asks:
+        if out is None and not is_follow_up:
             with suppress(OSError):  # a read-only store can still show its mysteries
                 write_atomically(folder.with_name(LAST), folder.name.encode())
     sheet = read_sheet(folder)
@@ -130,8 +130,8 @@ def _shown(folder: Path, sheet: Sheet) -> Answer:
         out.print((folder / README).read_text("utf-8").rstrip(), soft_wrap=True)
         out.print()
         out.print(f"The folder is {folder}: `cd` there first. It can be copied to any machine.", soft_wrap=True)
-        if (place := answers.place_of_answer(folder)).is_file():
-            out.print(f"The answer is next to it, in {place.name}; --reveal shows it.", soft_wrap=True)
+        if (answer_path := answers.place_of_answer(folder)).is_file():
+            out.print(f"The answer is next to it, in {answer_path.name}; --reveal shows it.", soft_wrap=True)
 
     return Answer(document, view)
 
@@ -151,7 +151,7 @@ def _hint(sheet: Sheet, number: int) -> Answer:
 
 
 def _checked(sheet: Sheet, name: str) -> Answer:
-    """Whether a suspect made the mistake."""
+    """Check the user's answer."""
     if not sheet.suspects:
         raise BadRequest("this mystery has no known mistake, so no answer can be checked")
     if name not in sheet.suspects:
@@ -162,7 +162,7 @@ def _checked(sheet: Sheet, name: str) -> Answer:
 
 
 def _revealed(folder: Path) -> Answer:
-    """The mistake."""
+    """Show the solution."""
     document = msgspec.to_builtins(answers.read_answer(folder))
     text = answers.place_of_answer(folder).read_text("utf-8").rstrip()
     return Answer(document, lambda out: out.print(text, soft_wrap=True))

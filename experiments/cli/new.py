@@ -115,7 +115,7 @@ class Web(Service):
 '''
 
 
-def _written(name: str) -> str:
+def _yaml_string(name: str) -> str:
     """A name as a YAML string: names such as 123 and null need quotes."""
     return name if scalar(name) == name else f'"{name}"'
 
@@ -132,14 +132,14 @@ def new(name: str, services: bool, force: bool) -> Answer:
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
     code = path.with_suffix(".py")
     texts = {path: SERVICES, code: CODE} if services else {path: TEMPLATE}
-    for one in texts:
-        if one.exists() and not force:
-            raise BadRequest(f"{one} is there already; choose another name, or replace it with --force")
+    for file in texts:
+        if file.exists() and not force:
+            raise BadRequest(f"{file} is there already; choose another name, or replace it with --force")
     with ExitStack() as drafts:  # no file is renamed until both are written
-        for one, text in texts.items():
-            drafts.enter_context(writing(one))
-            draft = drafts.enter_context(draft_of_output(one))
-            draft.write_text(text.format(name=_written(path.stem), file=path, code=code.name), "utf-8")
+        for file, text in texts.items():
+            drafts.enter_context(writing(file))
+            draft = drafts.enter_context(draft_of_output(file))
+            draft.write_text(text.format(name=_yaml_string(path.stem), file=path, code=code.name), "utf-8")
 
     def view(out: Console) -> None:
         written = f"{path} is written" if len(texts) == 1 else f"{path} and {code} are written"

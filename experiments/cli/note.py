@@ -23,10 +23,10 @@ def note(run: str, text: str | None, *, store: Path) -> Answer:
     splitbrain note @last "slow disk, see the ticket"
     splitbrain note @last
     """
-    found = find_run(store, run)
-    marks = read_marks(found.path) if text is None else mark(found.path, text)
+    stored = find_run(store, run)
+    marks = read_marks(stored.path) if text is None else mark(stored.path, text)
 
     def view(out: Console) -> None:
-        out.print(f"{found.origin.run}  {marks.note or '(no note)'}", soft_wrap=True)
+        out.print(f"{stored.origin.run}  {marks.note or '(no note)'}", soft_wrap=True)
 
-    return Answer({"run": found.origin.run, "note": marks.note, "tags": marks.tags}, view)
+    return Answer({"run": stored.origin.run, "note": marks.note, "tags": marks.tags}, view)

@@ -49,11 +49,11 @@ Command = Callable[..., Answer]
 
 
 def answering(command: Command) -> Callable[..., None]:
-    """Make a function that returns an `Answer` the body of a click command, with `--json` added."""
+    """Decorator that turns a function returning an `Answer` into the body of a click command, and adds `--json`."""
 
     @wraps(command)
     def body(*, as_json: bool, **options: Any) -> None:
-        with _nothing_but_the_document() if as_json else _as_it_is():
+        with _stdout_to_stderr() if as_json else _as_it_is():
             answer = _answer(command, options)
         if as_json:
             sys.stdout.write(to_text(answer.document))
@@ -80,8 +80,8 @@ def store_option(command: Callable[..., Any]) -> Callable[..., Any]:
 
 def experiments_like(_context: click.Context, _argument: click.Parameter, begun: str) -> list[CompletionItem]:
     """Shell completions for an experiment: the built-in ones, and files."""
-    ours = [CompletionItem(name) for name in names_of_experiments() if name.startswith(begun)]
-    return [*ours, CompletionItem(begun, type="file")]
+    builtin = [CompletionItem(name) for name in names_of_experiments() if name.startswith(begun)]
+    return [*builtin, CompletionItem(begun, type="file")]
 
 
 def experiment_argument(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -100,7 +100,7 @@ def is_default_store(store: Path) -> bool:
 
 
 def file_or_terminal(out: Path | None) -> None:
-    """Refuse to mix a file's lines with `--json`'s document. Raises BadRequest."""
+    """Raise BadRequest if `--json` is given without `--out`, since both would write to standard output."""
     if out is None and asked_for_json():
         raise BadRequest("--json needs --out FILE: standard output holds one document")
 
@@ -113,14 +113,14 @@ def asked_for_json() -> bool:
 
 def console(stream: Any) -> "Console":
     """A rich console that prints texts literally: no markup, no emoji, and colours only on a terminal."""
-    from splitbrain.experiments.cli.plain_console import PlainConsole  # here, as below: a document needs no rich
+    from splitbrain.experiments.cli.plain_console import PlainConsole  # lazy: --json output needs no rich
 
     width = None if stream.isatty() else int(os.environ.get("COLUMNS") or WIDTH)
     return PlainConsole(file=stream, markup=False, emoji=False, highlight=False, width=width)
 
 
 def plain_table(*columns: str, right: int | None = None) -> "TextTable":
-    """A table without lines; columns from `right` on hold figures."""
+    """A borderless table. Columns from index `right` on are right-aligned, for numbers."""
     from splitbrain.experiments.text_table import TextTable
 
     return TextTable(*columns, right=right)
@@ -129,7 +129,7 @@ def plain_table(*columns: str, right: int | None = None) -> "TextTable":
 def to_text(document: Any) -> str:
     """A document as JSON, in ASCII so that any terminal can show it. NaN and infinity become null."""
     data = msgspec.json.encode(document)
-    if data.isascii():  # by far the quickest way
+    if data.isascii():  # the fast path
         return msgspec.json.format(data, indent=2).decode() + "\n"
     return json.dumps(msgspec.json.decode(data), indent=2) + "\n"
 
@@ -156,11 +156,11 @@ def _answer(command: Command, options: dict[str, Any]) -> Answer:
 
 
 def fault_of_the_machine(error: Exception) -> str | None:
-    """The message for a machine that lacks memory or disk space; None if the command failed for another reason."""
+    """An error message if the machine ran out of memory or disk space; None for any other error."""
     number = error.errno if isinstance(error, OSError) else None
     if is_out_of_memory(error) or number == errno.ENOMEM:
         return "memory is too short for this; see ulimit -v, or the limits of the container"
-    if number in (errno.ENOSPC, errno.EDQUOT) or os.strerror(errno.ENOSPC) in str(error):  # DuckDB has no number
+    if number in (errno.ENOSPC, errno.EDQUOT) or os.strerror(errno.ENOSPC) in str(error):  # DuckDB sets no errno
         return f"a disk is full: {' '.join(str(error).split())}"
     return None
 
@@ -185,7 +185,7 @@ def warn(message: str) -> None:
 
 
 def incomplete(answer: Answer, left_out: Sequence[str]) -> Answer:
-    """An answer that lacks runs or files which can't be read, if there are any. It names them, and exits with 2."""
+    """Add the unreadable runs or files to an answer and set exit code 2. With none, return it unchanged."""
     if not (problems := list(dict.fromkeys(left_out))):
         return answer
     refused = refusal([f"left out: {problem}" for problem in problems])
@@ -197,19 +197,19 @@ def _silent(_: "Console") -> None:
 
 
 @contextmanager
-def _nothing_but_the_document() -> Iterator[None]:
+def _stdout_to_stderr() -> Iterator[None]:
     """Redirect standard output to standard error, for this process and its children."""
-    printed, sys.stdout = sys.stdout, sys.stderr
-    printed.flush()
-    kept = os.dup(1)
+    stdout, sys.stdout = sys.stdout, sys.stderr
+    stdout.flush()
+    saved_fd = os.dup(1)
     os.dup2(2, 1)
     try:
         yield
     finally:
         sys.stdout.flush()
-        sys.stdout = printed
-        os.dup2(kept, 1)
-        os.close(kept)
+        sys.stdout = stdout
+        os.dup2(saved_fd, 1)
+        os.close(saved_fd)
 
 
 @contextmanager

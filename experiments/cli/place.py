@@ -22,7 +22,7 @@ from splitbrain.experiments.near_words import did_you_mean
 
 BY = {"worst": lambda placement: placement.worst_ms, "mean": lambda placement: placement.mean_ms}
 SHOWN = 5
-CONFIRMED = 2  # placements that are run
+CONFIRMED = 2  # the number of best placements that are also simulated
 
 
 @click.command
@@ -48,30 +48,39 @@ def place(*, clients: str, voters: int, by: str, latency: str, among: str | None
     splitbrain place --clients eu-west-1,eu-central-1 --voters 5 --by mean
     """
     profile = _profile(latency)
-    asking, allowed = _regions(clients, profile), _regions(among, profile) if among else list(profile.regions)
+    client_regions, allowed = _regions(clients, profile), _regions(among, profile) if among else list(profile.regions)
     if voters > len(allowed):
         raise BadRequest(f"{voters} voters need {voters} regions, one each; to choose from: {', '.join(allowed)}")
-    found = sorted(placements(allowed, asking, voters, measured(profile)), key=BY[by])
-    runs = [] if no_run else [_simulated(one, asking, profile.name, store) for one in found[:CONFIRMED]]
+    ranked = sorted(placements(allowed, client_regions, voters, measured(profile)), key=BY[by])
+    runs = (
+        []
+        if no_run
+        else [_simulated(placement, client_regions, profile.name, store) for placement in ranked[:CONFIRMED]]
+    )
     floor = None
-    if all(map(has_coordinates, (*asking, *allowed))):
-        floor = min(BY[by](one) for one in placements(allowed, asking, voters, fibre_floor))
-    together = min(in_one_region(allowed, asking, voters, measured(profile)), key=BY[by])
+    if all(map(has_coordinates, (*client_regions, *allowed))):
+        floor = min(BY[by](placement) for placement in placements(allowed, client_regions, voters, fibre_floor))
+    colocated = min(in_one_region(allowed, client_regions, voters, measured(profile)), key=BY[by])
     document = {
         "by": by,
         "latency": profile.name,
         "statistic": profile.statistic,
         "among": allowed,
-        "one_region": {"region": together.voters[0], "write_ms": BY[by](together)},
-        "bound_ms": BY[by](found[0]),
+        "one_region": {"region": colocated.voters[0], "write_ms": BY[by](colocated)},
+        "bound_ms": BY[by](ranked[0]),
         "fibre_floor_ms": floor,
         "placements": [
-            {"voters": one.voters, "commit_ms": one.commit_ms, "writes_ms": one.writes_ms, "worst_ms": one.worst_ms}
-            | {"mean_ms": one.mean_ms, "simulated_ms": runs[rank] if rank < len(runs) else None}
-            for rank, one in enumerate(found)
+            {
+                "voters": placement.voters,
+                "commit_ms": placement.commit_ms,
+                "writes_ms": placement.writes_ms,
+                "worst_ms": placement.worst_ms,
+            }
+            | {"mean_ms": placement.mean_ms, "simulated_ms": runs[rank] if rank < len(runs) else None}
+            for rank, placement in enumerate(ranked)
         ],
     }
-    return Answer(document, lambda out: _show(out, document, asking))
+    return Answer(document, lambda out: _show(out, document, client_regions))
 
 
 def _profile(name: str) -> Profile:
@@ -97,7 +106,7 @@ def _simulated(placement: Placement, clients: list[str], latency: str, store: Pa
 
     Each region without a voter gets a non-member server, because clients are placed only in regions with servers.
     """
-    import splitbrain  # here, so that --help does not need it
+    import splitbrain  # lazy, to keep --help fast
 
     voters, others = placement.voters, [region for region in clients if region not in placement.voters]
     run = splitbrain.run(
@@ -119,15 +128,17 @@ def _simulated(placement: Placement, clients: list[str], latency: str, store: Pa
 
 def _show(out: Console, document: dict[str, Any], clients: list[str]) -> None:
     table = plain_table("leader", "other voters", "commit ms", *(f"{client} ms" for client in clients), "simulated ms")
-    if not any(one["simulated_ms"] for one in document["placements"]):
+    if not any(placement["simulated_ms"] for placement in document["placements"]):
         table.columns.pop()
-    for one in document["placements"][:SHOWN]:
-        leader, *others = one["voters"]
-        simulated = one["simulated_ms"]
-        simulated_text = "" if simulated is None else ", ".join(_figure(simulated[client]) for client in clients)
-        writes = (_figure(one["writes_ms"][client]) for client in clients)
+    for placement in document["placements"][:SHOWN]:
+        leader, *others = placement["voters"]
+        simulated = placement["simulated_ms"]
+        simulated_text = "" if simulated is None else ", ".join(_ms_text(simulated[client]) for client in clients)
+        writes = (_ms_text(placement["writes_ms"][client]) for client in clients)
         table.add_row(
-            *(leader, ", ".join(others), _figure(one["commit_ms"]), *writes, simulated_text)[: len(table.columns)]
+            *(leader, ", ".join(others), _ms_text(placement["commit_ms"]), *writes, simulated_text)[
+                : len(table.columns)
+            ]
         )
     out.print(table)
     trips = f"the round trips of {document['latency']} ({document['statistic']})"
@@ -140,21 +151,21 @@ def _show(out: Console, document: dict[str, Any], clients: list[str]) -> None:
 
 
 def _conclusions(document: dict[str, Any]) -> Iterator[str]:
-    """The best times, each with the placements that it is the best of."""
+    """Sentences that give the best write latency for each class of placements."""
     word = "slowest client's" if document["by"] == "worst" else "mean"
     yield (
         f"With at most one voter per region, among {len(document['among'])}, the {word} write with Raft takes at best "
-        f"{_figure(document['bound_ms'])} ms over these round trips."
+        f"{_ms_text(document['bound_ms'])} ms over these round trips."
     )
     if document["fibre_floor_ms"] is not None:
-        yield f"Over straight fibres, the best such placement would take {_figure(document['fibre_floor_ms'])} ms."
+        yield f"Over straight fibres, the best such placement would take {_ms_text(document['fibre_floor_ms'])} ms."
     if len(document["placements"][0]["voters"]) > 1:
-        together = document["one_region"]
+        colocated = document["one_region"]
         yield (
-            f"With all voters in {together['region']} it takes {_figure(together['write_ms'])} ms, "
+            f"With all voters in {colocated['region']} it takes {_ms_text(colocated['write_ms'])} ms, "
             "but the group does not survive the loss of that region."
         )
 
 
-def _figure(value: float | None) -> str:
+def _ms_text(value: float | None) -> str:
     return "" if value is None else f"{value:,.1f}"

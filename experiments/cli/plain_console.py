@@ -15,16 +15,16 @@ class PlainConsole(Console):
     """Shows control characters as escapes, because texts may come from untrusted files."""
 
     def print(self, *objects: Any, **how: Any) -> None:
-        """See rich; a table that is wider than the terminal is not cut off."""
-        if any(isinstance(one, TextTable) for one in objects):
+        """Print without cropping a table that is wider than the terminal."""
+        if any(isinstance(item, TextTable) for item in objects):
             how = {"crop": False} | how
         super().print(*objects, **how)
 
     def render_str(self, text: str, **how: Any) -> Text:
-        """See rich: texts pass here before they are laid out, those of tables too."""
+        """Escape a text before layout. rich calls this for table cells too."""
         return super().render_str(printable(text), **how)
 
     def render(self, renderable: Any, options: Any = None) -> Iterator[Segment]:
-        """See rich: everything that is printed passes here, styled text included."""
+        """Escape the final segments, which covers styled text too."""
         for text, style, control in super().render(renderable, options):
             yield Segment(text if control else printable(text), style, control)

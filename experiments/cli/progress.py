@@ -25,7 +25,7 @@ LINE_EVERY_S = 5.0  # when the output is not a terminal
 
 
 def has_screen(console: Console, environment: Mapping[str, str] = os.environ) -> bool:
-    """Whether this is a terminal that can be drawn on, whose user has not asked for plain text."""
+    """Whether the console supports redrawing, and the user has not set NO_COLOR."""
     return console.is_terminal and not console.is_dumb_terminal and not environment.get("NO_COLOR")
 
 
@@ -45,7 +45,7 @@ class Watch:
         """
         Args:
             plans: the runs' plans, from which the live view takes the next fault.
-            screen: draw on the terminal, in place of printing lines.
+            screen: draw on the terminal, instead of printing lines.
             quiet: print nothing.
             endpoint: where Prometheus finds a run's metrics.
         """
@@ -57,9 +57,9 @@ class Watch:
         self._live = Live(console=console, auto_refresh=False, transient=True) if screen and not quiet else None
         self._view: tuple[int, LiveView] | None = None
         self._size = console.size
-        self._over: set[int] = set()  # indexes of the finished runs
+        self._finished: set[int] = set()  # indexes of the finished runs
         self._next_s = time.monotonic() + (0.0 if self._live else LINE_EVERY_S)
-        self._mark = (0, 0)  # time and operations where the present rate began
+        self._mark = (0, 0)  # time and operation count at the start of the current rate window
         self._rate = 0.0
 
     def __call__(self, place: int, progress: Progress) -> None:
@@ -78,19 +78,19 @@ class Watch:
         if not self._quiet:
             self._console.print(f"{self._titles[place]}  {line}", soft_wrap=True)
         self._mark, self._rate = (0, 0), 0.0
-        self._over.add(place)
+        self._finished.add(place)
         self._starting()
 
     def _starting(self) -> None:
         """Show which run comes next: on Ray it takes a while until it reports something itself."""
-        following = [title for place, title in enumerate(self._titles) if place not in self._over]
+        following = [title for index, title in enumerate(self._titles) if index not in self._finished]
         if self._live is not None and following:
             self._live.update(Text(f"{following[0]}  starting"), refresh=True)
 
-    def _draw(self, live: Live, place: int, progress: Progress) -> None:
-        if self._view is None or self._view[0] != place:
-            plan = self._plans[place] if self._plans else None
-            self._view = (place, LiveView(self._titles[place], plan))
+    def _draw(self, live: Live, index: int, progress: Progress) -> None:
+        if self._view is None or self._view[0] != index:
+            plan = self._plans[index] if self._plans else None
+            self._view = (index, LiveView(self._titles[index], plan))
         self._view[1].update(progress)
         began_s = time.monotonic()
         if began_s < self._next_s:
@@ -123,7 +123,7 @@ class Watch:
 
 
 def line_of(progress: Progress, rate: float) -> str:
-    """Progress in words."""
+    """Format progress as one line."""
     parts = [
         f"{progress.now_ns / SECOND:.1f} s of {progress.duration_ns / SECOND:g} s",
         f"{rate:,.0f} ops/s",

@@ -44,24 +44,26 @@ def prometheus(run: str, out: Path | None, step: str | None, store: Path) -> Ans
     step_ns = _step_ns(step)
     file_or_terminal(out)
     omissions = Omissions(lost_runs(stored, run))
-    known = [series(one, step_ns, omissions) for one in stored]
-    document: dict[str, Any] = {"runs": [one.origin.run for one in stored], **omissions.document()}
-    document["steps_ns"] = [one.step_ns for one in known]
+    all_series = [series(stored_run, step_ns, omissions) for stored_run in stored]
+    document: dict[str, Any] = {"runs": [stored_run.origin.run for stored_run in stored], **omissions.document()}
+    document["steps_ns"] = [run_series.step_ns for run_series in all_series]
     if out is None:
-        return Answer(document, lambda _: sys.stdout.writelines(openmetrics.lines(known)))
-    return _written(known, out, document)
+        return Answer(document, lambda _: sys.stdout.writelines(openmetrics.lines(all_series)))
+    return _written(all_series, out, document)
 
 
-def _written(known: list[openmetrics.Series], out: Path, document: dict[str, Any]) -> Answer:
-    samples = Samples(openmetrics.lines(known))
+def _written(all_series: list[openmetrics.Series], out: Path, document: dict[str, Any]) -> Answer:
+    samples = Samples(openmetrics.lines(all_series))
     write_lines(out, samples)
-    start_ns = min(one.start_ns for one in known)
-    end_ns = max(one.start_ns + one.times_ns[-1] for one in known)
+    start_ns = min(run_series.start_ns for run_series in all_series)
+    end_ns = max(run_series.start_ns + run_series.times_ns[-1] for run_series in all_series)
     safe_ns = end_ns + openmetrics.HEAD_NS
 
     def view(console: Console) -> None:
-        many = f"{len(known)} runs" if len(known) > 1 else "a run"
-        steps = " or ".join(f"{step_ns / 1e9:g} s" for step_ns in sorted({one.step_ns for one in known}))
+        many = f"{len(all_series)} runs" if len(all_series) > 1 else "a run"
+        steps = " or ".join(
+            f"{step_ns / 1e9:g} s" for step_ns in sorted({run_series.step_ns for run_series in all_series})
+        )
         console.print(f"{samples.count:,} samples of {many} in {out}, with a step of {steps}", soft_wrap=True)
         console.print(f"they range from {_utc(start_ns)} to {_utc(end_ns)} UTC: query Prometheus for that time")
         into = f"promtool tsdb create-blocks-from openmetrics {shlex.quote(str(out))} DATA_FOLDER"

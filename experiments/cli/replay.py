@@ -92,14 +92,14 @@ def replay_command(
     use_kept_code(target, store)
     flight = recorded_flight(target, store)
     plan = flight.plan if flight else plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
-    marks, looks = marks_in(target), (until, node, around, watch) != (None,) * 4
-    if (asked := Steer(fabric, steer, address)).is_asked:
-        return steered_again(plan, asked, looks=looks)
+    marks, inspects = marks_in(target), (until, node, around, watch) != (None,) * 4
+    if (steering := Steer(fabric, steer, address)).is_asked:
+        return steered_again(plan, steering, looks=inspects)
     if not flight and (reason := why_not_repeatable(plan)) is not None:
         warn(f"{reason}: this is another run of its plan, whose times, states and verdicts may differ")
-    elif marks is not None and not looks:
+    elif marks is not None and not inspects:
         return counterexample_again(marks, try_plan(plan))
-    if looks and not flight:
+    if inspects and not flight:
         _warn_of_other_fabric(target, fabric_of(target, store))
     topology = plan_actors.topology_of(plan)
     nodes = range(len(topology.regions)) if node is None else [node_of(node, topology)]
@@ -111,13 +111,13 @@ def replay_command(
     try:
         if flight:
             loop = FlightLoop(setup, around=at, watched=watched)
-            parted = fly_again(loop, flight, until_ns)
-            if parted is not None:
-                return parted
+            divergence = fly_again(loop, flight, until_ns)
+            if divergence is not None:
+                return divergence
         else:
             loop = ReplayLoop(setup, director, around=at, watched=watched)
             failed = _failure_in_replay(loop, director, until_ns)
-            if failed is not None and not looks:
+            if failed is not None and not inspects:
                 return Answer({"failed": failed, "events": loop.reel.count}, lambda _: None, NOT_OK)
     except UnknownAttribute as error:
         raise _unknown(error, watch or "", plan) from error
@@ -128,9 +128,9 @@ def replay_command(
     if until is None and node is None:
         if isinstance(loop, FlightLoop):
             return same_flight(loop)
-        return _same(loop, recorded_run(target, store))
+        return _compare_digests(loop, recorded_run(target, store))
     at_ns = loop.now_ns if until_ns is None else min(until_ns, loop.now_ns)
-    return _glimpses(loop, at_ns, nodes, whole=node is not None)
+    return _node_states(loop, at_ns, nodes, whole=node is not None)
 
 
 def _warn_of_other_fabric(target: str, fabric: str) -> None:
@@ -175,15 +175,15 @@ def _watched(given: str, topology: Topology) -> Watched:
 
 
 def _unknown(error: UnknownAttribute, watch: str, plan: Plan) -> BadRequest:
-    known = plan_actors.system_class(plan).volatile
-    return BadRequest(f"--watch {watch}: nothing is called {error}; {did_you_mean(str(error), known)}")
+    attributes = plan_actors.system_class(plan).volatile
+    return BadRequest(f"--watch {watch}: nothing is called {error}; {did_you_mean(str(error), attributes)}")
 
 
-def _same(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
-    """The digest of the replay, compared with that of the run, if a run is replayed."""
+def _compare_digests(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
+    """Compare the replay's digest with the recorded one, if the target is a stored run."""
     digest = loop.hexdigest()
     recorded = None if stored is None or stored.summary is None else stored.summary.digest
-    another = None if stored is None else _why_another(stored.plan)
+    another = None if stored is None else _why_not_same(stored.plan)
     same = None if recorded is None or another else digest == recorded
     result = {None: "there is no recorded digest to compare with", True: "the same run", False: f"not {recorded}"}[same]
     result = another or result
@@ -195,7 +195,7 @@ def _same(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
     return Answer(document, view, NOT_OK if same is False else OK)
 
 
-def _why_another(plan: Plan) -> str | None:
+def _why_not_same(plan: Plan) -> str | None:
     """Why the simulator does not repeat the run of a stored plan; None if it does."""
     if plan.fabric != SIMULATOR:
         remedy = "; one on Ray can be replayed if made with --set record=inputs" if plan.fabric == RAY else ""
@@ -207,11 +207,11 @@ def _why_another(plan: Plan) -> str | None:
 def _window(loop: Rerun, around: str) -> Answer:
     if loop.reel.moment is None:
         raise BadRequest(f"--around {around}: the run has only {loop.reel.count} events and ends before")
-    lines = [text(one, loop.setup.topology.name) for one in loop.reel.window]
+    lines = [text(event, loop.setup.topology.name) for event in loop.reel.window]
 
     def view(out: Console) -> None:
-        for one, line in zip(loop.reel.window, lines, strict=True):
-            out.print(f"{'>' if one.number == loop.reel.moment else ' '} {line}", soft_wrap=True)
+        for event, line in zip(loop.reel.window, lines, strict=True):
+            out.print(f"{'>' if event.number == loop.reel.moment else ' '} {line}", soft_wrap=True)
 
     return Answer({"moment": loop.reel.moment, "events": lines}, view)
 
@@ -228,83 +228,83 @@ def _changes(loop: Rerun, watch: str, watched: Watched) -> Answer:
     ]
 
     def view(out: Console) -> None:
-        for one, change in zip(loop.watch.changes, changes, strict=True):
-            old, new = (in_words(loop, watched.node, watched.attribute, value) for value in (one.old, one.new))
+        for raw, change in zip(loop.watch.changes, changes, strict=True):
+            old, new = (in_words(loop, watched.node, watched.attribute, value) for value in (raw.old, raw.new))
             out.print(f"{change['time_ms']:12.6f} ms  {old} -> {new}  by {change['by']}", soft_wrap=True)
         out.print(f"{counted(len(changes), 'change')} of {watch}")
 
     return Answer({"watch": watch, "changes": changes}, view)
 
 
-def _glimpses(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: bool) -> Answer:
-    seen = [glimpse(loop, node) for node in nodes]
+def _node_states(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: bool) -> Answer:
+    snapshots = [glimpse(loop, node) for node in nodes]
     states = [
-        {part: in_words(loop, node, part, value) for part, value in (one.state or {}).items()}
-        for node, one in zip(nodes, seen, strict=True)
+        {part: in_words(loop, node, part, value) for part, value in (snapshot.state or {}).items()}
+        for node, snapshot in zip(nodes, snapshots, strict=True)
     ]
 
     def view(out: Console) -> None:
         out.print(f"at {at_ns / 1e6:.6f} ms, after {loop.reel.count:,} events")
-        for one, state in zip(seen, states, strict=True):
-            for line in _in_full(one, state) if whole else [_in_a_line(one, state)]:
+        for snapshot, state in zip(snapshots, states, strict=True):
+            for line in _detail_lines(snapshot, state) if whole else [_summary_line(snapshot, state)]:
                 out.print(line, soft_wrap=True)
-        if any(one.state == {} for one in seen):
+        if any(snapshot.state == {} for snapshot in snapshots):
             out.print("a server shows the attributes that its class lists in `volatile`; see docs/own.md")
         if not whole:
-            out.print(f"zero, false and empty values are hidden; for a node's full state: --node {seen[0].node}")
+            out.print(f"zero, false and empty values are hidden; for a node's full state: --node {snapshots[0].node}")
 
     document = {
         "time_ms": at_ns / 1e6,
-        "nodes": {one.node: _with_texts_as_keys(msgspec.to_builtins(one)) for one in seen},
+        "nodes": {snapshot.node: _with_string_keys(msgspec.to_builtins(snapshot)) for snapshot in snapshots},
     }
     return Answer(document, view)
 
 
-def _with_texts_as_keys(value: Any) -> Any:
+def _with_string_keys(value: Any) -> Any:
     """Convert keys to strings for JSON; a node may use keys such as (client, process)."""
     if isinstance(value, dict):
-        return {key if isinstance(key, str) else str(key): _with_texts_as_keys(one) for key, one in value.items()}
-    return [_with_texts_as_keys(one) for one in value] if isinstance(value, list | tuple) else value
+        return {key if isinstance(key, str) else str(key): _with_string_keys(item) for key, item in value.items()}
+    return [_with_string_keys(item) for item in value] if isinstance(value, list | tuple) else value
 
 
-def _in_a_line(one: NodeSnapshot, state: dict[str, Any]) -> str:
+def _summary_line(snapshot: NodeSnapshot, state: dict[str, Any]) -> str:
     """A node in one line, with the scalar parts of its state that are not zero, false or empty."""
-    if not one.up:
-        return f"{one.node}  down, {_messages(one)}"
-    single = [name for name, value in (one.state or {}).items() if isinstance(value, int | str)]
-    short = {name: state[name] for name in single if state[name]}
+    if not snapshot.up:
+        return f"{snapshot.node}  down, {_messages(snapshot)}"
+    scalars = [name for name, value in (snapshot.state or {}).items() if isinstance(value, int | str)]
+    short = {name: state[name] for name in scalars if state[name]}
     words = [name if value is True else f"{name} {value}" for name, value in short.items()]
-    shown = ", ".join([*(["paused"] if one.paused else []), *words])  # a service with flows has no state to show
-    return f"{one.node}  {shown}{'; ' if shown else ''}{_messages(one)}"
+    shown = ", ".join([*(["paused"] if snapshot.paused else []), *words])  # a service with flows has no state to show
+    return f"{snapshot.node}  {shown}{'; ' if shown else ''}{_messages(snapshot)}"
 
 
-def _messages(one: NodeSnapshot) -> str:
-    return f"{counted(len(one.coming), 'message')} in flight to it"
+def _messages(snapshot: NodeSnapshot) -> str:
+    return f"{counted(len(snapshot.coming), 'message')} in flight to it"
 
 
 def _short(text: str) -> str:
-    """A long text, such as a whole log, without its middle."""
+    """Shorten a long text, such as a whole log, in the middle."""
     return text if len(text) <= LONG else f"{text[: LONG // 2]} ... {text[-LONG // 2 :]}  (all of it: --json)"
 
 
-def _in_full(one: NodeSnapshot, state: dict[str, Any]) -> list[str]:
+def _detail_lines(snapshot: NodeSnapshot, state: dict[str, Any]) -> list[str]:
     """A node's full state, as lines."""
-    known = [f"  {name}: {_short(str(value))}" for name, value in state.items()]
-    timers = [f"  {name} at {due_ns / 1e6:.6f} ms" for name, due_ns in one.timers.items()]
-    disk = [f"  {name}: {value}" for name, value in one.disk.items()]
+    attributes = [f"  {name}: {_short(str(value))}" for name, value in state.items()]
+    timers = [f"  {name} at {due_ns / 1e6:.6f} ms" for name, due_ns in snapshot.timers.items()]
+    disk = [f"  {name}: {value}" for name, value in snapshot.disk.items()]
     up = (
-        f"{one.node}, incarnation {one.incarnation}{', paused' if one.paused else ''}"
-        if one.up
-        else f"{one.node}, down"
+        f"{snapshot.node}, incarnation {snapshot.incarnation}{', paused' if snapshot.paused else ''}"
+        if snapshot.up
+        else f"{snapshot.node}, down"
     )
     parts = [
-        ("state", known),
+        ("state", attributes),
         ("timers", timers),
         ("disk", disk),
-        ("waiting", one.waiting),
-        ("in flight to it", one.coming),
+        ("waiting", snapshot.waiting),
+        ("in flight to it", snapshot.coming),
     ]
     lines = [up]
-    for title, entries in [*parts, ("last events", one.last)]:
+    for title, entries in [*parts, ("last events", snapshot.last)]:
         lines += [f"{title}:", *(f"  {entry.strip()}" for entry in entries or ["nothing"])]
     return lines

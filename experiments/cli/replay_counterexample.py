@@ -1,4 +1,4 @@
-"""The answer of `replay` about a counterexample: whether it still fails, and whether it is the run that was found."""
+"""`splitbrain replay` of a counterexample: whether it still fails, and whether the digest is the same."""
 
 from pathlib import Path
 
@@ -10,7 +10,7 @@ from splitbrain.experiments.run.trial import Trial
 
 
 def marks_in(target: str) -> Marks | None:
-    """The marks that identify the run in which a counterexample was found; None for other targets."""
+    """The digest, violation and version recorded in a counterexample file; None for other targets."""
     path = Path(target)
     return marks_of(path.read_text(errors="replace")) if path.is_file() and path.suffix != ".json" else None
 

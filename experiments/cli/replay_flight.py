@@ -1,4 +1,4 @@
-"""`splitbrain replay` of a run on Ray whose inputs were recorded: the real run, repeated in the pure core."""
+"""`splitbrain replay` of a Ray run with recorded inputs: feed them to the same handlers, and compare the outputs."""
 
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -69,7 +69,7 @@ def fly_again(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer 
     try:
         loop.run(merged(flight.files, _kills(flight)), until_ns)
     except Parted as parted:
-        return _parted(loop, parted)
+        return _divergence_answer(loop, parted)
     except DamagedFlight as error:
         raise DamagedRun(flight.folder / FOLDER, str(error)) from error
     except (msgspec.MsgspecError, KeyError) as error:
@@ -83,16 +83,24 @@ def _kills(flight: Flight) -> list[tuple[int, NodeId]]:
     return [(e.time_ns, e.node) for e in events if isinstance(e.event, NodeStopped) and e.event.killed_process]
 
 
-def _parted(loop: FlightLoop, parted: Parted) -> Answer:
-    found, name = parted.difference, loop.setup.topology.name
-    document = {"same": False, "node": name(found.node), "time_ms": found.time_ns / 1e6, "given": found.given}
-    document |= {"what": found.what, "expected": found.expected, "got": found.got}
+def _divergence_answer(loop: FlightLoop, divergence: Parted) -> Answer:
+    difference, name = divergence.difference, loop.setup.topology.name
+    document = {
+        "same": False,
+        "node": name(difference.node),
+        "time_ms": difference.time_ns / 1e6,
+        "given": difference.given,
+    }
+    document |= {"what": difference.what, "expected": difference.expected, "got": difference.got}
 
     def view(out: Console) -> None:
-        out.print(f"not the run that was recorded: {name(found.node)} at {found.time_ns / 1e6:.6f} ms", soft_wrap=True)
-        out.print(f"given     {found.given}", soft_wrap=True)
-        out.print(f"expected  {_shown(found.expected)} {found.what}", soft_wrap=True)
-        out.print(f"got       {_shown(found.got)}", soft_wrap=True)
+        out.print(
+            f"not the run that was recorded: {name(difference.node)} at {difference.time_ns / 1e6:.6f} ms",
+            soft_wrap=True,
+        )
+        out.print(f"given     {difference.given}", soft_wrap=True)
+        out.print(f"expected  {_shown(difference.expected)} {difference.what}", soft_wrap=True)
+        out.print(f"got       {_shown(difference.got)}", soft_wrap=True)
 
     return Answer(document, view, NOT_OK)
 

@@ -13,7 +13,7 @@ from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
 from splitbrain.experiments.counterexample.steer import Steering, run_steered
 from splitbrain.experiments.plan import Plan
 
-SHOWN = 5  # turns that could not be kept
+SHOWN = 5  # out-of-order steps that are listed
 
 
 class Steer(msgspec.Struct, frozen=True):
@@ -60,8 +60,8 @@ def answer(plan: Plan, steering: Steering) -> Answer:
     """Whether the order could be kept on real sockets, and the verdicts on the run."""
     lines = [f"{name} is violated: {reason}" for name, reason in sorted(steering.violated.items())]
     if not lines:
-        asked = ", ".join((*plan.check, *plan.expect)) or "nothing was asked"
-        lines.append(f"nothing is violated on the Ray fabric ({asked})")
+        checks = ", ".join((*plan.check, *plan.expect)) or "nothing was asked"
+        lines.append(f"nothing is violated on the Ray fabric ({checks})")
     if steering.failed:
         lines.append(f"on the simulator a node's code fails, and the order ends just before that: {steering.failed}")
     lines.append(

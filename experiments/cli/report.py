@@ -35,7 +35,7 @@ from splitbrain.experiments.store.lost import lacks_others, lost_runs
 from splitbrain.experiments.store.own_code import kept_code
 
 REPORT = "report.html"
-NAME_LENGTH = 60  # of a comparison's file name, at most
+NAME_LENGTH = 60  # the maximum length of a comparison's file name
 LINKED = 50  # the most runs of a group that also get their own page; each takes about 0.1 s
 
 
@@ -57,10 +57,10 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
     splitbrain report @last-group -o group.html
     splitbrain report @last-group~1 @last-group
     """
-    found = [find_runs(store, name) for name in names]
-    sides = [_side(runs, name) for name, runs in zip(names, found, strict=True)]
-    lost = [line for name, runs in zip(names, found, strict=True) for line in lost_runs(runs, name)]
-    path = (_place(sides, store) if out is None else out).absolute()
+    runs_by_name = [find_runs(store, name) for name in names]
+    sides = [_side(runs, name) for name, runs in zip(names, runs_by_name, strict=True)]
+    lost = [line for name, runs in zip(names, runs_by_name, strict=True) for line in lost_runs(runs, name)]
+    path = (_default_path(sides, store) if out is None else out).absolute()
     with writing(path):
         page = _comparison(sides, names, lost) if len(sides) > 1 else _page(sides[0], path)
         html = page.html().encode()
@@ -81,7 +81,7 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
 
 
 def _side(runs: Sequence[StoredRun], name: str) -> Runs:
-    """Runs named by their run or group id, which unlike @last does not change with later runs."""
+    """Label runs with their run or group id, which unlike @last does not change with later runs."""
     origin = runs[0].origin
     return Runs(origin.run if len(runs) == 1 and not lacks_others(runs[0], name) else origin.group, runs)
 
@@ -90,7 +90,7 @@ def _is_group(side: Runs) -> bool:
     return side.name == side.runs[0].origin.group
 
 
-def _place(sides: Sequence[Runs], store: Path) -> Path:
+def _default_path(sides: Sequence[Runs], store: Path) -> Path:
     """The default path of a page."""
     first = sides[0]
     if len(sides) > 1:
@@ -100,7 +100,7 @@ def _place(sides: Sequence[Runs], store: Path) -> Path:
 
 
 def _comparison(sides: Sequence[Runs], names: Sequence[str], lost: Sequence[str]) -> Page:
-    """The page of a comparison. A tag or an experiment keeps its name, which says more than an id."""
+    """The page of a comparison. A tag or an experiment keeps its name, which is more informative than an id."""
     named = [side if name[0] == "@" else Runs(name, side.runs) for side, name in zip(sides, names, strict=True)]
     command = {"The same in a terminal": shlex.join(["splitbrain", "compare", *(side.name for side in named)])}
     return comparison_page(compare_sides(named).with_lost(lost), command)
@@ -148,10 +148,10 @@ def _commands(stored: StoredRun) -> Commands:
         shown["Look into its nodes at a moment"] = shlex.join(["splitbrain", "replay", folder, "--until", middle])
         if plan.chaos:
             shown["Show what each fault caused"] = shlex.join(["splitbrain", "why", folder])
-    return Commands(shown, _recording(stored, folder))
+    return Commands(shown, _recording_command(stored, folder))
 
 
-def _stands_alone(experiment: Path) -> bool:
+def _is_self_contained(experiment: Path) -> bool:
     """Whether an experiment file can be run from a run's folder; files that it refers to may be missing there.
 
     It is not validated, since that would execute the Python files that it names.
@@ -167,11 +167,11 @@ def _stands_alone(experiment: Path) -> bool:
     )
 
 
-def _recording(stored: StoredRun, folder: str) -> str | None:
+def _recording_command(stored: StoredRun, folder: str) -> str | None:
     """The command that runs the experiment again with this run's seed and variant and records its messages."""
     plan = stored.plan
     experiment = stored.path / EXPERIMENT
-    if not experiment.is_file() or not _stands_alone(experiment):
+    if not experiment.is_file() or not _is_self_contained(experiment):
         return None
     words = ["splitbrain", "run", f"{folder}/{EXPERIMENT}", "--fabric", plan.fabric, "--seed", str(plan.seed)]
     words += ["--repeat", "1", *(("--variant", plan.variant) if plan.variant else ())]

@@ -33,23 +33,23 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
     splitbrain rm @last
     splitbrain rm g1a2b3c4 --yes
     """
-    found = {path: run for name in names for path, run in find_entries(store, name).items()}
-    running = [run.folder for run in found.values() if run.state == "running"]
+    by_path = {path: run for name in names for path, run in find_entries(store, name).items()}
+    running = [run.folder for run in by_path.values() if run.state == "running"]
     if running:
         raise BadRequest(f"{', '.join(running)}: in progress, so nothing is removed; end it first")
-    ids = [run.run or run.folder for run in found.values()]
-    size = size_text(sum(map(size_bytes, found)))
-    what = f"{counted(len(found), 'run')}, {size}"
+    ids = [run.run or run.folder for run in by_path.values()]
+    size = size_text(sum(map(size_bytes, by_path)))
+    summary = f"{counted(len(by_path), 'run')}, {size}"
     if not dry_run and not yes:
-        _ask(list(found.values()), what)
+        _confirm(list(by_path.values()), summary)
     if not dry_run:
-        for path in found:
+        for path in by_path:
             remove(path)
 
     def view(out: Console) -> None:
-        for run in found.values():
+        for run in by_path.values():
             out.print(described(run), soft_wrap=True)
-        out.print(f"{'would remove' if dry_run else 'removed'} {what}", soft_wrap=True)
+        out.print(f"{'would remove' if dry_run else 'removed'} {summary}", soft_wrap=True)
 
     return Answer(
         {
@@ -62,18 +62,18 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
 
 
 def described(run: Entry | StoredRun) -> str:
-    """A run in a line."""
+    """A one-line description of a run."""
     row = run if isinstance(run, Entry) else entry_of(str(run.path))
     tags = f"tags: {' '.join(row.tags)}" if row.tags else ""
     return "  ".join(filter(None, (row.folder, row.variant, run.state, tags)))
 
 
-def _ask(runs: Sequence[Entry], what: str) -> None:
+def _confirm(runs: Sequence[Entry], summary: str) -> None:
     """Ask the user to confirm. Raises BadRequest if standard input is not a terminal, Abort on a no."""
     if not sys.stdin.isatty():
-        raise BadRequest(f"this would remove {what}; add --yes to do so, or --dry-run to see which")
+        raise BadRequest(f"this would remove {summary}; add --yes to do so, or --dry-run to see which")
     for run in runs[:SHOWN]:
         click.echo(described(run), err=True)
     if len(runs) > SHOWN:
         click.echo(f"and {len(runs) - SHOWN} more", err=True)
-    click.confirm(f"remove {what}?", abort=True, err=True)
+    click.confirm(f"remove {summary}?", abort=True, err=True)

@@ -72,24 +72,24 @@ def run(
     splitbrain run @last --json
     """
     use_kept_code(file, store)
-    wanted = plans_of(file, store, Changes(**changes))
-    if twice and any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in wanted.plans):
+    request = plans_of(file, store, Changes(**changes))
+    if twice and any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in request.plans):
         raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
-    if twice and (reason := next(filter(None, map(why_not_repeatable, wanted.plans)), None)):
+    if twice and (reason := next(filter(None, map(why_not_repeatable, request.plans)), None)):
         raise BadRequest(f"--twice compares runs bit for bit, but {reason}; leave it out")
-    if metrics_port is not None and not all(FABRIC_TABLE[plan.fabric].is_real_time for plan in wanted.plans):
+    if metrics_port is not None and not all(FABRIC_TABLE[plan.fabric].is_real_time for plan in request.plans):
         raise BadRequest(
             "--metrics-port serves runs on Ray, which run in real time; a simulated run is over before it is "
             "scraped: `splitbrain prometheus RUN` writes its metrics for a backfill"
         )
     for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
-    for warning in () if quiet else wanted.warnings:
+    for warning in () if quiet else request.warnings:
         click.echo(f"{text(warning)} (warning)", err=True)
     group = new_group()
-    finished = run_all(wanted, store, group=group, address=address, quiet=quiet, metrics_port=metrics_port)
-    answered = answer(finished, group, total=len(wanted.plans))
-    return and_twice(answered, wanted.plans) if twice and answered.code in (OK, NOT_OK) else answered
+    finished = run_all(request, store, group=group, address=address, quiet=quiet, metrics_port=metrics_port)
+    result = answer(finished, group, total=len(request.plans))
+    return and_twice(result, request.plans) if twice and result.code in (OK, NOT_OK) else result
 
 
 def run_all(
@@ -101,7 +101,7 @@ def run_all(
     quiet: bool = False,
     metrics_port: int | None = None,
 ) -> list[Finished]:
-    """Run plan after plan, up to the first whose fabric fails or that is interrupted.
+    """Run the plans in order, stopping after the first that is interrupted or whose fabric fails.
 
     Args:
         quiet: print no progress.
@@ -118,14 +118,14 @@ def run_all(
     )
     finished: dict[int, Finished] = {}
     with _endpoint(metrics_port) as endpoint, _watch(wanted.plans, quiet, endpoint) as watch, _interruptible():
-        for place, done in run_batch(batch, unwatched if isinstance(watch, _NoWatch) else watch):
+        for index, done in run_batch(batch, unwatched if isinstance(watch, _NoWatch) else watch):
             if isinstance(done, InvalidFile):
                 raise done
             if isinstance(done, Exception):
-                raise FabricError(f"run {place + 1} of {len(wanted.plans)} was lost: {done}")
-            finished[place] = done
-            watch.say(place, _outcome(done))
-    return [finished[place] for place in sorted(finished)]
+                raise FabricError(f"run {index + 1} of {len(wanted.plans)} was lost: {done}")
+            finished[index] = done
+            watch.say(index, _outcome(done))
+    return [finished[index] for index in sorted(finished)]
 
 
 class _NoWatch(contextlib.nullcontext[Any]):
@@ -142,7 +142,7 @@ def _watch(plans: Sequence[Plan], quiet: bool, endpoint: "Endpoint | None") -> "
     """The progress display: live on a terminal, else lines."""
     if quiet and endpoint is None:
         return _NoWatch()
-    from splitbrain.experiments.cli.progress import Watch, has_screen  # here, as below: a quiet run shows nothing
+    from splitbrain.experiments.cli.progress import Watch, has_screen  # lazy: a quiet run does not need it
 
     titles = [_title(plan, number, len(plans)) for number, plan in enumerate(plans, start=1)]
     errors = console(sys.stderr)
@@ -152,11 +152,11 @@ def _watch(plans: Sequence[Plan], quiet: bool, endpoint: "Endpoint | None") -> "
 
 @contextlib.contextmanager
 def _endpoint(port: int | None) -> "Iterator[Endpoint | None]":
-    """An endpoint for Prometheus whose address is printed, if one is wanted."""
+    """Serve metrics for Prometheus and print the address; yield None if no port is given."""
     if port is None:
         yield None
         return
-    from splitbrain.experiments.exporters.scrape import Endpoint  # here: few runs serve their metrics
+    from splitbrain.experiments.exporters.scrape import Endpoint  # lazy: few runs serve their metrics
 
     with Endpoint(port) as endpoint:
         click.echo(f"metrics: {endpoint.url}", err=True)
@@ -170,15 +170,15 @@ def _interruptible() -> contextlib.AbstractContextManager[None]:
 
 def answer(finished: list[Finished], group: str, *, total: int) -> Answer:
     """The answer about the runs of one command."""
-    whole = len(finished) == total and not any(map(is_last_word, finished))
-    together = judged_together(finished, whole=whole)
-    document = group_document(finished, group, together)
-    code = OK if together.ok else NOT_OK
+    is_complete = len(finished) == total and not any(map(is_last_word, finished))
+    judgement = judged_together(finished, whole=is_complete)
+    document = group_document(finished, group, judgement)
+    code = OK if judgement.ok else NOT_OK
     failed = [done.summary.failed for done in finished if done.summary.failed is not None]
     if failed:
         click.echo(f"the fabric failed: {failed[0]}", err=True)
         document["error"], code = failed[0], FABRIC_FAILED
-    elif not whole:
+    elif not is_complete:
         document["error"], code = "interrupted", INTERRUPTED
 
     def view(out: "Console") -> None:
@@ -186,11 +186,11 @@ def answer(finished: list[Finished], group: str, *, total: int) -> Answer:
         from splitbrain.experiments.cli.run_view import print_claims, run_view
 
         if total > 1:
-            print_group(out, finished, group, together, total=total)
+            print_group(out, finished, group, judgement, total=total)
             return
         for done in finished:
             run_view(out, done.path, done.plan, done.summary)
-        print_claims(out, together.claims)
+        print_claims(out, judgement.claims)
 
     return Answer(document, view, code)
 

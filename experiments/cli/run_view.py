@@ -31,7 +31,7 @@ from splitbrain.experiments.store.summary import Effects
 
 GREEN, RED, YELLOW = "green", "red", "yellow"
 SHOWN_REASONS = 3
-USUALLY_MISSING = ("write_skews",)  # no run with appends or blind writes has it, so only `show` says why
+USUALLY_MISSING = ("write_skews",)  # missing in any run with appends or blind writes; only `show` explains it
 OPERATION_COLUMNS = {
     "ops": "operations",
     "ok": "ok",
@@ -50,7 +50,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
     """Print the results of a run.
 
     Args:
-        brief: False: leave the metrics without a value to the caller, who lists all of them.
+        brief: also note the first few metrics that have no value. Pass False if the caller lists them all.
     """
     out.print(_headline(plan, summary), soft_wrap=True)
     if summary.metrics:
@@ -69,7 +69,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
             out.print(remark, soft_wrap=True)
     out.print()
     print_staleness(out, {"": [summary.metrics]})
-    out.print(_in_short(summary), soft_wrap=True)
+    out.print(_statistics_line(summary), soft_wrap=True)
     for note in (*summary.notes, *(_missing_values(summary) if brief else ())):
         out.print(f"note: {note}", soft_wrap=True)
     if summary.verdicts or summary.expect:
@@ -82,7 +82,9 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
 
 def _missing_values(summary: Summary) -> list[str]:
     """The first reasons why metrics have no value."""
-    unusual = {name: why for name, why in summary.no_value.items() if name.partition("[")[0] not in USUALLY_MISSING}
+    unusual = {
+        name: reason for name, reason in summary.no_value.items() if name.partition("[")[0] not in USUALLY_MISSING
+    }
     lines = caveats.of_missing_values(unusual)
     if len(lines) <= SHOWN_REASONS:
         return lines
@@ -120,7 +122,7 @@ def print_broken(
 
 
 def replay_of(path: Path, *, fabric: str = SIMULATOR, repeats: bool = True) -> str:
-    """The command that runs a plan again: a replay if both it and its fabric repeat, else a new run."""
+    """The command that runs a plan again: a replay if system and fabric are repeatable, otherwise a new run."""
     command = f"splitbrain run {shlex.quote(near(path / 'plan.json'))}"
     if repeats and FABRIC_TABLE[fabric].is_repeatable:
         return f"replay: {command}"
@@ -149,7 +151,7 @@ def print_models(out: Console, systems: Mapping[str, Sequence[Mapping[str, Verdi
     if rows:
         table = plain_table("model", *systems)
         for model, outcomes in rows:
-            table.add_row(model, *({True: "kept", False: "ruled out", None: "open"}[one] for one in outcomes))
+            table.add_row(model, *({True: "kept", False: "ruled out", None: "open"}[outcome] for outcome in outcomes))
         out.print(table)
         out.print()
 
@@ -171,13 +173,13 @@ def operations_table(plan: Plan, metrics: Mapping[str, float]) -> Table:
 
 
 def faults_table(effects: Effects) -> Table:
-    """Each fault that was injected, and how long it took until operations went well again and stayed so."""
+    """A table of the injected faults, with the time until operations succeeded again for good."""
     table = plain_table("fault", "hit", "at", "for", "recovery", "messages hit", "unanswered", right=2)
-    for one in effects.faults:
-        lasted = "open" if one.healed_ns is None else seconds(one.healed_ns - one.injected_ns)
-        figures = (lasted, recovery_text(one), f"{one.messages:,}", f"{one.operations:,}")
-        hit = with_ranges(plain_detail(one.fault, one.detail))
-        table.add_row(one.fault, hit, seconds(one.injected_ns), *figures)
+    for fault in effects.faults:
+        lasted = "open" if fault.healed_ns is None else seconds(fault.healed_ns - fault.injected_ns)
+        cells = (lasted, recovery_text(fault), f"{fault.messages:,}", f"{fault.operations:,}")
+        hit = with_ranges(plain_detail(fault.fault, fault.detail))
+        table.add_row(fault.fault, hit, seconds(fault.injected_ns), *cells)
     if effects.injected > len(effects.faults):
         table.add_row("...", f"and {effects.injected - len(effects.faults)} more", *[""] * 5)
     return table
@@ -220,8 +222,8 @@ def _headline(plan: Plan, summary: Summary) -> Text:
     return line
 
 
-def _in_short(summary: Summary) -> str:
-    """The run's overall figures in one line."""
+def _statistics_line(summary: Summary) -> str:
+    """The run's overall statistics in one line."""
     parts = []
     if "throughput_ops_s" in summary.metrics:
         parts.append(f"{summary.metrics['throughput_ops_s']:,.1f} ops/s")
@@ -239,11 +241,11 @@ def cell(metric: str, value: float | None) -> str:
     """A metric's value in a table: a count as it is, a share in percent, a time with a decimal."""
     if value is None:
         return ""
-    known = METRICS.get(metric.partition("[")[0])
-    unit = known.unit if known is not None else "count"
+    definition = METRICS.get(metric.partition("[")[0])
+    unit = definition.unit if definition is not None else "count"
     if unit == "share":
         return f"{value:.2%}"
     if value == int(value) and (unit == "count" or value == 0):
         return f"{int(value):,}"
-    fine = unit == "count" and abs(value) < 1  # a mean of counts may lie below one
-    return f"{value:,.{4 if fine else 1}f}"
+    is_fraction = unit == "count" and abs(value) < 1  # a mean of counts may lie below one
+    return f"{value:,.{4 if is_fraction else 1}f}"

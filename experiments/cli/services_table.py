@@ -23,7 +23,7 @@ COLUMNS = {
 
 
 def services_table(plan: Plan, metrics: Mapping[str, float], cell: Callable[[str, float | None], str]) -> Table | None:
-    """Requests from clients and other services, after warm-up; None where there is one system alone."""
+    """A table of requests from clients and other services, after warm-up; None for a single system."""
     if len(plan.parts) < 2:
         return None
     labels, columns = by_service(plan, metrics, COLUMNS)

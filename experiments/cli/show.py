@@ -39,7 +39,7 @@ def show(run: str, *, labels: bool, store: Path) -> Answer:
     group = find_runs(store, run)
     if len(group) == 1 and not lacks_others(group[0], run):
         return _run(group[0], labels=labels)
-    from splitbrain.experiments.cli.show_group import show_group  # it judges them together, which one run does not need
+    from splitbrain.experiments.cli.show_group import show_group  # lazy: a single run does not need it
 
     return show_group(run, group)
 
@@ -74,7 +74,7 @@ def _effects(stored: StoredRun) -> Effects | None:
     """Compute the effects of a run's faults from its recording; earlier releases did not store them in the summary."""
     if not stored.plan.chaos and FlowFailed not in event_types(stored.plan):
         return None
-    from splitbrain.experiments.run.effects import effects_of  # here: few runs are so old
+    from splitbrain.experiments.run.effects import effects_of  # lazy: only old runs need it
     from splitbrain.experiments.store import load_recording
 
     try:
@@ -88,12 +88,12 @@ def _effects(stored: StoredRun) -> Effects | None:
 
 def document(stored: StoredRun) -> dict[str, Any]:
     """A run as JSON: everything that is known without reading its recording."""
-    found = _row(stored)
+    fields = _row(stored)
     if stored.summary is not None:
-        found |= stored.summary.contract()
-        found |= {name: getattr(stored.summary, name) for name in ("interrupted", "failed", "notes")}
-    found |= {"plan": msgspec.to_builtins(stored.plan), "origin": msgspec.to_builtins(stored.origin)}
-    return found
+        fields |= stored.summary.contract()
+        fields |= {name: getattr(stored.summary, name) for name in ("interrupted", "failed", "notes")}
+    fields |= {"plan": msgspec.to_builtins(stored.plan), "origin": msgspec.to_builtins(stored.origin)}
+    return fields
 
 
 def _row(stored: StoredRun) -> dict[str, Any]:

@@ -22,15 +22,15 @@ def show_group(name: str, runs: Sequence[StoredRun]) -> Answer:
     ]
     groups = {run.origin.group for run in runs}
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
-    whole = not lost and all(run.state == "complete" for run in runs)
-    together = judged_together(done, whole=whole)
+    is_complete = not lost and all(run.state == "complete" for run in runs)
+    judgement = judged_together(done, whole=is_complete)
 
     def view(out: Console) -> None:
         for run in runs:
             if run.summary is None:
                 out.print(f"run {run.origin.run} is {run.state}; it has not been judged")
-        print_group(out, done, name, together, total=len(runs))
+        print_group(out, done, name, judgement, total=len(runs))
         for line in lost:
             out.print(f"lost: {line}", soft_wrap=True)
 
-    return Answer(group_document(done, name, together) | {"lost": lost}, view)
+    return Answer(group_document(done, name, judgement) | {"lost": lost}, view)

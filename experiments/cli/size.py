@@ -43,33 +43,35 @@ def size(file: Path, sets: tuple[str, ...], prices: str | None, store: Path) -> 
     splitbrain size cross-region-replication
     splitbrain size cross-region-replication --set writes=5000/s --set round_trip=150ms
     """
-    sizing = sizing_of(file, store, dict(map(_assigned, sets)), prices)
-    code = NOT_OK if sizing.lost or any(one.is_confirmed is False for one in sizing.held) else OK
+    sizing = sizing_of(file, store, dict(map(_parse_assignment, sets)), prices)
+    code = NOT_OK if sizing.lost or any(check.is_confirmed is False for check in sizing.held) else OK
     return Answer(_document(sizing, ok=code == OK), lambda out: _show(out, sizing, file), code)
 
 
-def _assigned(text: str) -> tuple[str, str]:
-    name, equals, figure = text.partition("=")
+def _parse_assignment(text: str) -> tuple[str, str]:
+    name, equals, value = text.partition("=")
     if not equals or not name:
         raise BadRequest(f"--set {text}: write it as name=figure, such as writes=5000/s")
-    return name.strip(), figure
+    return name.strip(), value
 
 
 def _show(out: Console, sizing: Sizing, file: Path) -> None:
     out.print(Text(sizing.experiment, style="bold"))
     prices = {} if sizing.prices is None else sizing.prices.prices
-    given = {name: figure for name, figure in sizing.given.items() if name not in prices}
+    given = {name: value for name, value in sizing.given.items() if name not in prices}
     if given:
         out.print(f"given: {_listed(given)}", soft_wrap=True)
     if sizing.prices is not None:
         out.print(f"prices: {_listed({name: sizing.given[name] for name in prices})}", soft_wrap=True)
         out.print(f"  {sizing.prices.about}, {sizing.prices.date}, from {sizing.prices.source}", soft_wrap=True)
     out.print()
-    says = any(one.written.says or one.written.because for one in sizing.sums)
+    has_claims = any(item.written.says or item.written.because for item in sizing.sums)
     heading = "a text says, for the file's figures" if sizing.replaced else "a text says"
-    table = plain_table("", "comes to", "which is", *((heading,) if says else ()))
-    for one in sizing.sums:
-        table.add_row(one.name, text_of(one.figure), one.written.sum, *((_claimed_text(one),) if says else ()))
+    table = plain_table("", "comes to", "which is", *((heading,) if has_claims else ()))
+    for item in sizing.sums:
+        table.add_row(
+            item.name, text_of(item.figure), item.written.sum, *((_claimed_text(item),) if has_claims else ())
+        )
     out.print(table)
     if sizing.held:
         out.print()
@@ -79,14 +81,14 @@ def _show(out: Console, sizing: Sizing, file: Path) -> None:
 def _show_run(out: Console, sizing: Sizing, file: Path) -> None:
     """Print the sums' predictions for the scaled-down run, and its measurements."""
     if sizing.run:
-        smaller = (f"{name} {text_of(figure)}{_times(sizing, name)}" for name, figure in sizing.run.items())
+        smaller = (f"{name} {text_of(value)}{_scale_text(sizing, name)}" for name, value in sizing.run.items())
         out.print(f"scaled down from the file's figures for a run: {', '.join(smaller)}", soft_wrap=True)
     if sizing.replaced:
         out.print(f"the run does not check your figures: {', '.join(sizing.replaced)}", soft_wrap=True)
     for line in sizing.outdated:
         out.print(f"ignored, because it ran an earlier version of the file: {line}", soft_wrap=True)
     if not sizing.runs:
-        names = ", ".join(one.name for one in sizing.held)
+        names = ", ".join(check.name for check in sizing.held)
         run = sizing.experiment if file.parent == CATALOG else shlex.quote(near(file))
         out.print(f"not run yet as the file is now; that would check {names}: splitbrain run {run}", soft_wrap=True)
         return
@@ -96,70 +98,70 @@ def _show_run(out: Console, sizing: Sizing, file: Path) -> None:
     )
     out.print(f"measured by group {groups} on {sizing.runs[0].plan.fabric}{version}:", soft_wrap=True)
     table = plain_table("", "expected", "measured", "")
-    for one in sizing.held:
-        found = "no value" if one.measured is None else text_of(one.measured)
-        table.add_row(one.name, text_of(one.expected), found, _verdict(one))
+    for check in sizing.held:
+        measured = "no value" if check.measured is None else text_of(check.measured)
+        table.add_row(check.name, text_of(check.expected), measured, _verdict(check))
     out.print(table)
     for line in sizing.lost:
         out.print(f"lost: {line}", soft_wrap=True)
 
 
-def _times(sizing: Sizing, name: str) -> str:
-    """By how much a figure of the run is smaller than the file's."""
+def _scale_text(sizing: Sizing, name: str) -> str:
+    """The scale of an input in the scaled-down run relative to the file, such as " (1:100)"."""
     scale = sizing.scale.get(name, 0.0)
     if scale <= 0:
         return ""
     return f" (1:{number_text(scale)})" if scale >= 1 else f" ({number_text(1 / scale)}:1)"
 
 
-def _verdict(one: MeasuredSum) -> Text:
-    if one.measured is None:
+def _verdict(check: MeasuredSum) -> Text:
+    if check.measured is None:
         return Text("not measured", style=YELLOW)
-    off = f", {(one.measured / one.expected).m_as('') - 1:+.1%}" if one.expected else ""
-    off += f" at worst ({one.matrix})" if one.matrix else ""
-    if one.is_confirmed:
-        return Text(f"confirmed{off}", style=GREEN)
-    # Beside `says`, the reason is about the text, and not about the run.
-    because = f": {one.written.because}" if one.written.because and one.written.says is None else ""
-    return Text(f"NOT confirmed{off}{because}", style=RED)
+    deviation = f", {(check.measured / check.expected).m_as('') - 1:+.1%}" if check.expected else ""
+    deviation += f" at worst ({check.matrix})" if check.matrix else ""
+    if check.is_confirmed:
+        return Text(f"confirmed{deviation}", style=GREEN)
+    # If `says` is given, `because` explains the source's value and not the run.
+    because = f": {check.written.because}" if check.written.because and check.written.says is None else ""
+    return Text(f"NOT confirmed{deviation}{because}", style=RED)
 
 
-def _claimed_text(one: Sum) -> str:
-    if one.written.says is None:
-        return one.written.because
-    return one.written.says if one.is_as_said else f"{one.written.says}: {one.written.because}"
+def _claimed_text(item: Sum) -> str:
+    if item.written.says is None:
+        return item.written.because
+    return item.written.says if item.is_as_said else f"{item.written.says}: {item.written.because}"
 
 
-def _listed(figures: Mapping[str, Quantity]) -> str:
-    return ", ".join(f"{name} {text_of(figure)}" for name, figure in figures.items())
+def _listed(quantities: Mapping[str, Quantity]) -> str:
+    return ", ".join(f"{name} {text_of(value)}" for name, value in quantities.items())
 
 
 def _document(sizing: Sizing, *, ok: bool) -> dict[str, Any]:
     return {
         "experiment": sizing.experiment,
-        "given": {name: _plain(figure) for name, figure in sizing.given.items()},
+        "given": {name: _plain(value) for name, value in sizing.given.items()},
         "replaced": list(sizing.replaced),
         "prices": None if sizing.prices is None else sizing.prices.model_dump(),
         "sums": {
-            one.name: _plain(one.figure)
+            item.name: _plain(item.figure)
             | {
-                "sum": one.written.sum,
-                "says": one.written.says,
-                "as_said": one.is_as_said,
-                "because": one.written.because,
+                "sum": item.written.sum,
+                "says": item.written.says,
+                "as_said": item.is_as_said,
+                "because": item.written.because,
             }
-            for one in sizing.sums
+            for item in sizing.sums
         },
         "run": {
-            "given": {name: _plain(figure) | {"scale": sizing.scale.get(name)} for name, figure in sizing.run.items()},
+            "given": {name: _plain(value) | {"scale": sizing.scale.get(name)} for name, value in sizing.run.items()},
             "sums": {
-                one.name: {
-                    "expected": _plain(one.expected),
-                    "measured": None if one.measured is None else _plain(one.measured),
-                    "confirmed": one.is_confirmed,
-                    "matrix": one.matrix or None,
+                item.name: {
+                    "expected": _plain(item.expected),
+                    "measured": None if item.measured is None else _plain(item.measured),
+                    "confirmed": item.is_confirmed,
+                    "matrix": item.matrix or None,
                 }
-                for one in sizing.held
+                for item in sizing.held
             },
             "runs": [run.origin.run for run in sizing.runs],
             "lost": list(sizing.lost),
@@ -170,6 +172,6 @@ def _document(sizing: Sizing, *, ok: bool) -> dict[str, Any]:
 
 
 def _plain(quantity: Quantity) -> dict[str, Any]:
-    """A figure in the base units s, B and a currency, and as people read it."""
+    """A quantity as JSON: in base units (s, B, currency), and as readable text."""
     base = quantity.to_base_units()
     return {"figure": float(f"{base.magnitude:.12g}"), "unit": unit_text(base), "text": text_of(quantity)}

@@ -76,13 +76,13 @@ def _non_finite(value: Any) -> int:
 
 def _row(columns: list[str], row: tuple[Any, ...]) -> dict[str, Any]:
     """A row as a mapping; a repeated column name gets the column's number appended."""
-    found: dict[str, Any] = {}
-    for place, (name, value) in enumerate(zip(columns, row, strict=True)):
+    by_column: dict[str, Any] = {}
+    for index, (name, value) in enumerate(zip(columns, row, strict=True)):
         key = name
-        while key in found:
-            key = f"{key}_{place + 1}"
-        found[key] = plain(value)
-    return found
+        while key in by_column:
+            key = f"{key}_{index + 1}"
+        by_column[key] = plain(value)
+    return by_column
 
 
 def plain(value: Any) -> Any:
@@ -130,7 +130,7 @@ def _tables() -> Answer:
             out.print(f'splitbrain sql "{example}"', soft_wrap=True)
 
     document = {
-        name: {"what": table.what, "columns": {column: one.kind for column, one in table.columns.items()}}
+        name: {"what": table.what, "columns": {column: definition.kind for column, definition in table.columns.items()}}
         for name, table in VIEWS.items()
     }
     return Answer({"tables": document}, view)

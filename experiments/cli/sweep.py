@@ -91,7 +91,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
 
 def _planned(file: Path, options: dict[str, Any]) -> Sweep:
     changes = Changes(seed=options["seed"], repeat=options["seeds"], sets=options["sets"])
-    axes = [axis_of(one) for one in options["axes"]]
+    axes = [axis_of(spec) for spec in options["axes"]]
     return plan_sweep(file, axes, sets=overrides(changes), fabric=options["fabric"])
 
 
@@ -99,20 +99,21 @@ def _answer(grid: Sweep, rows: list[Row], path: Path) -> Answer:
     metrics = list(dict.fromkeys((*_named(grid), *KEY_METRICS)))
     points = list(summarised(rows, metrics))
     lost = [row for row in rows if row.lost]
-    together = () if lost else judge_group([(row.plan, row.summary) for row in rows if row.summary is not None])
-    unmet = [line.text for line in together if line.holds is not True]
+    group_results = () if lost else judge_group([(row.plan, row.summary) for row in rows if row.summary is not None])
+    unmet = [line.text for line in group_results if line.holds is not True]
     ok = all(row.summary is not None and row.summary.ok for row in rows) and not unmet
     document: dict[str, Any] = {
         "sweep": grid.name,
         "file": str(path),
         "points": [
-            {"place": place, "runs": runs, "ok": good, "medians": medians} for place, runs, good, medians in points
+            {"place": point, "runs": runs, "ok": ok_count, "medians": medians}
+            for point, runs, ok_count, medians in points
         ],
         "lost": [
             {"seed": row.plan.seed, "variant": row.plan.variant, "place": row.plan.matrix, "why": row.lost}
             for row in lost
         ],
-        "expect": msgspec.to_builtins(together),
+        "expect": msgspec.to_builtins(group_results),
         "ok": ok,
     }
     if lost:
@@ -125,12 +126,12 @@ def _answer(grid: Sweep, rows: list[Row], path: Path) -> Answer:
 def _show(out: Console, rows: list[Row], metrics: list[str], *, unmet: list[str], path: Path) -> None:
     points, lost = list(summarised(rows, metrics)), [row for row in rows if row.lost]
     shown = [name for name in metrics if any(name in medians for *_, medians in points)]
-    axes = list(dict.fromkeys(axis for place, *_ in points for axis in place))
-    for some in _side_by_side(shown, out.width - sum(len(last_word(axis)) + 2 for axis in axes) - len("runs  ok")):
-        table = plain_table(*(last_word(axis) for axis in axes), "runs", "ok", *some, right=len(axes))
-        for place, runs, good, medians in points:
-            figures = (f"{medians[name]:,.4g}" if name in medians else "" for name in some)
-            table.add_row(*(place.get(axis, "") for axis in axes), str(runs), str(good), *figures)
+    axes = list(dict.fromkeys(axis for point, *_ in points for axis in point))
+    for columns in _column_batches(shown, out.width - sum(len(last_word(axis)) + 2 for axis in axes) - len("runs  ok")):
+        table = plain_table(*(last_word(axis) for axis in axes), "runs", "ok", *columns, right=len(axes))
+        for point, runs, ok_count, medians in points:
+            cells = (f"{medians[name]:,.4g}" if name in medians else "" for name in columns)
+            table.add_row(*(point.get(axis, "") for axis in axes), str(runs), str(ok_count), *cells)
         out.print(table)
         out.print()
     for line in broken_lines([row.summary for row in rows if row.summary is not None and not row.summary.ok]):
@@ -138,7 +139,7 @@ def _show(out: Console, rows: list[Row], metrics: list[str], *, unmet: list[str]
     for line in unmet:
         out.print(f"not met by the runs together: {line}", soft_wrap=True)
     if len(axes) == 1:
-        named = {f"{last_word(axes[0])}={place[axes[0]]}": medians for place, _, _, medians in points}
+        named = {f"{last_word(axes[0])}={point[axes[0]]}": medians for point, _, _, medians in points}
         for curve in curves(named):
             out.print("\n".join(lines(curve)), soft_wrap=True, highlight=False)
             out.print()
@@ -149,15 +150,15 @@ def _show(out: Console, rows: list[Row], metrics: list[str], *, unmet: list[str]
     out.print(f"medians over seeds; one row a run: {near(path)}", soft_wrap=True)
 
 
-def _side_by_side(names: list[str], room: int) -> Iterator[list[str]]:
-    """Names of columns, as many at a time as fit beside one another."""
-    some: list[str] = []
+def _column_batches(names: list[str], room: int) -> Iterator[list[str]]:
+    """Split column names into batches that each fit in `room` characters."""
+    batch: list[str] = []
     for name in names:
-        if some and sum(len(one) + 2 for one in (*some, name)) > room:
-            yield some
-            some = []
-        some.append(name)
-    yield some
+        if batch and sum(len(column) + 2 for column in (*batch, name)) > room:
+            yield batch
+            batch = []
+        batch.append(name)
+    yield batch
 
 
 def _named(grid: Sweep) -> list[str]:

@@ -32,14 +32,15 @@ def tag(run: str | None, tags: Sequence[str], *, removed: Sequence[str], store: 
     if run is None:
         return _all(store)
     marked = {
-        one.origin.run: mark(one.path, add=tuple(tags), remove=tuple(removed)).tags for one in find_group(store, run)
+        stored.origin.run: mark(stored.path, add=tuple(tags), remove=tuple(removed)).tags
+        for stored in find_group(store, run)
     }
 
     def view(out: Console) -> None:
-        for name, those in marked.items():
-            out.print(f"{name}  {' '.join(those) or '(no tag)'}", soft_wrap=True)
+        for name, run_tags in marked.items():
+            out.print(f"{name}  {' '.join(run_tags) or '(no tag)'}", soft_wrap=True)
 
-    return Answer({"runs": [{"run": name, "tags": those} for name, those in marked.items()]}, view)
+    return Answer({"runs": [{"run": name, "tags": run_tags} for name, run_tags in marked.items()]}, view)
 
 
 def _all(store: Path) -> Answer:

@@ -96,7 +96,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         outcome = tipping.find(every_size=every_size)
         if options["confirm"]:
             confirmed = _confirmed(tipping, outcome, store)
-            code = OK if all(one.on_ray == one.simulated for one in confirmed) else NOT_OK
+            code = OK if all(confirmation.on_ray == confirmation.simulated for confirmation in confirmed) else NOT_OK
     except FabricError as error:
         if outcome is None:  # else the simulator's result is still valid
             raise
@@ -112,15 +112,20 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         raise StoreError(f"{page} can't be written: {error.strerror or error}") from error
     if options["show"]:
         webbrowser.open(page.as_uri())
-    document = _document(outcome) | {"page": str(page), "confirmed": [one._asdict() for one in confirmed]} | failed
+    document = (
+        _document(outcome)
+        | {"page": str(page), "confirmed": [confirmation._asdict() for confirmation in confirmed]}
+        | failed
+    )
 
     def view(out: Console) -> None:
         _view(out, outcome)
-        for one in confirmed:
-            word = "as" if one.on_ray == one.simulated else "unlike"
-            came = "is" if one.on_ray else "is not"
+        for confirmation in confirmed:
+            word = "as" if confirmation.on_ray == confirmation.simulated else "unlike"
+            verb = "is" if confirmation.on_ray else "is not"
             out.print(
-                f"on Ray it {came} back in time from {one.size}, {word} on the simulator: {one.run}", soft_wrap=True
+                f"on Ray it {verb} back in time from {confirmation.size}, {word} on the simulator: {confirmation.run}",
+                soft_wrap=True,
             )
         out.print()
         for command in commands.values():
@@ -134,12 +139,12 @@ def _warn_of_overridden(tipping: Tipping, sets: Mapping[str, str]) -> None:
     first = tipping.cases[0].changes  # the values of a matrix are tried on the first variant
     changes = [case.changes if case.variant else first | case.changes for case in tipping.cases]
     for path, text in sets.items():
-        if all(str(one.get(path, text)) != text for one in changes):
+        if all(str(changed.get(path, text)) != text for changed in changes):
             click.echo(f"--set {path}={text} has no effect: the file's variants or its matrix set it again", err=True)
 
 
 def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str, str]:
-    """The follow-up command, which repeats the run that shows the first case's point."""
+    """The follow-up command that reproduces the first case's tipping point."""
     base = outcome.cases[0]
     if not base.found():
         return {}
@@ -178,7 +183,7 @@ class Progress:
 
 
 def _confirmed(tipping: Tipping, outcome: Outcome, store: Path) -> "list[Confirmed]":
-    from splitbrain.experiments.tip.confirm import confirm  # here: few searches are confirmed
+    from splitbrain.experiments.tip.confirm import confirm  # lazy: only --confirm needs it
 
     if outcome.cases[0].is_down:
         raise BadRequest(
@@ -194,14 +199,14 @@ def _document(outcome: Outcome) -> dict[str, Any]:
             "name": case.name,
             "changes": case.changes,
             "tips_at": None if case.is_down else sizes[case.place],
-            "by_seed": [sizes[place] for place in case.places],
-            "back_above": [sizes[place] for place in case.exceptions()],
+            "by_seed": [sizes[index] for index in case.places],
+            "back_above": [sizes[index] for index in case.exceptions()],
             "is_down": case.is_down,
             "is_late": case.is_late,
             "is_rising": case.is_rising,
             "late_from": None if (late := case.late_from()) is None else sizes[late],
             "longest_runs_s": [duration_ns / 1e9 for duration_ns in case.longest_ns],
-            "tried": [{sizes[place]: _RESULTS[sign] for place, sign in one.items()} for one in case.signs()],
+            "tried": [{sizes[index]: _RESULTS[sign] for index, sign in signs.items()} for signs in case.signs()],
         }
         for case in outcome.cases
     ]
@@ -211,7 +216,7 @@ def _document(outcome: Outcome) -> dict[str, Any]:
             for name in ("experiment", "trigger", "sizes", "seeds", "runs")
         },
         "cases": cases,
-        "moves_it_most": [one.name for one in outcome.moved_most()],
+        "moves_it_most": [case.name for case in outcome.moved_most()],
     }
 
 
@@ -229,7 +234,7 @@ def _view(out: Console, outcome: Outcome) -> None:
             out.print(f"{case.name}: {'; '.join(remarks)}", soft_wrap=True)
     out.print()
     if moved := outcome.moved_most():
-        names = " or ".join(one.name for one in moved)
+        names = " or ".join(mover.name for mover in moved)
         was, now = outcome.words(outcome.cases[0]), " or ".join(dict.fromkeys(map(outcome.words, moved)))
         out.print(f"moves it most: {names}, from {was} to {now}", soft_wrap=True)
     first, last = outcome.seeds[0], outcome.seeds[-1]

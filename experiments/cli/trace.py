@@ -71,14 +71,14 @@ def trace(
     incomplete = lost_runs([stored], run)
     stored = click.get_current_context().with_resource(tabled(stored))
     if percentile is not None:
-        from splitbrain.experiments.cli.trace_why import diagnosed  # imported here: files of spans don't need it
+        from splitbrain.experiments.cli.trace_why import diagnosed  # lazy: only --why needs it
 
         return diagnosed(stored, None if begin is None else from_ns, to_ns)
     return _written(Export(stored, form, from_ns=from_ns, to_ns=to_ns), out, Omissions(incomplete))
 
 
 def _written(export: "Export", out: Path | None, omissions: Omissions) -> Answer:
-    """Write a trace to a file, or to standard output if there is none and that is no terminal."""
+    """Write a trace to a file. Without `out`, write to standard output, or to a default file if that is a terminal."""
     document: dict[str, Any] = {"run": export.stored.origin.run, "format": export.form}
     lines = export.lines()
     if out is None and sys.stdout.isatty():  # nobody reads megabytes of JSON there
@@ -124,11 +124,11 @@ class Export:
         if self.form == "chrome":
             events = chrome_trace.events(self.counted, topology=recording.topology, faults=faults, end_ns=end_ns)
             return chrome_trace.lines(events)
-        traced = (happened.traced for happened in self.counted if happened.traced is not None)
+        traced = (item.traced for item in self.counted if item.traced is not None)
         return otlp.lines(self.writer.requests(traced, faults, end_ns=end_ns))
 
     def count_omitted(self, omissions: Omissions) -> None:
-        """Count what the period's record has and the trace lacks."""
+        """Count what was recorded in the time window but is missing from the trace."""
         stored, counted, from_ns, to_ns = self.stored, self.counted, self._from_ns, self._to_ns
         total, unfinished = count_operations(stored, from_ns=from_ns, to_ns=to_ns)
         crossing = total - unfinished - counted.operations
@@ -153,19 +153,19 @@ class Counted:
     """An iterator over trace items that counts them."""
 
     def __init__(self, found: Iterator[TraceItem]) -> None:
-        self._found = found
+        self._items = found
         self.operations = self.whole = self.calls = self.steps = self.lost = 0
 
     def __iter__(self) -> Iterator[TraceItem]:
-        for happened in self._found:
-            self.steps += happened.step is not None
-            self.lost += happened.lost is not None
-            if happened.traced is not None:
-                found = happened.traced
-                self.operations += found.span.kind == "operation"
-                self.whole += found.whole and found.span.kind == "operation"
-                self.calls += calls_in(found.span)
-            yield happened
+        for item in self._items:
+            self.steps += item.step is not None
+            self.lost += item.lost is not None
+            if item.traced is not None:
+                traced = item.traced
+                self.operations += traced.span.kind == "operation"
+                self.whole += traced.whole and traced.span.kind == "operation"
+                self.calls += calls_in(traced.span)
+            yield item
 
     def counts(self) -> dict[str, int]:
         """The counts so far, by kind."""
@@ -179,7 +179,7 @@ class Counted:
 
 
 def calls_in(span: Span) -> int:
-    """How many calls between services a span holds, itself among them."""
+    """The number of calls between services in a span, including the span itself."""
     return (span.kind == "call") + sum(map(calls_in, span.children))
 
 

@@ -9,20 +9,20 @@ from splitbrain.experiments.store import StoredRun
 
 
 def diagnosed(stored: StoredRun, from_ns: int | None, to_ns: int | None) -> Answer:
-    """The cause of a run's spike. Raises: see `splitbrain.experiments.diagnosis.evidence.gather`."""
-    found = why(stored, from_ns, to_ns)
-    document = {"run": stored.origin.run, **msgspec.to_builtins(found)}
-    return Answer(document, lambda out: _view(out, found))
+    """Diagnose the cause of a run's latency spike. Raises the errors of `diagnosis.evidence.gather`."""
+    diagnosis = why(stored, from_ns, to_ns)
+    document = {"run": stored.origin.run, **msgspec.to_builtins(diagnosis)}
+    return Answer(document, lambda out: _view(out, diagnosis))
 
 
-def _view(out: Console, found: Diagnosis) -> None:
-    where = f" in {', '.join(found.servers) or found.service}" if found.service else ""
-    out.print(f"{found.cause}{where}", soft_wrap=True)
-    for sentence in found.evidence:
+def _view(out: Console, diagnosis: Diagnosis) -> None:
+    where = f" in {', '.join(diagnosis.servers) or diagnosis.service}" if diagnosis.service else ""
+    out.print(f"{diagnosis.cause}{where}", soft_wrap=True)
+    for sentence in diagnosis.evidence:
         out.print(sentence, soft_wrap=True)
-    if found.spent:
+    if diagnosis.spent:
         table = plain_table("slow operations wait", "ms", right=1)
-        for place, more_ms in found.spent.items():
-            table.add_row(place, f"{more_ms:,.1f}")
+        for location, more_ms in diagnosis.spent.items():
+            table.add_row(location, f"{more_ms:,.1f}")
         out.print()
         out.print(table)

@@ -37,11 +37,11 @@ def validate(file: Path, show_plan: bool) -> Answer:
     """
     spec = load_spec(file)
     if any(point.file.hunt.vary for point in spec.points):
-        from splitbrain.experiments.hunt.swarm import swarm_of  # here: few files are for hunts
+        from splitbrain.experiments.hunt.swarm import swarm_of  # lazy: few files are for hunts
 
-        swarm_of(file)  # reads each value that a hunt may draw
+        swarm_of(file)  # validates each value that a hunt may draw
     if any(point.file.size for point in spec.points):
-        from splitbrain.experiments.size.section import section_of  # here: few files have sums, and units load slowly
+        from splitbrain.experiments.size.section import section_of  # lazy: the units library is slow to import
 
         section_of(read_extended(file))
     plans = unfold(spec, fabric="sim")
@@ -88,7 +88,7 @@ def _servers(plan: Plan) -> str:
 
 def _different(plans: list[Plan]) -> list[Plan]:
     """The plans that differ in more than their seed."""
-    found: dict[bytes, Plan] = {}
+    distinct: dict[bytes, Plan] = {}
     for plan in plans:
-        found.setdefault(encode(msgspec.structs.replace(plan, seed=0, place=0)), plan)
-    return list(found.values())
+        distinct.setdefault(encode(msgspec.structs.replace(plan, seed=0, place=0)), plan)
+    return list(distinct.values())

@@ -37,17 +37,19 @@ def why(target: str, store: Path) -> Answer:
         title = FABRIC_TABLE[fabric].title
         warn(f"{target} ran on {title}: these runs of its plan are simulated, so figures and verdicts may differ")
     stderr = console(sys.stderr)
-    found = find_why(plan, lambda line: stderr.print(f"running {line}"))
+    attribution = find_why(plan, lambda line: stderr.print(f"running {line}"))
 
     def view(out: Console) -> None:
-        out.print(f"failed: {'; '.join(found.failed)}" if found.failed else "no check or expectation failed")
-        for one in found.faults:
-            out.print(f"{one.step} caused:" if one.caused else f"{one.step} had no measurable effect")
-            for line in one.caused:
+        out.print(
+            f"failed: {'; '.join(attribution.failed)}" if attribution.failed else "no check or expectation failed"
+        )
+        for fault in attribution.faults:
+            out.print(f"{fault.step} caused:" if fault.caused else f"{fault.step} had no measurable effect")
+            for line in fault.caused:
                 out.print(f"  {line}", soft_wrap=True)
-        if found.without_any:
-            out.print(f"fails without any fault: {'; '.join(found.without_any)}")
-        if found.unexplained:
-            out.print(f"still fails if any single fault is removed: {'; '.join(found.unexplained)}")
+        if attribution.without_any:
+            out.print(f"fails without any fault: {'; '.join(attribution.without_any)}")
+        if attribution.unexplained:
+            out.print(f"still fails if any single fault is removed: {'; '.join(attribution.unexplained)}")
 
-    return Answer(msgspec.to_builtins(found), view)
+    return Answer(msgspec.to_builtins(attribution), view)

@@ -19,8 +19,8 @@ class Anomaly(NamedTuple):
     @property
     def checkers(self) -> tuple[str, ...]:
         """The checkers that find it, the most specific first: the one that finds the fewest other anomalies."""
-        finding = [row for row in CHECKERS.values() if self.name in row.finds]
-        return tuple(row.name for row in sorted(finding, key=lambda row: len(row.finds)))
+        matching = [row for row in CHECKERS.values() if self.name in row.finds]
+        return tuple(row.name for row in sorted(matching, key=lambda row: len(row.finds)))
 
 
 ANOMALIES: dict[str, Anomaly] = {

@@ -47,7 +47,7 @@ MEMBERS: dict[str, str] = {
     "InjectedFault": "is_active heal",
     "StoredRun": "path state",
 }
-"""Classes that also have members for splitbrain's own use -> their public members; FIELDS stands for all fields."""
+"""Classes that also have internal members -> their public members. FIELDS means all fields."""
 FOR_THE_ENGINE = ("quick", "quick_check", "engine_type")
 """Members that are public in no class."""
 
@@ -85,7 +85,7 @@ def topics(module: str) -> dict[str, list[str]]:
 
 
 def definition(module: str, name: str) -> Definition:
-    """Where a module's name is defined, through any imports. Raises KeyError if it has no such name."""
+    """Find where a module's name is defined, following imports. Raises KeyError if it has no such name."""
     if name in (defined := _definitions_in(module)):
         return defined[name]
     for node in ast.walk(_parsed(module)[0]):
@@ -96,7 +96,7 @@ def definition(module: str, name: str) -> Definition:
 
 
 def members(defined: Definition) -> list[Definition]:
-    """The public fields and methods that a class itself defines; none for all else."""
+    """The public fields and methods that a class itself defines; empty for anything but a class."""
     if not isinstance(defined.node, ast.ClassDef):
         return []
     by_name = _definitions(defined.node.body, defined.module)
@@ -111,10 +111,10 @@ def members(defined: Definition) -> list[Definition]:
 
 
 def _public_bases(defined: Definition) -> list[type]:
-    """The bases of a class that the page shows: their methods stand there, and not again with each override."""
+    """The public bases of a class. The page lists their methods once, and not again with each override."""
     public = {name for module in MODULES for name in import_module(module).__all__}
-    kind = getattr(import_module(defined.module), getattr(defined.node, "name", ""))
-    return [base for base in kind.__mro__[1:] if base.__name__ in public]
+    cls = getattr(import_module(defined.module), getattr(defined.node, "name", ""))
+    return [base for base in cls.__mro__[1:] if base.__name__ in public]
 
 
 def _is_function(defined: Definition) -> bool:

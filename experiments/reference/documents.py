@@ -1,4 +1,4 @@
-"""Documents generated from the code: metrics, the file format, the store and the API; samples in others.
+"""Documents generated from the code: metrics, the file format, the store and the API; sample output in other pages.
 
 `python -m splitbrain.experiments.reference.documents` writes them; a test fails when they are out of date.
 """
@@ -31,7 +31,7 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 SAMPLED = (DOCS.parent / "README.md", DOCS / "tutorial.md", DOCS / "results.md")
 """Pages that show commands with what they print."""
 
-WIDTH = 118  # of a line
+WIDTH = 118  # line width, in characters
 
 EXAMPLES = {
     "name": "raft-under-partition",
@@ -125,17 +125,21 @@ def metrics_md() -> str:
 
 
 def file_format_md() -> str:
-    """The file, key by key."""
+    """The reference page of the experiment file, key by key."""
     parts = [_HEAD, *_table(ExperimentFile), "", "## cluster", "", *_table(cluster_model()), "", _LATENCY]
     parts += ["", "## chaos", "", _CHAOS, "", *_table(chaos_model(step_model())), ""]
-    parts += [*_words("conditions", "condition"), *_words("targets", "target"), *_words("mixes", "mix")]
+    parts += [
+        *_terms_table("conditions", "condition"),
+        *_terms_table("targets", "target"),
+        *_terms_table("mixes", "mix"),
+    ]
     parts += ["## chaos: when", "", *_steps(), "", "Each step also names one of these faults.", ""]
-    inside: dict[str, type[Settings]] = {"retry": Retry, "phases": Phase}
-    for title, table in (("Faults", FAULTS), ("Workloads", WORKLOADS), ("Settings of every workload", inside)):
+    nested: dict[str, type[Settings]] = {"retry": Retry, "phases": Phase}
+    for title, table in (("Faults", FAULTS), ("Workloads", WORKLOADS), ("Settings of every workload", nested)):
         parts += [f"## {title}", ""]
         for name, kind in table.items():
             parts += _settings(name, kind)
-    parts += ["## Systems", "", _OWN_SYSTEM, ""]
+    parts += ["## Systems", "", _USER_SYSTEM, ""]
     for title, kind in reversed(SHARED.items()):
         parts += [f"### {title}", "", *_rows(glossary.settings_rows(kind), but=_shared_by(kind))]
     for term in glossary.systems():
@@ -167,7 +171,7 @@ def file_format_md() -> str:
 
 
 def _table(model: type[FileModel]) -> Iterator[str]:
-    """The keys of a model."""
+    """A Markdown table of a model's keys."""
     yield "| key | allowed values | default | example | |"
     yield "|---|---|---|---|---|"
     for attribute, field in fields_of(model).items():
@@ -190,15 +194,15 @@ def _steps() -> Iterator[str]:
         example = EXAMPLES.get(key, "")
         shown = f"`{example}`" if example else ""
         yield f"| `{key}` | {allowed_values(annotation)} | {_default(field)} | {shown} | {field.description or ''} |"
-    for key, (what, example, purpose) in MORE_STEP_KEYS.items():
-        yield f"| `{key}` | {what} | none | `{example}` | {purpose} |"
+    for key, (allowed, example, purpose) in MORE_STEP_KEYS.items():
+        yield f"| `{key}` | {allowed} | none | `{example}` | {purpose} |"
 
 
-def _words(what: str, head: str) -> Iterator[str]:
-    """What `list WHAT` prints."""
-    yield f"| {head} | |"
+def _terms_table(list_name: str, heading: str) -> Iterator[str]:
+    """A Markdown table of what `splitbrain list WHAT` prints."""
+    yield f"| {heading} | |"
     yield "|---|---|"
-    yield from (f"| `{term.name}` | {term.line} |" for term in glossary.LISTS[what]())
+    yield from (f"| `{term.name}` | {term.line} |" for term in glossary.LISTS[list_name]())
     yield ""
 
 
@@ -274,7 +278,7 @@ One direction is used for both if the other is missing, and the trip from a regi
 (else 0.5 ms). A CSV file may come from any spreadsheet, with semicolons, decimal commas and a title above. Its numbers
 are in ms, unless a cell, the corner or the column's head gives another unit. Ambiguous input is refused."""
 
-_OWN_SYSTEM = "One of your own: `{use: path/to/file.py:ClassName, with: {...}}`; see [own.md](own.md)."
+_USER_SYSTEM = "One of your own: `{use: path/to/file.py:ClassName, with: {...}}`; see [own.md](own.md)."
 
 _HEAD = """\
 # The experiment file

@@ -30,14 +30,14 @@ KEYS_OF: Mapping[str, Callable[[], type[FileModel]]] = {
     "size": lambda: SizeFile,
     "a sum of size": lambda: SumFile,
 }
-"""Place in a file -> the model that defines its keys."""
+"""Section of a file -> the model that defines its keys."""
 
 BESIDE_THE_MODEL = {
     "variants": "named versions of the experiment; each changes some settings",
     "matrix": "paths with lists of values; every combination is run",
     "extends": "another file, over which this one is laid",
 }
-"""Keys that no model has, because they are resolved when a file is unfolded."""
+"""Keys that no model has, because they are resolved when a file is expanded into runs."""
 
 
 def key_names() -> set[str]:
@@ -54,34 +54,34 @@ def _settings() -> dict[str, type[Settings]]:
 
 
 def _meanings() -> dict[str, list[dict[str, SettingRow]]]:
-    """Key -> for each of its purposes, the places where it has that purpose, with its row there."""
-    found: dict[str, dict[str, dict[str, SettingRow]]] = defaultdict(lambda: defaultdict(dict))
-    for place, row in _rows():
+    """Key -> one mapping per meaning of the key, from each section where it has that meaning to its row there."""
+    by_key: dict[str, dict[str, dict[str, SettingRow]]] = defaultdict(lambda: defaultdict(dict))
+    for section, row in _rows():
         if row.purpose:
-            found[row.key][row.purpose][place] = row
-    return {name: list(purposes.values()) for name, purposes in found.items()}
+            by_key[row.key][row.purpose][section] = row
+    return {name: list(purposes.values()) for name, purposes in by_key.items()}
 
 
 def _rows() -> Iterator[tuple[str, SettingRow]]:
-    """(place, row) of every key."""
+    """Yield (section, row) for every key."""
     for name, purpose in BESIDE_THE_MODEL.items():
         yield "the file", SettingRow(name, "a path" if name == "extends" else "a mapping", "none", purpose)
-    for place, model in KEYS_OF.items():
+    for section, model in KEYS_OF.items():
         for field in fields_of(model()).values():
-            if field.name not in FAULTS:  # each is a term of its own
-                yield place, field_row(field)
+            if field.name not in FAULTS:  # faults have their own glossary entries
+                yield section, field_row(field)
     for name, kind in _settings().items():
         for row in settings_rows(kind):
             yield name, row._replace(purpose=row.purpose or row.what)
 
 
 def file_keys() -> dict[str, list[str]]:
-    """Key -> its purposes, one per meaning, each with the places where the key is allowed."""
+    """Key -> one line per meaning, with the sections where the key is allowed."""
     return {name: list(map(_line, meanings)) for name, meanings in _meanings().items()}
 
 
 def explanations() -> dict[str, tuple[str, str]]:
-    """Key -> a line for lists, and a text with two sentences for each of its meanings."""
+    """Key -> a one-line summary, and a longer text with two sentences per meaning."""
     return {
         name: (_line(meanings[0]), "\n\n".join(sentences(name, rows) for rows in meanings))
         for name, meanings in _meanings().items()
@@ -93,8 +93,8 @@ def _line(rows: Mapping[str, SettingRow]) -> str:
 
 
 def nested_settings() -> dict[str, type[Settings] | type[FileModel]]:
-    """Key -> the class of its own settings, for the keys that have some: `retry`, `cpu`, `hunt`, ..."""
-    found: dict[str, type[Settings] | type[FileModel]] = {
+    """Key -> the class of its nested settings, for the keys that have any: `retry`, `cpu`, `hunt`, ..."""
+    nested: dict[str, type[Settings] | type[FileModel]] = {
         "cluster": cluster_model(),  # the annotations of these three do not name their models
         "chaos": chaos_model(step_model()),
         "services": ServiceFile,
@@ -105,8 +105,8 @@ def nested_settings() -> dict[str, type[Settings] | type[FileModel]]:
     ]
     for name, annotation in annotated:
         for kind in _classes_in(annotation):
-            found.setdefault(name, kind)
-    return found
+            nested.setdefault(name, kind)
+    return nested
 
 
 def _classes_in(annotation: Any) -> Iterator[type[Settings] | type[FileModel]]:

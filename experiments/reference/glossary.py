@@ -32,7 +32,7 @@ class Term(NamedTuple):
     line: str  # in one sentence
     paragraph: str
     settings: type[Settings] | None = None
-    keys: "tuple[SettingRow, ...]" = ()  # in place of `settings`, for a part of the file such as `cluster`
+    keys: "tuple[SettingRow, ...]" = ()  # instead of `settings`, for a part of the file such as `cluster`
 
     def rows(self) -> "list[SettingRow]":
         """One row for each of its settings."""
@@ -61,12 +61,12 @@ def workloads(only: Names = None) -> Iterator[Term]:
     """The workloads that clients can run."""
     from splitbrain.experiments.workloads import WORKLOADS
 
-    there = _among(WORKLOADS, only)
-    modules = Counter(map(inspect.getmodule, WORKLOADS.values())) if there else {}
-    for name in there:
+    selected = _among(WORKLOADS, only)
+    modules = Counter(map(inspect.getmodule, WORKLOADS.values())) if selected else {}
+    for name in selected:
         kind, module = WORKLOADS[name], inspect.getmodule(WORKLOADS[name])
-        alone = modules[module] == 1  # then the file's docstring says more
-        yield _term("workload", name, (alone and module and module.__doc__) or kind.__doc__, kind)
+        has_own_module = modules[module] == 1  # then the module's docstring has more detail
+        yield _term("workload", name, (has_own_module and module and module.__doc__) or kind.__doc__, kind)
 
 
 def checkers(only: Names = None) -> Iterator[Term]:
@@ -112,7 +112,7 @@ def profiles(only: Names = None) -> Iterator[Term]:
 
 
 def mutants(only: Names = None) -> Iterator[Term]:
-    """The wrong variants of systems."""
+    """The mutants: deliberately broken variants of systems."""
     from splitbrain.chaos.zoo import FACTS, MUTANTS
     from splitbrain.chaos.zoo.needs import NEEDS
 
@@ -122,13 +122,13 @@ def mutants(only: Names = None) -> Iterator[Term]:
             text = re.sub(r"^Zoo \d+[^.]*\. ", "", kind.__doc__ or "")
             term, fact = _term("mutant", name, text), FACTS[system][name]
             number = f"zoo {fact.number}" if fact.number is not None else "beside the zoo's list"
-            known = f"Breaks: {fact.breaks}. Source: {fact.source} ({number})."
+            details = f"Breaks: {fact.breaks}. Source: {fact.source} ({number})."
             if name in NEEDS[system]:
-                known += f" Does nothing without {NEEDS[system][name].text}."
-            what = f"{system}: {_without_property(term.line)}"
+                details += f" Does nothing without {NEEDS[system][name].text}."
+            summary = f"{system}: {_without_property(term.line)}"
             yield term._replace(
-                line=f"{what} Breaks: {fact.breaks}. Source: {fact.source}.",
-                paragraph=f"A wrong {system}. {term.paragraph}\n\n{known}",
+                line=f"{summary} Breaks: {fact.breaks}. Source: {fact.source}.",
+                paragraph=f"A wrong {system}. {term.paragraph}\n\n{details}",
             )
 
 
@@ -138,14 +138,14 @@ def _without_property(line: str) -> str:
 
 
 def experiments(only: Names = None) -> Iterator[Term]:
-    """The catalogue."""
+    """The experiments of the catalogue."""
     for name in _among(names_of_experiments(), only):
         described = read_tree(CATALOG / f"{name}.yaml").plain().get("description", "")
         yield Term("experiment", name, described, f"{described}\n\nRun it: splitbrain run {name}")
 
 
 def targets(only: Names = None) -> Iterator[Term]:
-    """The words that name nodes."""
+    """The words that select the nodes a fault hits."""
     from splitbrain.chaos.targets import TARGET_WORDS
 
     for word in _among(TARGET_WORDS, only):
@@ -161,7 +161,7 @@ def conditions(only: Names = None) -> Iterator[Term]:
 
 
 def mixes(only: Names = None) -> Iterator[Term]:
-    """Schedules by name."""
+    """The built-in fault schedules."""
     from splitbrain.experiments.spec.mixes import FOLDER, names
 
     for name in _among(names(), only):
@@ -181,13 +181,13 @@ def anomalies(only: Names = None) -> Iterator[Term]:
 
 
 def terms(only: Names = None) -> Iterator[Term]:
-    """Technical terms, and the column heads of tables."""
+    """Technical terms, and the column headers of tables."""
     for name in _among(TERMS, only):
         yield Term("term", name, TERMS[name], TERMS[name])
 
 
 def keys(only: Names = None) -> Iterator[Term]:
-    """The keys of an experiment file, each with its own settings if it has any."""
+    """The keys of an experiment file, each with its nested settings if it has any."""
     from splitbrain.experiments.reference.file_keys import explanations, key_names, nested_settings
     from splitbrain.experiments.reference.key_tables import model_rows
 
@@ -235,16 +235,16 @@ KEYS_TOO = {
     *("messages", "metric", "monitor", "partitions", "queue", "quorum", "raft", "random", "region", "run", "says"),
     *("kind", "seed", "setting", "size", "staleness", "verdict", "when"),
 }
-"""Words that have another meaning besides that of a key. A test compares them with the lists."""
+"""Keys whose names also occur in another list. A test keeps this set in line with the lists."""
 
 
 def find(name: str) -> list[Term]:
-    """Everything that has this name."""
-    wanted = {name, named(name)}
-    found = [term for what, terms in LISTS.items() if what not in LATE for term in terms(wanted)]
-    if not found or not wanted.isdisjoint(KEYS_TOO):
-        found += keys(wanted)
-    return found or list(mutants(wanted))
+    """All glossary entries with this name."""
+    spellings = {name, named(name)}
+    entries = [term for what, terms in LISTS.items() if what not in LATE for term in terms(spellings)]
+    if not entries or not spellings.isdisjoint(KEYS_TOO):
+        entries += keys(spellings)
+    return entries or list(mutants(spellings))
 
 
 def other_numbers(name: str) -> list[str]:
@@ -257,7 +257,7 @@ def other_numbers(name: str) -> list[str]:
 
 
 def named(text: str) -> str:
-    """The stored form of a term or column head: `read repair` is `read-repair`, `p99 ms` is `p99`."""
+    """Normalise a term or column header for lookup: `read repair` gives `read-repair`, `p99 ms` gives `p99`."""
     return text.strip().removesuffix(" ms").replace(" ", "-")
 
 
@@ -267,8 +267,10 @@ def names() -> list[str]:
 
 
 def shown_by(name: str) -> Iterator[str]:
-    """The catalogue files that use a name as a key, checker, mutant or metric; for an anomaly, also its first
-    checker."""
+    """The catalogue files that use a name as a key, checker, mutant or metric.
+
+    For an anomaly, the files that use its most specific checker count too.
+    """
     from splitbrain.experiments.reference.anomalies import ANOMALIES
 
     wanted = {name, *ANOMALIES[name].checkers[:1]} if name in ANOMALIES else {name}
@@ -292,9 +294,9 @@ class SettingRow(NamedTuple):
 
 def settings_rows(kind: type[Settings]) -> Iterator[SettingRow]:
     """One row for each setting."""
-    why = purposes(kind)
+    purpose_of = purposes(kind)
     for field in msgspec.structs.fields(kind):
-        yield SettingRow(file_key(field.name), wanted(field.type), default_text(field), why.get(field.name, ""))
+        yield SettingRow(file_key(field.name), wanted(field.type), default_text(field), purpose_of.get(field.name, ""))
 
 
 def brief(row: SettingRow) -> SettingRow:
@@ -306,7 +308,7 @@ def brief(row: SettingRow) -> SettingRow:
 
 
 def _term(kind: str, name: str, text: str | None, settings: type[Settings] | None = None) -> Term:
-    """A term from a docstring: its first sentence, and all of it."""
+    """Build a glossary entry from a docstring. Its first sentence becomes the one-line summary."""
     paragraph = re.split(r"\n\n(?:Args|Returns|Raises):", inspect.cleandoc(text or ""))[0]  # the rest is for callers
     return Term(kind, name, _first_sentence(paragraph), paragraph, settings)
 

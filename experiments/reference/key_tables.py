@@ -12,13 +12,15 @@ from splitbrain.experiments.spec.schedule import MORE_STEP_KEYS, STEP_KEYS, step
 
 
 def model_rows(model: type[FileModel]) -> Iterator[SettingRow]:
-    """One row per key of a model. A step's faults are left out, because each is a term of its own."""
+    """One row per key of a model. A step's faults are left out, because they have their own glossary entries."""
     is_step = model is step_model()
     for attribute, field in fields_of(model).items():
         if not is_step or attribute in STEP_KEYS:
             yield field_row(field)
     if is_step:
-        yield from (SettingRow(name, what, "none", purpose) for name, (what, _, purpose) in MORE_STEP_KEYS.items())
+        yield from (
+            SettingRow(name, allowed, "none", purpose) for name, (allowed, _, purpose) in MORE_STEP_KEYS.items()
+        )
 
 
 def field_row(field: Field) -> SettingRow:

@@ -17,7 +17,7 @@ from splitbrain.experiments.spec.schedule_checks import MAX_INJECTIONS
 from splitbrain.experiments.spec.sizing import MAX_POWER, MAX_SUMS
 from splitbrain.experiments.workloads import WORKLOADS
 
-_ABOUT = """\
+_INTRODUCTION = """\
 A file beyond a limit is refused with its line, also if the value comes from `--set`, a variant, a matrix, a sweep,
 `hunt: vary` or a `configure` fault. The limits on products are about where a simulated run needs more than 24 GB or
 many hours, so a run below them may still be too large for your machine. They don't apply to a setting without effect,
@@ -28,9 +28,9 @@ read without limits. A closed loop is not limited where a fault may slow it down
 
 def limits_md() -> Iterator[str]:
     """The lines of the section."""
-    yield from ("## Limits", "", _ABOUT, "", "| what | limit |", "|---|---|")
-    for what, most in (*_general(), *_of_keys(), *_products(), *_of_the_file()):
-        yield f"| {what} | {most if isinstance(most, str) else format(most, ',')} |"
+    yield from ("## Limits", "", _INTRODUCTION, "", "| what | limit |", "|---|---|")
+    for subject, limit in (*_general(), *_key_limits(), *_products(), *_file_limits()):
+        yield f"| {subject} | {limit if isinstance(limit, str) else format(limit, ',')} |"
 
 
 def _general() -> Iterator[tuple[str, int | str]]:
@@ -43,36 +43,36 @@ def _general() -> Iterator[tuple[str, int | str]]:
     yield "`seed`", MAX_SEED
 
 
-def _of_keys() -> Iterator[tuple[str, int]]:
-    """The keys with a limit of their own, those with the same one in a row."""
+def _key_limits() -> Iterator[tuple[str, int]]:
+    """The keys that declare a maximum, in one row per maximum."""
     kinds: dict[str, type[Settings]] = {name: system.settings_type for name, system in SYSTEMS.items()}
-    named = [*kinds.items(), *WORKLOADS.items(), *FAULTS.items(), ("retry", Retry), ("workload", Workload)]
-    parts = [(name, settings_model(kind)) for name, kind in named]
+    all_kinds = [*kinds.items(), *WORKLOADS.items(), *FAULTS.items(), ("retry", Retry), ("workload", Workload)]
+    parts = [(name, settings_model(kind)) for name, kind in all_kinds]
     parts += [("cpu", models.CpuFile), ("chaos", step_model())]
-    places: dict[tuple[int, str], list[str]] = defaultdict(list)
+    owners: dict[tuple[int, str], list[str]] = defaultdict(list)
     for name, model in parts:
-        for key, most in _own_limits(model).items():
-            places[most, key].append(name)
+        for key, limit in _declared_maxima(model).items():
+            owners[limit, key].append(name)
     rows: dict[int, list[str]] = defaultdict(list)
-    for (most, key), names in sorted(places.items()):
-        rows[most].append(f"`{key}` of {'a workload' if 'workload' in names else ', '.join(names)}")
-    yield from (("; ".join(keys), most) for most, keys in rows.items())
+    for (limit, key), names in sorted(owners.items()):
+        rows[limit].append(f"`{key}` of {'a workload' if 'workload' in names else ', '.join(names)}")
+    yield from (("; ".join(keys), limit) for limit, keys in rows.items())
 
 
-def _own_limits(model: type[FileModel]) -> Mapping[str, int]:
-    found = {}
+def _declared_maxima(model: type[FileModel]) -> Mapping[str, int]:
+    maxima = {}
     for field in fields_of(model).values():
         schema = field.kind.schema({})
-        most = schema.get("anyOf", [schema])[0].get("maximum")
-        if most not in (None, quantities.MAX_WHOLE):
-            found[field.name] = most
-    return found
+        maximum = schema.get("anyOf", [schema])[0].get("maximum")
+        if maximum not in (None, quantities.MAX_WHOLE):
+            maxima[field.name] = maximum
+    return maxima
 
 
 def _products() -> Iterator[tuple[str, int | str]]:
     yield "servers: `nodes`, `regions`, and all services together", models.MAX_NODES
     for kind, products in limits.PRODUCTS.items():
-        system = next(name for name, one in SYSTEMS.items() if one.settings_type.__name__ == kind)
+        system = next(name for name, system_type in SYSTEMS.items() if system_type.settings_type.__name__ == kind)
         yield from ((f"{system}: {product.text}", product.most) for product in products)
     yield "`clients` of all workloads", limits.MAX_ALL_CLIENTS
     yield "operations of a workload: `rate` or `phases` x `duration`", limits.MAX_OPERATIONS
@@ -91,7 +91,7 @@ def _products() -> Iterator[tuple[str, int | str]]:
     yield "injections of a run", MAX_INJECTIONS
 
 
-def _of_the_file() -> Iterator[tuple[str, int]]:
+def _file_limits() -> Iterator[tuple[str, int]]:
     yield "`services`", MAX_SERVICES
     yield "entries of `chaos`, `steps`, `mixes`, `sequence`, `together`, `one_of`", MAX_STEPS
     yield "entries of `vary`, `outside`, `answers`, `themes`", models.MAX_VARIED

@@ -37,7 +37,7 @@ def report(browser: "Browser", folder: Path) -> None:
     (folder / "first.yaml").write_text(first[2])
     splitbrain(folder, "run", str(folder / "first.yaml"))
     splitbrain(folder, "report", "@last", "--out", str(folder / "page.html"))
-    page = opened(browser, folder / "page.html", height=2600)  # the whole page, so that its head hides nothing
+    page = opened(browser, folder / "page.html", height=2600)  # the whole page, so that its sticky header hides nothing
     page.locator("#panels").screenshot(path=PICTURES / "report.png")
 
 
@@ -54,13 +54,13 @@ def chapter(browser: "Browser", folder: Path) -> None:
 
 
 def splitbrain(folder: Path, *words: str) -> None:
-    """Call the command, with its runs in this folder."""
+    """Run the `splitbrain` command with `folder` as its store."""
     command = [sys.executable, "-m", "splitbrain", *words, "--store", str(folder)]
     subprocess.run(command, check=True, capture_output=True)
 
 
 def opened(browser: "Browser", file: Path, *, height: int) -> "Page":
-    """A page as a browser of this height shows it."""
+    """Open a file in a browser window of this height."""
     page = browser.new_page(viewport={"width": WIDTH, "height": height}, device_scale_factor=1)
     page.goto(file.as_uri())
     return page

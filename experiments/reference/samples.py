@@ -18,7 +18,7 @@ FILE_NAME = re.compile(r"# ([\w-]+\.(?:yaml|py))\n")
 PROMPT = "$ "
 COLUMNS = 100
 CHANGING = re.compile(r"\b\d{8}-\d{6}\b|\bg?[0-9a-f]{8}\b|\b\d+\.\d+ s(?= \()|, commit \w+|\s+$", re.MULTILINE)
-"""A time of day, an id, a wall time; blanks at the end of a line."""
+"""Output that varies between runs: timestamps, ids, wall times, the commit, and trailing blanks."""
 
 
 def with_answers(page: str) -> str:
@@ -29,29 +29,29 @@ def with_answers(page: str) -> str:
             kind, text = block[1], block[2]
             if kind in ("yaml", "python") and (name := FILE_NAME.match(text)):
                 (Path(folder) / name[1]).write_text(text)
-            return f"```{kind}\n{_answers(text, Path(folder))}```" if kind == "console" else block[0]
+            return f"```{kind}\n{_with_output(text, Path(folder))}```" if kind == "console" else block[0]
 
         return BLOCK.sub(answered, page)
 
 
-def _answers(text: str, folder: Path) -> str:
+def _with_output(text: str, folder: Path) -> str:
     """A console block with the current output after each command."""
-    found = []
+    entries = []
     for entry in filter(None, re.split(r"^(?=\$ )", text, flags=re.MULTILINE)):
-        command, _, before = entry.partition("\n")
-        now = _printed(command.removeprefix(PROMPT), folder)
-        same = CHANGING.sub("", now).split() == CHANGING.sub("", before).split()
-        found.append(f"{command}\n{before if same else now}")
-    return "".join(found)
+        command, _, previous = entry.partition("\n")
+        current = _stdout_of(command.removeprefix(PROMPT), folder)
+        same = CHANGING.sub("", current).split() == CHANGING.sub("", previous).split()
+        entries.append(f"{command}\n{previous if same else current}")
+    return "".join(entries)
 
 
-def _printed(command: str, folder: Path) -> str:
+def _stdout_of(command: str, folder: Path) -> str:
     """What a command `splitbrain ...` prints on standard output. Raises ValueError for any other."""
     name, *words = shlex.split(command)
     if name != "splitbrain":
         raise ValueError(f"a sample runs splitbrain, not {name}")
     inherited = {key: value for key, value in os.environ.items() if key != "SPLITBRAIN_STORE"}  # its path is printed
-    done = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "-m", "splitbrain", *words],
         cwd=folder,
         env={**inherited, "COLUMNS": str(COLUMNS), "PYTHONPATH": str(Path(__file__).resolve().parents[2])},
@@ -59,4 +59,4 @@ def _printed(command: str, folder: Path) -> str:
         text=True,
         check=False,
     )
-    return "\n".join(line.rstrip() for line in done.stdout.strip("\n").splitlines()) + "\n"
+    return "\n".join(line.rstrip() for line in process.stdout.strip("\n").splitlines()) + "\n"

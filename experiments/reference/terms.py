@@ -1,4 +1,4 @@
-"""Technical terms and column heads, in at most two plain sentences each, for `splitbrain explain NAME`."""
+"""Technical terms and column headers, in at most two plain sentences each, for `splitbrain explain NAME`."""
 
 TERMS: dict[str, str] = {
     # what systems do
@@ -53,7 +53,7 @@ TERMS: dict[str, str] = {
         "both, and the next writer merges them."
     ),
     "gossip": "Each server repeatedly sends what it knows to a few others. News reaches all within a few rounds.",
-    # what clients and judges see
+    # clients and checkers
     "operation": (
         "What a client asks for, from its call to its answer: a read, a write, ... It ends as ok, failed or unknown."
     ),
@@ -94,7 +94,7 @@ TERMS: dict[str, str] = {
     "group": "All runs that one command started together. `@last-group` names the latest.",
     "region": "A place where servers and clients are. The latency profile says how long messages take between two.",
     "host": "The process that nodes live in, on Ray. With a density above 1 several nodes share one.",
-    # heads of tables
+    # column headers
     "avail": "Availability: the share of operations that were answered as they should be.",
     "unknown": (
         "Of operations: they timed out, or ended with an error such as call-failed, so it is unknown whether they were "
@@ -218,4 +218,4 @@ TERMS: dict[str, str] = {
     "why": "Why it is no longer needed.",
     "size": "How much room it takes on the disk.",
 }
-"""Names are written with dashes; `explain` takes blanks for them too, and heads of columns with their unit."""
+"""Names are written with dashes. `explain` also accepts blanks instead, and column headers with their unit."""

@@ -1,4 +1,4 @@
-"""The cases that are compared: a file as it is, and with one change."""
+"""The cases that a search compares: the unchanged file, and the file with one change each."""
 
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -18,7 +18,7 @@ AS_IT_IS = "as the file has it"
 
 
 class Case(NamedTuple):
-    """A file with at most one change, or a place in its matrix."""
+    """A file with at most one change, or one point of its matrix."""
 
     name: str
     variant: str | None
@@ -28,29 +28,29 @@ class Case(NamedTuple):
 
 
 def cases_of(tree: Tree, path: Path, sets: Mapping[str, str], *, combined: bool = False) -> list[Case]:
-    """The file as it is, or its first variant; each other variant; and each value of the matrix by itself.
+    """List the cases: the unchanged file (or its first variant), each other variant, and each matrix value alone.
 
     A value that the file already has gives no extra case.
 
     Args:
-        path: the file's.
-        sets: dotted path -> value, which all cases have in common.
-        combined: every variant in every place of the matrix, as a run has them.
+        path: the file's path.
+        sets: dotted path -> value; overrides that apply to all cases.
+        combined: take every variant at every point of the matrix, as `splitbrain run` does.
 
     Raises: InvalidFile.
     """
     tree = overrides.without(tree, JUDGED)
-    found: list[Case] = []
-    known = set[bytes]()
+    cases: list[Case] = []
+    seen_plans = set[bytes]()
     first = None
-    for place in places(tree) if combined else _one_by_one(tree):
-        first = first or place
-        case = Case(_name(place), place.variant, place.params, not combined or _changes(first, place) == 1, place.tree)
+    for point in places(tree) if combined else _one_by_one(tree):
+        first = first or point
+        case = Case(_name(point), point.variant, point.params, not combined or _changes(first, point) == 1, point.tree)
         plan = encode(msgspec.structs.replace(plan_of(case, path, sets), params={}))
-        if plan not in known:
-            known.add(plan)
-            found.append(case)
-    return found
+        if plan not in seen_plans:
+            seen_plans.add(plan)
+            cases.append(case)
+    return cases
 
 
 def plan_of(case: Case, path: Path, sets: Mapping[str, str]) -> Plan:
@@ -59,9 +59,9 @@ def plan_of(case: Case, path: Path, sets: Mapping[str, str]) -> Plan:
 
 
 def _one_by_one(tree: Tree) -> Iterator[Place]:
-    alone = list(places(overrides.without(tree, ("matrix",))))
-    yield from alone
-    base = alone[0].tree
+    variants = list(places(overrides.without(tree, ("matrix",))))
+    yield from variants
+    base = variants[0].tree
     assert isinstance(tree.value, dict)
     assert isinstance(base.value, dict)
     matrix = tree.value.get("matrix")
@@ -69,15 +69,15 @@ def _one_by_one(tree: Tree) -> Iterator[Place]:
         return
     axes = [{key: values} for key, values in matrix.value.items()] if isinstance(matrix.value, dict) else [matrix.value]
     for axis in axes:
-        alone_in_it = Tree(matrix.mark, axis, matrix.keys)
-        yield from places(Tree(base.mark, base.value | {"matrix": alone_in_it}, base.keys | {"matrix": matrix.mark}))
+        single_axis = Tree(matrix.mark, axis, matrix.keys)
+        yield from places(Tree(base.mark, base.value | {"matrix": single_axis}, base.keys | {"matrix": matrix.mark}))
 
 
 def _changes(first: Place, other: Place) -> int:
-    """How many changes lead from one place to another; a variant is one, whatever it sets."""
+    """The number of changes between two points. A different variant counts as one change, whatever it sets."""
     changed = [path for path, value in first.matrix.items() if other.matrix[path] != value]
     return len(changed) + (first.variant != other.variant)
 
 
-def _name(place: Place) -> str:
-    return " ".join(filter(None, (place.variant, words_of_place(place.matrix)))) or AS_IT_IS
+def _name(point: Place) -> str:
+    return " ".join(filter(None, (point.variant, words_of_place(point.matrix)))) or AS_IT_IS

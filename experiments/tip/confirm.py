@@ -13,23 +13,23 @@ from splitbrain.experiments.tip.probes import Probe
 from splitbrain.experiments.tip.served import is_back, is_well, served
 from splitbrain.experiments.tip.tipping import Tipping
 
-APART = 7  # steps of size, about a factor of 2, because a busy machine shifts a tipping point
+APART = 7  # distance from the tipping point, in sizes: about a factor of 2, since a busy machine shifts the point
 
 
 class Confirmed(NamedTuple):
-    """What a size of the trigger did on both fabrics."""
+    """Whether the service recovered from one trigger size, on the simulator and on Ray."""
 
     size: str
-    simulated: bool  # whether the service came back, in a run of the file's length
+    simulated: bool  # in a run of the file's duration
     on_ray: bool
-    run: str  # the folder
+    run: str  # the folder of the Ray run
 
 
 def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
     """Run the first case with a size on each side of its tipping point, and without the trigger.
 
     Args:
-        place: of the first size after which the service does not come back.
+        place: the index of the first size from which the service does not recover.
 
     Raises: FabricError, StoreError, KeyboardInterrupt.
     """
@@ -39,17 +39,19 @@ def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
     simulated = tipping.probes.answers(probes)
     plans = [msgspec.structs.replace(probe.plan, fabric="ray") for probe in probes.values()]
     batch = Batch(plans=plans, store=store, group=new_group())
-    found = []
+    results = []
     for _, ended in run_batch(batch, unwatched):
         if not isinstance(ended, Exception) and ended.summary.interrupted:
             raise KeyboardInterrupt
         if isinstance(ended, Exception) or ended.recording is None or ended.summary.failed is not None:
             raise FabricError(f"a run was lost: {ended if isinstance(ended, Exception) else ended.summary.failed}")
-        found.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
-    (calm, _), *others = found
-    if not is_well(calm):
+        results.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
+    (baseline, _), *others = results
+    if not is_well(baseline):
         raise FabricError("on Ray clients are not served even without the trigger; is the machine too small or busy?")
     return [
-        Confirmed(tipping.trigger.sizes[side], is_back(simulated[side], simulated[None]), is_back(now, calm), str(path))
-        for side, (now, path) in zip(sides, others, strict=True)
+        Confirmed(
+            tipping.trigger.sizes[side], is_back(simulated[side], simulated[None]), is_back(counts, baseline), str(path)
+        )
+        for side, (counts, path) in zip(sides, others, strict=True)
     ]

@@ -1,4 +1,4 @@
-"""The page of a search: a bar for each case over the sizes of the trigger, legible on a phone."""
+"""The HTML page of a search: one bar per case across the trigger's sizes, legible on a phone."""
 
 from splitbrain.experiments.report import verdicts
 from splitbrain.experiments.report.figures import Key, key_entry
@@ -45,7 +45,7 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
                 "div",
                 h("h2", "The size from which the service does not come back"),
                 h("p", ABOUT, cls="lead"),
-                h("p", [key_entry(one) for one in KEYS], cls="tip-keys"),
+                h("p", [key_entry(key) for key in KEYS], cls="tip-keys"),
                 h("div", bars, _axis(outcome), cls="tips"),
                 verdicts.command_list(commands),
             ),
@@ -65,50 +65,50 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
 
 def _banner(outcome: Outcome) -> Markup:
     base, moved = outcome.cases[0], outcome.moved_most()
-    most = "; ".join(f"{one.name}: {outcome.words(one)}" for one in moved)
+    most = "; ".join(f"{case.name}: {outcome.words(case)}" for case in moved)
     reasons = [h("p", f"Of the changes tried, it moves most with {most}.")] if moved else []
     words, longest = outcome.words(base), longest_text(base)
     if base.is_down:
         return verdicts.banner("bad", "Down without a trigger", "Clients are not served even without it.", reasons)
     if outcome.has_point(base):
-        said = f"From a size of {words}, not by the end of runs of {longest}."
+        summary = f"From a size of {words}, not by the end of runs of {longest}."
         if base.is_rising:
-            return verdicts.banner("unsure", "Not back yet", f"{said} The point rises with more time.", reasons)
-        return verdicts.banner("bad", "It does not come back", said, reasons)
+            return verdicts.banner("unsure", "Not back yet", f"{summary} The point rises with more time.", reasons)
+        return verdicts.banner("bad", "It does not come back", summary, reasons)
     if base.is_late:
         return verdicts.banner("unsure", "It comes back late", f"It is {words}, within runs of {longest}.", reasons)
-    said = f"It comes back from the {len(base.worst())} sizes that were tried, of {len(outcome.sizes)} up to "
-    return verdicts.banner("ok", "No tipping point found", f"{said}{outcome.sizes[-1]}.", reasons)
+    summary = f"It comes back from the {len(base.worst())} sizes that were tried, of {len(outcome.sizes)} up to "
+    return verdicts.banner("ok", "No tipping point found", f"{summary}{outcome.sizes[-1]}.", reasons)
 
 
 def _bar(outcome: Outcome, case: Tipped) -> Markup:
-    """A case: its name and its point in words, and below them the sizes from the smallest to the largest."""
+    """One case: its name and tipping point as text, above a bar from the smallest size to the largest."""
     step = 100 / len(outcome.sizes)
     parts: list[Child] = [h("rect", width="100%", height=BAR_PX, cls="untried")]
-    for place, sign in case.worst().items():
-        title, fill = h("title", f"{outcome.size(place)}: {MEANINGS[sign]}"), f"fill:var({_COLOURS[sign]})"
-        parts.append(h("rect", title, x=f"{step * place:.2f}%", width=f"{step:.2f}%", height=BAR_PX, style=fill))
-    for place in case.exceptions():
-        title = h("title", f"comes back from {outcome.size(place)}")
-        parts.append(h("circle", title, cx=f"{step * (place + 0.5):.2f}%", cy=BAR_PX / 2, r=4))
+    for index, sign in case.worst().items():
+        title, fill = h("title", f"{outcome.size(index)}: {MEANINGS[sign]}"), f"fill:var({_COLOURS[sign]})"
+        parts.append(h("rect", title, x=f"{step * index:.2f}%", width=f"{step:.2f}%", height=BAR_PX, style=fill))
+    for index in case.exceptions():
+        title = h("title", f"comes back from {outcome.size(index)}")
+        parts.append(h("circle", title, cx=f"{step * (index + 0.5):.2f}%", cy=BAR_PX / 2, r=4))
     words = "; ".join((outcome.words(case), *outcome.remarks(case)))
-    drawn = h("svg", parts, height=BAR_PX, role="img", aria_label=f"{case.name}: {words}")
-    return h("div", h("div", h("span", case.name), h("strong", words)), drawn)
+    svg = h("svg", parts, height=BAR_PX, role="img", aria_label=f"{case.name}: {words}")
+    return h("div", h("div", h("span", case.name), h("strong", words)), svg)
 
 
 def _by_seed(outcome: Outcome, case: Tipped) -> list[str]:
     if case.is_down:
         return ["not searched"] * len(outcome.seeds)
     late = "late from " if case.is_late else ""
-    return [(late if place < len(outcome.sizes) else "") + outcome.size(place) for place in case.places]
+    return [(late if index < len(outcome.sizes) else "") + outcome.size(index) for index in case.places]
 
 
 def _axis(outcome: Outcome) -> Markup:
-    """The round sizes, where their place is."""
+    """The axis, with a label at each round size."""
     sizes = len(outcome.sizes)
     marks = [
-        h("text", size, x=f"{100 * place / sizes:.2f}%", y=12)
-        for place, size in enumerate(outcome.sizes)
+        h("text", size, x=f"{100 * index / sizes:.2f}%", y=12)
+        for index, size in enumerate(outcome.sizes)
         if is_round(size)
     ]
     return h("svg", marks, height=BAR_PX, aria_hidden="true")

@@ -52,7 +52,7 @@ class _Line(msgspec.Struct, frozen=True, array_like=True):
 
     name: str
     answer: Answer
-    checksum: int  # of the two; a line of an earlier release lacks it, and is of other code anyway
+    checksum: int  # of name and answer; older lines lack it, but they were made by other code anyway
 
 
 def _checksum(name: str, answer: Answer) -> int:
@@ -69,24 +69,24 @@ class Probes:
         self.path = store / FOLDER / f"{experiment}.jsonl"
         self.on_run = told
         self.used = set[str]()  # the names of all requested probes, cached or not
-        self.known = _recalled(self.path)
+        self.known = _read_cache(self.path)
 
     def answers(self, asked: Mapping[K, Probe]) -> dict[K, Answer]:
-        """The answer to each.
+        """The result of each probe, from the cache or from a new run.
 
         Raises: BadRequest if a run fails; FabricError if one is lost; StoreError; KeyboardInterrupt.
         """
         names = {key: probe.name for key, probe in asked.items()}
         new = {names[key]: probe for key, probe in asked.items() if names[key] not in self.known}
         in_order = list(new)
-        for place, outcome in in_pools(_carried_out, list(new.values()), min(cores(), len(new))) if new else ():
+        for index, outcome in in_pools(_run_probe, list(new.values()), min(cores(), len(new))) if new else ():
             if isinstance(outcome, ProcessDied):
-                plan = new[in_order[place]].plan
+                plan = new[in_order[index]].plan
                 raise FabricError(f"the run of {plan.title} with seed {plan.seed} was lost: {outcome}")
             if isinstance(outcome, Exception):
                 raise outcome
-            self._keep(in_order[place], outcome)
-            self.used.add(in_order[place])
+            self._keep(in_order[index], outcome)
+            self.used.add(in_order[index])
             self.on_run(len(self.used))
         self.used.update(names.values())
         return {key: self.known[name] for key, name in names.items()}
@@ -101,7 +101,7 @@ class Probes:
             raise StoreError(f"{self.path} can't be written: {error.strerror or error}") from error
 
 
-def _carried_out(probe: Probe) -> Answer:
+def _run_probe(probe: Probe) -> Answer:
     """Simulate a plan. Raises BadRequest if its code fails, or if the run can't show a recovery."""
     plan = msgspec.structs.replace(probe.plan, record="history")
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True)
@@ -117,8 +117,8 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
     run = f"in a run with seed {probe.plan.seed}"
     ends_ns = [recording.fault_end_ns(fault) for fault in recording.faults if fault.step == probe.trigger]
     if not ends_ns:
-        why = "; ".join(dict.fromkeys(one.reason for one in recording.skipped)) or "the run ended first"
-        raise BadRequest(f"the trigger was not injected {run} ({why}); change its step so that it always is")
+        reasons = "; ".join(dict.fromkeys(skipped.reason for skipped in recording.skipped)) or "the run ended first"
+        raise BadRequest(f"the trigger was not injected {run} ({reasons}); change its step so that it always is")
     if max(ends_ns) > probe.stretch.since_ns:
         raise BadRequest(
             f"the trigger lasts until {max(ends_ns) / 1e9:g} s {run}, and recovery is measured from "
@@ -126,9 +126,9 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
         )
 
 
-def _recalled(path: Path) -> dict[str, Answer]:
+def _read_cache(path: Path) -> dict[str, Answer]:
     """The cached results of earlier calls; a truncated or damaged line is skipped, so that its probe runs again."""
-    known = {}
+    cached = {}
     try:
         lines = path.read_bytes().splitlines()
     except FileNotFoundError:
@@ -137,9 +137,9 @@ def _recalled(path: Path) -> dict[str, Answer]:
         raise StoreError(f"{path} can't be read: {error.strerror or error}") from error
     for line in lines:
         try:
-            one = decode_json(line, _Line)
+            entry = decode_json(line, _Line)
         except msgspec.DecodeError:
             continue
-        if one.checksum == _checksum(one.name, one.answer):
-            known[one.name] = one.answer
-    return known
+        if entry.checksum == _checksum(entry.name, entry.answer):
+            cached[entry.name] = entry.answer
+    return cached

@@ -16,24 +16,24 @@ def first_that_tips(sizes: int) -> Search:
 
     A bisection over all sizes would miss a service that recovers from a large trigger, but not from a smaller one.
     """
-    back = -1
-    for place in range((sizes - 1) % DOUBLING, sizes, DOUBLING):
-        if (yield place):
-            return (yield from between(back, place))
-        back = place
+    recovers = -1
+    for index in range((sizes - 1) % DOUBLING, sizes, DOUBLING):
+        if (yield index):
+            return (yield from between(recovers, index))
+        recovers = index
     return sizes
 
 
 def every_size(sizes: int) -> Search:
     """Try every size, to find results that are not monotonic."""
     tips = []
-    for place in range(sizes):
-        tips.append((yield place))
+    for index in range(sizes):
+        tips.append((yield index))
     return tips.index(True) if True in tips else sizes
 
 
 def between(back: int, tips: int) -> Search:
-    """Bisection between a place from which the service comes back (-1: no trigger) and one from which it does not."""
+    """Bisect between an index from which the service recovers (-1: no trigger) and one from which it does not."""
     while tips - back > 1:
         middle = (back + tips) // 2
         if (yield middle):
@@ -44,16 +44,16 @@ def between(back: int, tips: int) -> Search:
 
 
 def near(known: int, sizes: int) -> Search:
-    """Search outwards from the place where another seed tips, doubling the step, then bisect."""
-    back, tips, place, step = -1, sizes, min(known, sizes - 1), 1
-    while tips - back > 1:
-        if (yield place):
-            tips = place
+    """Search outwards from the index at which another seed tips, doubling the step, then bisect."""
+    recovers, tips, index, step = -1, sizes, min(known, sizes - 1), 1
+    while tips - recovers > 1:
+        if (yield index):
+            tips = index
         else:
-            back = place
-        if back >= 0 and tips < sizes:
-            return (yield from between(back, tips))
-        place = max(back + 1, tips - step) if tips < sizes else min(back + step, tips - 1)
+            recovers = index
+        if recovers >= 0 and tips < sizes:
+            return (yield from between(recovers, tips))
+        index = max(recovers + 1, tips - step) if tips < sizes else min(recovers + step, tips - 1)
         step *= 2
     return tips
 
@@ -64,7 +64,7 @@ def looked_at(found: int, sizes: int, share: float) -> Search:
     If the smaller one tips too, the search continues below it. The result of the larger one is only reported.
 
     Args:
-        share: how far from the ends to look, 0..1.
+        share: the relative position of each sample within its side, 0..1.
     """
     below = int(found * share)
     if found and (yield below):
@@ -82,18 +82,18 @@ def with_more_time(before: Mapping[int, bool], sizes: int, *, every_size: bool =
     point from which the service recovered, because it will be reported as an exception.
 
     Args:
-        before: place -> whether it tipped, in the shorter runs.
+        before: index -> whether it tipped, in the shorter runs.
         every_size: try all that tipped.
     """
-    tipped = sorted(place for place, tips in before.items() if tips)
-    now = {}
-    for place in sorted({min(tipped, default=sizes) - 1, *(tipped if every_size else tipped[:1] + tipped[-1:])} - {-1}):
-        now[place] = yield place
-    found = min((place for place, tips in now.items() if tips), default=sizes)
-    if found < sizes:
-        back = [place for place in now if place < found]
-        found = yield from between(max(back), found) if back else near(found, sizes)
-    for place in sorted(before.keys() - {*tipped, *now}):
-        if place > found:
-            yield place
-    return found
+    tipped = sorted(index for index, tips in before.items() if tips)
+    results = {}
+    for index in sorted({min(tipped, default=sizes) - 1, *(tipped if every_size else tipped[:1] + tipped[-1:])} - {-1}):
+        results[index] = yield index
+    first = min((index for index, tips in results.items() if tips), default=sizes)
+    if first < sizes:
+        recovered = [index for index in results if index < first]
+        first = yield from between(max(recovered), first) if recovered else near(first, sizes)
+    for index in sorted(before.keys() - {*tipped, *results}):
+        if index > first:
+            yield index
+    return first

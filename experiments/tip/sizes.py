@@ -9,7 +9,7 @@ from splitbrain.experiments.bad_request import BadRequest
 
 E24 = (10, 11, 12, 13, 15, 16, 18, 20, 22, 24, 27, 30, 33, 36, 39, 43, 47, 51, 56, 62, 68, 75, 82, 91)
 """Steps of about 10%. Source: IEC 60063, the series of preferred numbers E24."""
-DECADES = 3  # below the largest size, for one with a unit
+DECADES = 3  # default search range below the largest size, if it has a unit
 FINER = {"s": "ms", "ms": "us", "us": "ns"}
 LEAST_NS = {"s": Decimal(10**9), "ms": Decimal(10**6), "us": Decimal(1000), "ns": Decimal(1)}
 _SIZE = re.compile(r"([0-9]+(?:\.[0-9]+)?)\s?([A-Za-z%/]*)")
@@ -35,7 +35,7 @@ def sizes_of(value: Any, least: str | None = None) -> tuple[str, ...]:
             raise BadRequest(f"{least}..{value}: write both ends in the same unit")
     if not 0 < low < most:
         raise BadRequest(f"the trigger's size is {value}; there is nothing to search between {low:g}{unit} and that")
-    return (*(_text(one, unit) for one in _between(low, most)), _text(most, unit))
+    return (*(_text(number, unit) for number in _between(low, most)), _text(most, unit))
 
 
 def _split(value: Any) -> tuple[Decimal, str]:
@@ -46,7 +46,7 @@ def _split(value: Any) -> tuple[Decimal, str]:
 
 
 def _in_unit(number: Decimal, unit: str, wanted: str) -> tuple[Decimal, str]:
-    """A time in another unit; anything else as it is."""
+    """Convert a time to another unit; return any other quantity unchanged."""
     if unit in LEAST_NS and wanted in LEAST_NS:
         return number * LEAST_NS[unit] / LEAST_NS[wanted], wanted
     return number, unit
@@ -66,7 +66,7 @@ def _between(low: Decimal, most: Decimal) -> Iterator[Decimal]:
 
 
 def _text(number: Decimal, unit: str) -> str:
-    """With no more digits than needed: 0.11s is 110ms."""
+    """Format a size with no more digits than needed: 0.11s becomes 110ms."""
     while number < 1 and unit in FINER:
         number, unit = number * 1000, FINER[unit]
     digits = f"{number:f}"

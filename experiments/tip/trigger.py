@@ -1,4 +1,4 @@
-"""The trigger: a step of a file's `chaos:` whose size is varied; and the part of a run that shows its effect."""
+"""The trigger (the step of a file's `chaos:` whose size is varied), and the time window in which recovery is judged."""
 
 from collections.abc import Iterator
 from typing import Any, NamedTuple
@@ -14,21 +14,21 @@ LEAST_REST = 4  # how long a run must continue after its trigger, in client time
 class Trigger(NamedTuple):
     """A step, and the setting that gives its size."""
 
-    path: str  # of its size in the file, such as chaos.0.for
+    path: str  # dotted path of its size in the file, such as chaos.0.for
     sizes: tuple[str, ...]  # ascending
-    fault: str  # what it does, such as surge
-    key: str  # of the step in a plan
+    fault: str  # the fault's name, such as surge
+    key: str  # the step's key in a plan
 
 
 class Stretch(NamedTuple):
-    """A part of a run. An operation belongs to it if its intended start is in it."""
+    """A time window of a run. An operation belongs to it if its intended start does."""
 
     since_ns: int
     until_ns: int
 
 
 def trigger_of(tree: Tree, said: str | None) -> Trigger:
-    """The trigger of a file.
+    """Find the trigger in an experiment file.
 
     Args:
         said: the path of its size, with or without a range: chaos.0.for, chaos.0.surge.factor=1..20. None: the length
@@ -36,25 +36,29 @@ def trigger_of(tree: Tree, said: str | None) -> Trigger:
 
     Raises: BadRequest.
     """
-    path, _, between = (_the_only_one(tree) if said is None else said).partition("=")
+    path, _, range_text = (_default_path(tree) if said is None else said).partition("=")
     parts = path.split(".")
-    place = next((number for number, part in enumerate(parts) if part.isdecimal()), None)
-    if parts[0] != "chaos" or place is None:
-        raise BadRequest(f"--trigger {path}: name the size of a step, such as {_offered(tree) or 'chaos.0.for'}")
-    step, value = _at(tree, parts[: place + 1]), _at(tree, parts)
-    least, dots, most = between.partition("..")
-    if between and not dots:
-        raise BadRequest(f"--trigger {said}: write a range behind the path, such as 10ms..{between}")
+    index = next((number for number, part in enumerate(parts) if part.isdecimal()), None)
+    if parts[0] != "chaos" or index is None:
+        raise BadRequest(
+            f"--trigger {path}: name the size of a step, such as {_candidates_text(tree) or 'chaos.0.for'}"
+        )
+    step, value = _at(tree, parts[: index + 1]), _at(tree, parts)
+    least, dots, most = range_text.partition("..")
+    if range_text and not dots:
+        raise BadRequest(f"--trigger {said}: write a range behind the path, such as 10ms..{range_text}")
     if value is None or step is None:
-        raise BadRequest(f"--trigger {path}: the file has no such size; it has {_offered(tree) or 'no step to vary'}")
+        raise BadRequest(
+            f"--trigger {path}: the file has no such size; it has {_candidates_text(tree) or 'no step to vary'}"
+        )
     name = _at(step, ["name"])
-    key = ".".join(parts[1 : place + 1]) if name is None else str(name.value)
+    key = ".".join(parts[1 : index + 1]) if name is None else str(name.value)
     return Trigger(path, sizes_of(most or value.value, least or None), _fault(step), key)
 
 
 def step_in(plan: Plan, trigger: Trigger) -> Step:
     """The trigger's step in a plan. Raises BadRequest if it does not begin and end at known times."""
-    step = next(one for one in plan.chaos if one.key == trigger.key)
+    step = next(candidate for candidate in plan.chaos if candidate.key == trigger.key)
     if step.at_ns is None or step.for_ns is None:
         raise BadRequest(f"the trigger, {trigger.path}, needs `at` and `for`, which say when it begins and ends")
     return step
@@ -79,30 +83,30 @@ def judged_stretch(largest: Plan, trigger: Trigger) -> Stretch:
     return Stretch(largest.duration_ns - rest_ns // 2, largest.duration_ns)
 
 
-def _the_only_one(tree: Tree) -> str:
-    found = list(_varied(tree))
-    if len(found) == 1:
-        return found[0]
-    if not found:
+def _default_path(tree: Tree) -> str:
+    paths = list(_candidate_paths(tree))
+    if len(paths) == 1:
+        return paths[0]
+    if not paths:
         raise BadRequest(
             "no step of `chaos:` has both `at` and `for`: say what the service is to come back from, such as "
             "chaos: [{at: 2s, surge: {factor: 4}, for: 2s}]"
         )
-    raise BadRequest(f"several steps could be the trigger; name one by --trigger: {_offered(tree)}")
+    raise BadRequest(f"several steps could be the trigger; name one by --trigger: {_candidates_text(tree)}")
 
 
-def _offered(tree: Tree) -> str:
-    return ", ".join(_varied(tree))
+def _candidates_text(tree: Tree) -> str:
+    return ", ".join(_candidate_paths(tree))
 
 
-def _varied(tree: Tree) -> Iterator[str]:
+def _candidate_paths(tree: Tree) -> Iterator[str]:
     """The path of `for` in each step that has both `at` and `for`."""
     for path in ("chaos", "chaos.steps"):
         steps = _at(tree, path.split("."))
         if steps is not None and isinstance(steps.value, list):
-            for place, step in enumerate(steps.value):
+            for index, step in enumerate(steps.value):
                 if isinstance(step.value, dict) and {"at", "for"} <= set(step.value):
-                    yield f"{path}.{place}.for"
+                    yield f"{path}.{index}.for"
 
 
 def _at(tree: Tree, parts: list[str]) -> Tree | None:

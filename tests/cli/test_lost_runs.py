@@ -106,6 +106,6 @@ def _dies(_):
 
 
 def test_tip_names_a_run_whose_process_died(tmp_path, monkeypatch):
-    monkeypatch.setattr(probes, "_carried_out", _dies)
+    monkeypatch.setattr(probes, "_run_probe", _dies)
     said = splitbrain("tip", "tipping-point", store=tmp_path)
     assert (said.code, "was lost" in said.err) == (3, True)
